@@ -9,7 +9,8 @@ import typing as t
 from pathlib import Path
 
 PROJECT = Path(__file__).parents[2]
-# It builds what the real pip builds with another umask or another version of setuptools: a wheel with the same files and other bytes.
+# A fake pip. It writes the given text as a wheel, so a test can get different wheels from the same sources. The real pip does that too if
+# the umask or the version of setuptools differs.
 PIP = """#!/bin/sh
 for word; do
   case $before in --wheel-dir) name=ssod-0.1.0-py3-none-any.whl folder=$word ;; --dest) name=pip-25.0-py3-none-any.whl folder=$word ;; esac
