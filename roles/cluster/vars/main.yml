@@ -53,6 +53,9 @@ _sso_properties:
   stonith-enabled: "true"
   # A fenced member reboots and joins the cluster again. A member outside the cluster has no quorum, so it cannot fence the others.
   stonith-action: reboot
+  # Fence one member at a time. Otherwise a member can be fenced while it fences another one. The other one then stays off, and the
+  # cluster runs nothing until this fencing times out.
+  concurrent-fencing: "false"
   no-quorum-policy: stop
   # Without this delay, Pacemaker reads its configuration while its own updates about the lost member are still being written. It notices
   # that, and sleeps for one second, once or twice (do_pe_invoke_callback). With the delay, the vote of the quorum device also arrives
