@@ -34,7 +34,8 @@ class Failover:
         self.members = members
         self.servers = servers
         self.with_database = with_database
-        self.probes = Probes(env, servers)
+        # The cluster may fence a member that has just come back, so a member can boot twice in one fault.
+        self.probes = Probes(env, servers, at_boot=True)
         self.faults: dict[str, list[dict[str, Any]]] = {}
         self.decrypts = 0
         self.struck = 0.0
@@ -138,6 +139,8 @@ class Failover:
         survivors = [host for host in self.servers if host not in hit]
         failed = [line for line in seen.failed("decrypt") if line["host"] in survivors]
         new = self.master()
+        fenced = sorted({system for at, system, _action in self._fenced() if at >= began and system in survivors})
+        promise(not fenced, f"no surviving server was fenced {fenced}")
         silent = [host for host in survivors if len(seen.lines[host]) < settled]
         promise(not silent, f"every surviving server was asked at least once a second {silent}")
         run = {
@@ -173,11 +176,9 @@ class Failover:
         return [(datetime.fromisoformat(row["at"]).timestamp(), row["system"], row["action"]) for row in rows]
 
     def _return(self, host: str) -> None:
-        """Wait until a host is on again, switched on by its fence device or by hand, and restart its probe."""
+        """Wait until a host is on again, switched on by its fence device or by hand."""
         wait_for(lambda: self._state(host) == "on", f"{host} is on again", 90)
         wait_for(lambda: self.env.ssh(host, "systemctl is-active ssod", check=False).strip() == "active", f"ssod of {host} is up", 90)
-        if self.env.ssh(host, "systemctl is-active probe", check=False).strip() != "active":
-            self.probes.run(host)
 
     def _state(self, host: str) -> str:
         listed = json.loads(subprocess.run([TESTHOSTS, "list", "--json"], check=True, capture_output=True, text=True).stdout)
@@ -227,7 +228,11 @@ class Failover:
                 subprocess.run([TESTHOSTS, "on", self.env.name, host, "--no-wait"], check=True, capture_output=True)
             return [old, other]
 
+        began = time.time()
         self.fault("both rebooted", break_it, takes_down=True)
+        switched = [(system, action) for at, system, action in self._fenced() if at >= began]
+        cut = [(system, after) for (system, action), after in zip(switched, [*switched[1:], None], strict=False) if action == "ForceOff"]
+        promise(all(after == (system, "On") for system, after in cut), f"members were fenced one at a time {switched}")
 
     def moved(self) -> None:
         def break_it(_old: str, other: str) -> list[str]:

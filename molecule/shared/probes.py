@@ -16,15 +16,24 @@ PAUSE = 0.5  # seconds. A longer time without an encryption counts as a pause
 PERIOD = 0.1
 CALM_PERIOD = 0.4  # for scenarios that do not measure failovers
 PROBE_OUTPUT = "/var/tmp/probe.jsonl"  # noqa: S108  on a test host of our own
+UNIT = f"""[Unit]
+After=ssod.service
+[Service]
+User=probe
+ExecStart=python3 /usr/local/lib/probe.py {APPLICATION} probe /var/tmp/known {PROBE_OUTPUT} {{period}}
+[Install]
+WantedBy=multi-user.target
+"""
 
 
 class Probes:
-    """The probes of an environment: one on each SSO server."""
+    """The probes of an environment: one on each SSO server. With `at_boot`, a probe starts again whenever its host boots."""
 
-    def __init__(self, environment: Environment, hosts: Iterable[str], period: float = PERIOD) -> None:
+    def __init__(self, environment: Environment, hosts: Iterable[str], period: float = PERIOD, *, at_boot: bool = False) -> None:
         self._environment = environment
         self.hosts = list(hosts)
         self._period = period
+        self._at_boot = at_boot
 
     def start(self, application: bool = True) -> None:
         """Create the application and the probes' Unix user, and start a probe on each host."""
@@ -39,6 +48,8 @@ class Probes:
         ciphertext = env.must_ask(first, "POST", "/v1/encrypt", value, user="probe")["ciphertext"]
         for host in self.hosts:
             env.ssh(host, "cat > /var/tmp/known", stdin=ciphertext.encode())
+            env.ssh(host, "cat > /etc/systemd/system/probe.service", stdin=UNIT.format(period=self._period).encode())
+            env.ssh(host, f"touch {PROBE_OUTPUT} && chown probe {PROBE_OUTPUT}")
             self.run(host)
 
     def equip(self, host: str) -> None:
@@ -50,16 +61,11 @@ class Probes:
 
     def run(self, host: str) -> None:
         """Start the probe of a host. It runs until it is stopped or the host loses its power."""
-        self._environment.ssh(
-            host,
-            f"touch {PROBE_OUTPUT} && chown probe {PROBE_OUTPUT} && systemctl reset-failed probe 2>/dev/null; "
-            f"systemd-run --quiet --unit=probe --uid=probe --gid=probe "
-            f"python3 /usr/local/lib/probe.py {APPLICATION} probe /var/tmp/known {PROBE_OUTPUT} {self._period}",
-        )
+        self._environment.ssh(host, "systemctl enable --quiet --now probe" if self._at_boot else "systemctl start probe")
 
     def stop(self) -> None:
         for host in self.hosts:
-            self._environment.ssh(host, "systemctl stop probe 2>/dev/null || true")
+            self._environment.ssh(host, "systemctl disable --quiet --now probe")
 
     def mark(self) -> dict[str, int]:
         """How much each probe has written so far. With this mark, `lines` reads only newer lines."""
