@@ -5,19 +5,25 @@ and the database's files. The processes of test hosts are visible in this machin
 from __future__ import annotations
 
 import base64
+import io
 import json
 import os
 import secrets
 import subprocess
 import sys
+import tarfile
 import threading
 import time
-from pathlib import Path
 
 from story import Environment, PromiseBroken, wait_for
 
 # Open backups with the project's own dependency here. The restore scenario tests that Debian's `age` opens them too.
 OPEN_BACKUP = "import sys, pyrage; sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().strip()))"
+PLANTED = "/var/log/planted"
+FIND_FILES = (
+    "find /var/log /var/lib/ssod /etc/ssod /var/backups /var/lib/systemd/coredump /run/ssod /tmp /var/tmp -type f -size -20M"
+    " ! -name probe.jsonl ! -path '/var/log/journal/*' -print0; find / -xdev -name 'core*' -type f -size -20M -path '*/tmp/*' -print0"
+)
 
 
 def secrets_of(environment: Environment) -> dict[str, bytes]:
@@ -45,13 +51,26 @@ def _found(secret: bytes, places: list[tuple[str, bytes]]) -> list[str]:
     return [place for place, text in places if any(spelling in text for spelling in spellings(secret))]
 
 
+def _content(path: str) -> bytes:
+    with open(path, "rb", buffering=0) as file:
+        return file.read()
+
+
+def _processes() -> list[int]:
+    return [int(name) for name in os.listdir("/proc") if name.isdigit()]
+
+
+def _newest_process() -> int:
+    return int(_content("/proc/loadavg").split()[-1])
+
+
 class Watch:
     """While open, collects the arguments and environments of all processes on this machine."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
         self._seen: set[bytes] = set()
-        self._looked: set[tuple[str, bytes]] = set()
+        self._looked: set[tuple[int, bytes]] = set()
         self._ended = threading.Event()
         self._planted = f"planted-{secrets.token_hex(16)}"
         self._thread = threading.Thread(target=self._watch, daemon=True)
@@ -63,7 +82,7 @@ class Watch:
             wait_for(lambda: any(self._planted.encode() in text for text in list(self._seen)), "the watch sees an argv", 10)
             process.communicate(b"\n")
         for host in self._environment.variables:
-            self._environment.ssh(host, f"logger planted {self._planted}")
+            self._environment.ssh(host, f"logger planted {self._planted}; echo {self._planted} >{PLANTED}")
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -71,33 +90,33 @@ class Watch:
         self._thread.join()
 
     def _watch(self) -> None:
-        """Read the arguments of new processes every 25 ms, because a process has the arguments of its parent at first. Read the
+        """Read the arguments of a new process every 25 ms for a second, because it has the arguments of its parent at first. Read the
         arguments of older processes only once a second, to save CPU time.
         """
-        first_seen: dict[str, float] = {}
-        all_read = 0.0
+        young: dict[int, float] = {}
+        newest, all_read = _newest_process(), 0.0
         while not self._ended.wait(0.025):
             now = time.monotonic()
-            processes = [name for name in os.listdir("/proc") if name.isdigit()]
-            first_seen = {name: first_seen.get(name, now) for name in processes}
-            if now - all_read < 1:
-                processes = [name for name in processes if now - first_seen[name] < 1]
-            else:
+            before, newest = newest, _newest_process()
+            # Linux gives each process the next free number, and starts again with low numbers when it has reached the highest.
+            young |= dict.fromkeys(range(before + 1, newest + 1) if newest >= before else _processes(), now)
+            young = {process: since for process, since in young.items() if self._read(process) and now - since < 1}
+            if now - all_read >= 1:
                 all_read = now
-            for name in processes:
-                self._read(name)
+                for process in _processes():
+                    self._read(process)
 
-    def _read(self, name: str) -> None:
-        process = Path("/proc", name)
+    def _read(self, process: int) -> bool:
+        """Collect the arguments and the environment of a process. False if it has ended."""
         try:
-            command = (process / "cmdline").read_bytes()
-            if (name, command) in self._looked:
-                return
-            self._looked.add((name, command))
-            self._seen.add(b"argv: " + command)
-            self._seen.add(b"environment: " + (process / "environ").read_bytes())
+            command = _content(f"/proc/{process}/cmdline")
+            if (process, command) not in self._looked:
+                self._looked.add((process, command))
+                self._seen.add(b"argv: " + command)
+                self._seen.add(b"environment: " + _content(f"/proc/{process}/environ"))
         except OSError:
-            return  # it has ended
+            return False
+        return True
 
     def leaks(self, wanted: dict[str, bytes]) -> list[str]:
         """The name of every place that contains one of the secrets."""
@@ -105,19 +124,16 @@ class Watch:
         places += [(log.name, log.read_bytes()) for log in self._environment.state.glob("*.log")]
         for host in self._environment.variables:
             places += self._of_host(host)
-        blind = {f"journal of {host}" for host in self._environment.variables} - set(_found(self._planted.encode(), places))
+        planted = {place for host in self._environment.variables for place in (f"journal of {host}", f"{host}:{PLANTED}")}
+        blind = planted - set(_found(self._planted.encode(), places))
         if blind:
             raise PromiseBroken(f"the watch does not see what was planted: {', '.join(sorted(blind))}")
         return sorted(f"{name} in {place}" for name, secret in wanted.items() for place in _found(secret, places))
 
     def _of_host(self, host: str) -> list[tuple[str, bytes]]:
         """Journal, logs, and every file to which a daemon may write plain text. Sealed and encrypted files are included."""
-        ssh, ssh_bytes = self._environment.ssh, self._environment.ssh_bytes
-        places = [(f"journal of {host}", ssh_bytes(host, "journalctl --no-pager -o export"))]
-        listed = ssh(host, "find /var/log /var/lib/ssod /etc/ssod /var/backups /var/lib/systemd/coredump /run/ssod /tmp /var/tmp "
-                           "-type f -size -20M 2>/dev/null; find / -xdev -name 'core*' -type f -size -20M -path '*/tmp/*' 2>/dev/null").split("\n")  # fmt: skip
-        for path in filter(None, listed):
-            if path.endswith("/probe.jsonl") or path.startswith("/var/log/journal"):
-                continue
-            places.append((f"{host}:{path}", ssh_bytes(host, f"cat '{path}' 2>/dev/null || true")))
-        return places
+        ssh = self._environment.ssh_bytes
+        places = [(f"journal of {host}", ssh(host, "journalctl --no-pager -o export"))]
+        # tar also ends with an error if a file changes while it is read.
+        with tarfile.open(fileobj=io.BytesIO(ssh(host, f"{{ {FIND_FILES}; }} | tar --create --null --files-from=- || true"))) as archive:
+            return places + [(f"{host}:/{member.name}", archive.extractfile(member).read()) for member in archive if member.isfile()]
