@@ -1,9 +1,9 @@
 ---
 # The master with PostgreSQL beside it, a standby, a plain server, and a spare host that is added, removed, and later replaces another one.
 platforms:
-  - {name: m1, release: trixie, layers: [postgresql], groups: [sso_servers, sso_master, sso_database]}
-  - {name: m2, release: trixie, groups: [sso_servers, sso_standbys]}
-  - {name: s1, release: bookworm, groups: [sso_servers]}
+  - {name: m1, release: trixie, layers: [postgresql, ssod], groups: [sso_servers, sso_master, sso_database]}
+  - {name: m2, release: trixie, layers: [ssod], groups: [sso_servers, sso_standbys]}
+  - {name: s1, release: bookworm, layers: [ssod], groups: [sso_servers]}
   - {name: s2, release: trixie, groups: [spare]}
 provisioner:
   inventory:
