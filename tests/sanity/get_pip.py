@@ -1,10 +1,10 @@
-"""ansible-test runs this file instead of a pip bootstrap from the web. It installs the pip that comes with Python."""
+"""ansible-test runs this file instead of a pip bootstrap from the web. It installs pip with the pip of the development tools."""
 
 from __future__ import annotations
 
 import subprocess
 import sys
 
-subprocess.check_call([sys.executable, "-m", "ensurepip", "--upgrade", "--default-pip"])
 wanted = [word for word in sys.argv[1:] if word not in ("--no-setuptools", "--no-wheel")]
-sys.exit(subprocess.call([sys.executable, "-m", "pip", "install", *wanted]))
+# ansible-test makes an environment for each of its tests. To compile all of pip in each one would take longer than most tests.
+sys.exit(subprocess.call(["pip", "--python", sys.executable, "install", "--no-compile", *wanted]))
