@@ -9,12 +9,12 @@ from __future__ import annotations
 import json
 import time
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 
 import incidents
 from events import Listener, refuses_clusters
 from probes import Probes
-from story import PROJECT, Environment, promise, say, wait_for, write_report
+from story import PROJECT, Environment, PromiseBroken, promise, read_answer, say, wait_for, write_report
 
 env = Environment("mol-monitoring", PROJECT / "inventories" / "standby" / "groups.yml")
 PROMETHEUS = "http://127.0.0.1:9090/api/v1"
@@ -25,9 +25,13 @@ ALERTMANAGER = "http://127.0.0.1:9093/api/v2"
 
 
 def ask(url: str) -> Any:
-    """The answer to a request from the monitoring host."""
-    program = "import sys, urllib.request; sys.stdout.buffer.write(urllib.request.urlopen(sys.argv[1]).read())"
-    return json.loads(env.ssh("db1", f"python3 -c '{program}' '{url}'"))
+    """The answer to a request from the monitoring host. bash sends it, because Python would need 0.1 s to start."""
+    parts = urlsplit(url)
+    request = f"GET {parts.path}?{parts.query} HTTP/1.0\r\n\r\n".encode()
+    status, document = read_answer(env.ssh_bytes("db1", f"exec 3<>/dev/tcp/{parts.hostname}/{parts.port} && cat >&3 && cat <&3", stdin=request))
+    if status != 200:
+        raise PromiseBroken(f"{url}: {status} {document}")
+    return document
 
 
 def alerts() -> dict[str, Any]:

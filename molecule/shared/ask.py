@@ -1,29 +1,18 @@
-"""Sends one request to ssod over its unix socket, as the calling user. Reads the body from standard input and prints the answer as one JSON
-line.
+"""Sends one request to ssod over its unix socket, as the calling user. Reads the body from standard input, and prints the answer with its
+headers. Scenarios start this program thousands of times, so it does not use http.client, whose import takes 0.1 s.
 """
 
-from __future__ import annotations
-
-import http.client
-import json
-import socket
+import _socket
 import sys
 
-
-class Connection(http.client.HTTPConnection):
-    """HTTP over the unix socket of ssod."""
-
-    def connect(self) -> None:
-        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        self.sock.settimeout(30)
-        self.sock.connect("/run/ssod/ssod.sock")
-
-
 method, path = sys.argv[1:]
-body = sys.stdin.read()
-connection = Connection("localhost")
-connection.request(method, path, body or None, {"Content-Type": "application/json"} if body else {})
-response = connection.getresponse()
-content = response.read().decode()
-is_json = "json" in (response.getheader("Content-Type") or "")
-sys.stdout.write(json.dumps({"status": response.status, "body": json.loads(content) if is_json and content else content}))
+body = sys.stdin.buffer.read()
+lines = [f"{method} {path} HTTP/1.1", "Host: localhost", "Connection: close", f"Content-Length: {len(body)}"]
+if body:
+    lines.append("Content-Type: application/json")
+connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
+connection.settimeout(30)
+connection.connect("/run/ssod/ssod.sock")
+connection.sendall("\r\n".join([*lines, "", ""]).encode() + body)
+while received := connection.recv(65536):
+    sys.stdout.buffer.write(received)

@@ -5,6 +5,8 @@ Each test is a plain program, a scenario's tell.py, which runs on the control no
 
 from __future__ import annotations
 
+import http.client
+import io
 import json
 import os
 import re
@@ -16,6 +18,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from types import SimpleNamespace
 from typing import IO, Any, TypeVar
 
 T = TypeVar("T")
@@ -80,6 +83,18 @@ def wait_for(condition: Callable[[], T], what: str, seconds: float) -> T:
             raise PromiseBroken(f"not within {seconds:.0f} s: {what}")
         # Between two checks. Most of them start programs on hosts, which costs CPU time, so pause for longer than a check takes.
         time.sleep(min(max(0.1, 3 * (ended - began)), 1.0))
+
+
+def read_answer(received: bytes) -> tuple[int, Any]:
+    """The status and the content of an HTTP answer. The content is a document if the answer is JSON, and otherwise a text."""
+    try:
+        answer = http.client.HTTPResponse(SimpleNamespace(makefile=lambda _mode: io.BytesIO(received)))
+        answer.begin()
+        content = answer.read().decode()
+    except (http.client.HTTPException, ConnectionError) as error:
+        raise PromiseBroken(f"the answer is incomplete: {error!r}") from None
+    is_json = "json" in answer.getheader("Content-Type", "")
+    return answer.status, json.loads(content) if is_json and content else content
 
 
 class Run:
@@ -250,10 +265,8 @@ class Environment:
 
     def ask(self, host: str, method: str, path: str, body: object = None, *, user: str = "root") -> tuple[int, Any]:
         """Send a request to a host's ssod over its unix socket, as a Unix user. Returns (status, document)."""
-        curl = f"setpriv --reuid {user} --regid {user} --init-groups python3 /usr/local/lib/ask.py {method} {shlex.quote(path)}"
-        out = self.ssh(host, curl, stdin=json.dumps(body).encode() if body is not None else b"")
-        answer = json.loads(out)
-        return answer["status"], answer["body"]
+        command = f"setpriv --reuid {user} --regid {user} --init-groups python3 -I -S /usr/local/lib/ask.py {method} {shlex.quote(path)}"
+        return read_answer(self.ssh_bytes(host, command, stdin=json.dumps(body).encode() if body is not None else b""))
 
     def must_ask(self, host: str, method: str, path: str, body: object = None, *, user: str = "root") -> Any:
         """Send a request, and stop unless the answer is 200."""
