@@ -15,8 +15,7 @@ ansible:
   env:
     # create.yml links this checkout there, so that holdfast.sso.* is what is being edited.
     ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_PROJECT_DIRECTORY}/collections
-    ANSIBLE_CALLBACK_PLUGINS: ${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/callback
-    ANSIBLE_CALLBACKS_ENABLED: keep_modules,keep_templates,lighter_forks
+    PYTHONPATH: ${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/fast_ansible
   cfg:
     defaults:
       forks: 10

@@ -10,6 +10,9 @@ platforms:
     release: trixie
 driver:
   warm: false  # here, Ansible's modules run exactly as on a user's hosts
+ansible:
+  env:
+    PYTHONPATH: ""  # and Ansible runs exactly as on a user's control node
 provisioner:
   inventory:
     links:

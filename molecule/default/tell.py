@@ -29,7 +29,7 @@ def revealed() -> str:
     return str(env.must_ask(HOST, "GET", "/v1/applications/sftp-receive/config/orders-in?reveal=true")["properties"]["password"])
 
 
-env = Environment("mol-default", PROJECT / "inventories" / "embedded" / "groups.yml")
+env = Environment("mol-default", PROJECT / "inventories" / "embedded" / "groups.yml", fast=False)
 Probes(env, [HOST]).equip(HOST)
 
 with Watch(env) as watch:

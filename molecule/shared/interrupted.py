@@ -32,7 +32,8 @@ class Interrupted(Environment):
 
     def _env(self) -> dict[str, str]:
         return super()._env() | {
-            "ANSIBLE_CALLBACKS_ENABLED": "interrupt,keep_modules,keep_templates,lighter_forks",
+            "ANSIBLE_CALLBACK_PLUGINS": str(HERE / "callback"),
+            "ANSIBLE_CALLBACKS_ENABLED": "interrupt",
             "HOLDFAST_INTERRUPTED": str(self.boundaries),
         }
 

@@ -126,8 +126,9 @@ class Run:
 class Environment:
     """One environment of test hosts, and the inventory that its playbooks use."""
 
-    def __init__(self, name: str, *inventories: Path, say_tasks: bool = False, configured: bool = True) -> None:
+    def __init__(self, name: str, *inventories: Path, say_tasks: bool = False, configured: bool = True, fast: bool = True) -> None:
         self.name = name
+        self._fast = fast  # whether playbooks run with the changes in fast_ansible/
         # Use the settings of this checkout, or none at all, as for a user who has configured nothing.
         self._settings = PROJECT / "ansible.cfg" if configured else Path(__file__).with_name("nothing.cfg")
         self._say_tasks = say_tasks
@@ -163,11 +164,10 @@ class Environment:
         return kept | {
             "ANSIBLE_CONFIG": str(self._settings),
             "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
-            "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).with_name("callback")),
-            "ANSIBLE_CALLBACKS_ENABLED": "keep_modules,keep_templates,lighter_forks",
             "ANSIBLE_NOCOLOR": "1",
             # ansible-rulebook looks for ansible-playbook in PATH.
             "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+            "PYTHONPATH": str(Path(__file__).with_name("fast_ansible")) if self._fast else "",
             "PYTHONUNBUFFERED": "1",
         }
 

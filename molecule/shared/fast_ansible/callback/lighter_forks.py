@@ -24,11 +24,8 @@ class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
     CALLBACK_NAME = "lighter_forks"
-    CALLBACK_NEEDS_ENABLED = True
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         # The first use of a filter or test from Ansible or from this collection loads all the others there.
         Templar().template(trust_as_template("{{ '/' | holdfast.sso.full_path | default('') is match('/') }}"))
-        gc.collect()
         gc.freeze()
-        gc.set_threshold(50_000, 50, 50)
