@@ -152,6 +152,7 @@ class Network:
         self.old: set[str] = set()  # hosts with an earlier version
         self.in_vain = asyncio.Event()  # set when a host waits for one that does not answer
         self.fetches: list[str] = []
+        self.waits: list[float] = []  # how long each fetch asked the master to wait; this network never waits
         self.answer: Fetched | None = None
 
     async def fetch(self, asking: str, master: ServerRecord, etag: str | None) -> Fetched:
@@ -196,6 +197,7 @@ class Line:
         self._name = name
 
     async def fetch(self, master: ServerRecord, etag: str | None, wait: float) -> Fetched:
+        self._network.waits.append(wait)
         return await self._network.fetch(self._name, master, etag)
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:

@@ -10,7 +10,7 @@ from functools import partial
 import pytest
 from hosts import ADMIN, APP, World
 from keys import keyring_of, secret
-from sqlalchemy import event
+from sqlalchemy import event, text
 
 from ssod.core.keyring import Keyring
 from ssod.core.silence import REPORT_SECONDS
@@ -278,6 +278,27 @@ def test_altered_sealed_copy_is_reported_and_not_used(run: Run) -> None:
         await again.membership.sealing.open()
         assert again.node.keyring is None
         assert "does not open with this host's sealing key" in again.warnings[0]
+
+    run(story)
+
+
+@pytest.mark.parametrize("how", ["another secret", "an altered canary"])
+def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_canaries(run: Run, how: str) -> None:
+    """The server has read the database before it opens the copy. The copy is undamaged, and names the right environment."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        environment = m1.environment.read()
+        if how == "another secret":
+            m2.sealed.write(Keyring(environment.id, 1, secret(9), backed_up=True))
+        else:
+            (canary,) = environment.canaries.values()
+            with m1.database.transaction() as connection:
+                connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
+        m2.node.adopt(None)
+        await m2.membership.observe()
+        assert m2.kept() is not None
+        assert m2.node.keyring is None
 
     run(story)
 

@@ -9,10 +9,10 @@ from datetime import UTC, datetime
 import pytest
 from keys import secret
 from plans import planned
-from sqlalchemy import text
+from sqlalchemy import insert, text
 
 from ssod.errors import VersionConflict
-from ssod.storage.applications import ApplicationRepository
+from ssod.storage.applications import ApplicationRepository, StaleKey
 from ssod.storage.mappings import MappingRepository
 from ssod.storage.records import (
     Application,
@@ -25,6 +25,7 @@ from ssod.storage.records import (
     UnitCredential,
 )
 from ssod.storage.repository import Database, EnvironmentRepository
+from ssod.storage.schema import master_key
 from ssod.storage.store_pages import PAGE_BYTES, Cursor, StorePages
 from ssod.storage.whole_store import OwnedMapping, Rows, StoreRepository
 
@@ -87,6 +88,22 @@ def filled(database: Database, envelope: bytes = b"e") -> Rows:
     rows.roles["sso_auditor"] = frozenset({"user:eve"})
     store.add(rows, KEY, NOW, [])
     return rows._replace(applications=sorted(rows.applications))
+
+
+def test_entries_are_refused_unless_their_key_is_current(database: Database) -> None:
+    """The master secret was changed after the values were encrypted. Nothing is added."""
+    filled(database)
+    store, coming = StoreRepository(database), secret(2).id
+    rows = Rows([], {}, [ConfigRecord("c1", "new", 1, NOW, {"a": b"e"})], [], [])
+    judged_by = store.existing(rows).applications
+    with database.transaction() as connection:
+        connection.execute(insert(master_key).values(key_id=coming, canary=b"canary", created_at=NOW))
+        connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": coming})
+    with pytest.raises(StaleKey):
+        store.add(rows, KEY, NOW, judged_by)
+    assert store.existing(rows).configs == []
+    store.add(rows, coming, NOW, judged_by)
+    assert store.existing(rows).configs == rows.configs
 
 
 @pytest.mark.parametrize("limit", [1, 4, 5, 100])
