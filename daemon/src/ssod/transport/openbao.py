@@ -140,8 +140,8 @@ class Apis:
     def _app(self, path: str, headers: Headers) -> App:
         if _ROOTS.match(path):
             return self._own if self._own.has(path) else self._openbao
-        # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would think that the
-        # secret does not exist, and continue without it.
+        # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would think
+        # that the secret does not exist, and continue without it.
         is_other_engine = not self._own.has_below(path) and any(name in MARKS for name, _ in headers)
         return self._openbao if is_other_engine else self._own
 
