@@ -113,13 +113,16 @@ def test_master_started_without_the_database_resumes_when_it_is_back(ready: Flee
     postgres.stop()
     try:
         m1.start()
-        assert m1.call("GET", "/v1/health")[0] == 200
-        assert m1.status()["mastership"] == "passive"
+        assert m1.status()["mastership"] == "passive" and m1.status()["key_id"] is not None
         # The database says who may use the application. As long as the server has never read that, it gives nobody access.
         assert m1.refused("POST", "/v1/decrypt", body)["type"] == "database-unavailable"
+        code, health = m1.call("GET", "/v1/health")
+        assert (code, m1.status()["can_decrypt"]) == (503, False)
+        assert "has not yet read who may use the applications" in health["sentence"]
     finally:
         postgres.start()
     wait_for(lambda: m1.status()["mastership"] == "active", "m1 is the master again")
+    assert m1.call("GET", "/v1/health")[0] == 200
     assert m1.decrypt(ciphertext) == b"value"
     # A detached server asks the master once when a request comes in. So encryption works again at once, and not only after the next
     # regular check.

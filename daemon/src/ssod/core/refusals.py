@@ -135,6 +135,12 @@ def refused_by_database(state: State) -> str | None:
     return f"REMOVED: the SSO database refuses this server's certificate as revoked; {RETURN}"
 
 
+def lacks_applications(attachment: Attachment, state: State) -> str:
+    """The health of a server that has a keyring, but has not reached the database since its start."""
+    unknown = "this server has not yet read who may use the applications"
+    return f"{attachment}: {state.database_lost}; {unknown}, so it cannot encrypt or decrypt"
+
+
 def _encrypting_on(state: State, now: Instant) -> str:
     if awaits_successor(state, now.monotonic):
         return f"detached: {state.reason}; decrypting and encrypting, as another master is about to follow"

@@ -118,6 +118,7 @@ class Daemon:
         certificate = self._certificate = OwnCertificate(self._node, config.tls, CertificateRepository(self._database), self._disk)
         standing = StandingRepository(self._database)
         self._authority = Authority(standing, self._offload, config.grants)
+        self._node.has_read_applications = self._authority.has_read
         self._peers = HttpPeers(lambda: certificate.loaded.client, self._authority.refuse_revoked, certificate.client_problem)
         self._membership = Membership(
             self._node,

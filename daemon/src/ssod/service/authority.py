@@ -115,6 +115,10 @@ class Authority:
         if self._known is None:
             await self.reload()
 
+    def has_read(self) -> bool:
+        """Whether this server has read the applications since its start."""
+        return self._known is not None
+
     def known(self, name: str) -> Application | None:
         return self._known.get(name) if self._known is not None else None
 

@@ -68,6 +68,7 @@ class Node:
         self.expiring_authority: str | None = None
         # If this server was removed from the environment: the message that says so.
         self.removed: str | None = None
+        self.has_read_applications: Callable[[], bool] = lambda: True
 
     def stop(self) -> None:
         """Answer all waiting requests, and let no request wait from now on."""
@@ -226,12 +227,17 @@ class Node:
         return self.trouble is not None and self.trouble.refuses
 
     @property
+    def _lacks_applications(self) -> bool:
+        """Whether this server cannot find out who may use an application. It then refuses every request for one."""
+        return self.state.database_lost is not None and not self.has_read_applications()
+
+    @property
     def can_encrypt(self) -> bool:
-        return self._encrypt_refusal() is None and not self.is_unaudited
+        return self._encrypt_refusal() is None and self.can_decrypt
 
     @property
     def can_decrypt(self) -> bool:
-        return self.keyring is not None and not self.is_unaudited
+        return self.keyring is not None and not self.is_unaudited and not self._lacks_applications
 
     @property
     def key_id(self) -> str | None:
@@ -248,6 +254,8 @@ class Node:
 
     def sentence(self) -> str:
         said = refusals.sentence(self.state, self.keyring, self.clock.now(), self._encrypt_refusal(), self.borrowed_until)
+        if self.keyring is not None and self._lacks_applications:
+            said = refusals.lacks_applications(self.attachment, self.state)
         trouble = self.trouble
         if trouble is not None:
             said = refusals.refuses_all(self.attachment, trouble) if trouble.refuses else f"{said}; {trouble.what}"
