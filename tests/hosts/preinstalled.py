@@ -10,7 +10,7 @@ import sys
 from functools import cache
 from pathlib import Path
 
-from .system import run
+from .system import lock, run
 
 LAYER = "ssod"
 PYTHONS = {"trixie": "3.13", "bookworm": "3.11"}
@@ -43,6 +43,7 @@ def nspawn(release: str) -> tuple[list[str], list[str]]:
 def _wheelhouse(release: str) -> dict[str, str]:
     """The same wheelhouse that the role builds, in the same cache."""
     script = [sys.executable, str(PROJECT / "scripts" / "wheelhouse"), "--cache", "~/.cache/holdfast/wheelhouse"]
-    done = run([*script, "--python", PYTHONS[release], "--architecture", platform.machine()])
+    with lock("wheelhouse", "it builds the wheelhouse"):
+        done = run([*script, "--python", PYTHONS[release], "--architecture", platform.machine()])
     found: dict[str, str] = json.loads(done.stdout)
     return found
