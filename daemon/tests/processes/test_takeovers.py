@@ -55,7 +55,7 @@ def would_take_over(server: Server) -> list[str]:
 
 
 def master_seen_by(server: Server) -> tuple[str | None, int]:
-    environment = server.ok("GET", "/v1/status")["environment"]
+    environment = wait_for(lambda: server.ok("GET", "/v1/status")["environment"], f"{server.name} reads the database")
     return environment["master"], environment["epoch"]
 
 
