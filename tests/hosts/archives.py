@@ -1,4 +1,4 @@
-"""Caches the bytecode of modules in zip archives. disks.py installs this file on test hosts only, so it imports nothing from this
+"""Caches the bytecode of modules in zip archives. disks.py installs this file on test hosts, so it imports nothing from this
 repository.
 
 Ansible sends each module and its imports as an archive, and Python compiles them again each time. That is a third of the time that a task

@@ -14,3 +14,10 @@ if sys.orig_argv[1:4] == ["-m", "ansible", "playbook"] or os.path.basename(sys.a
     # These plugins make the other changes, after Ansible has read its settings and the playbook.
     folders = (os.path.join(os.path.dirname(__file__), "callback"), os.environ.get("ANSIBLE_CALLBACK_PLUGINS"))
     os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.pathsep.join(filter(None, folders))
+elif sys.argv[0] == "" or os.path.basename(sys.argv[0]).startswith("AnsiballZ_"):
+    # A module runs on the control node. Keep its bytecode, as the test hosts do.
+    sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "..", "tests", "hosts"))
+    import archives
+
+    del sys.path[0]
+    archives.KEPT = os.path.expanduser("~/.cache/holdfast/archives")
