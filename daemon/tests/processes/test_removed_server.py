@@ -126,7 +126,8 @@ def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, po
         m2.start()
         status, document = m2.call("GET", "/v1/revocations", files=boss)
         assert (status, document["type"]) == (503, "urn:holdfast:problem:database-unavailable")
-        assert m2.call("GET", "/v1/health", files=boss)[0] == 200
+        status, document = m2.call("GET", "/v1/health", files=boss)
+        assert status == 503 and "has not yet read who may use the applications" in document["sentence"]
     finally:
         postgres.start()
     wait_for(lambda: refused(m2, s2.files), "m2 refuses s2 again", 30)

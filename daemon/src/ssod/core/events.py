@@ -74,8 +74,8 @@ KINDS = {
     NO_KEYRING: Kind(
         Severity.CRITICAL,
         60,
-        "{server} of {environment} holds no keyring: it can decrypt nothing",
-        "It was started while it could not reach a master, and it has no copy of the keyring on its disk.",
+        "{server} of {environment} can decrypt nothing",
+        "Since its start, it has not reached the SSO database. Or it has not reached a master, and has no keyring on its disk.",
         "server-detached",
     ),
     AUDIT_UNAVAILABLE: Kind(
