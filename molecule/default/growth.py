@@ -14,7 +14,7 @@ def grow(env: Environment, host: str) -> None:
     """Give the environment a database host. The server's old data must be removed by hand, with the commands from docs/removal.md."""
     groups = env.state / "grown.yml"
     groups.write_text(GROUPS, encoding="utf-8")
-    grown = Environment(env.name, PROJECT / "inventories" / "standby" / "groups.yml", groups, fast=False)
+    grown = Environment(env.name, PROJECT / "inventories" / "standby" / "groups.yml", groups)
     refused = grown.playbook("holdfast.sso.site")
     promise(refused.code != 0 and "has an environment already" in refused.output, "site.yml refuses to create a second environment")
     promise(refused.changed == 0, f"it changes nothing then: {refused.changes}")

@@ -101,23 +101,23 @@ first(f"{UP} == {SERVERS}", time.time() + 2 * SCRAPE_SECONDS)
 
 listener = Listener(env)
 refuses_clusters(env)
-env.must("holdfast.sso.site")
 listener.prepare("promote", 5)
 first_epoch = epoch()
 with listener.hearing():
     promise(listener.tell(listener.alert(), certificate=False) != 0, "a message without a certificate of the environment is refused")
-    env.ssh("m1", "systemctl restart ssod")
-    calm("a restart of the master")
-    env.power("cut", "m1")
-    time.sleep(10)  # the length of the fault itself
-    env.power("join", "m1")
-    calm("a network that was gone for 10 s")
+    # This run also connects Alertmanager and the servers to the listener.
     changed = env.state / "changed.yml"
     changed.write_text(json.dumps({"all": {"vars": {"sso_refresh_interval": 50}}}), encoding="utf-8")
     env.inventories.append(changed)
     restarted = [change for change in env.must("holdfast.sso.site").changes if ": Restart ssod on " in change]
     promise(len(restarted) == SERVERS, f"site.yml restarts all servers, as an upgrade does: {restarted}")
     calm("a rolling restart")
+    env.ssh("m1", "systemctl restart ssod")
+    calm("a restart of the master")
+    env.power("cut", "m1")
+    time.sleep(10)  # the length of the fault itself
+    env.power("join", "m1")
+    calm("a network that was gone for 10 s")
     listener.tell(listener.alert())
     wait_for(lambda: listener.answered() == 1, "the playbook runs for a false alert", 60)
     promise("nothing is done" in listener.words() and epoch() == first_epoch, "it changes nothing, because the master is active")

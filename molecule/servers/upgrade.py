@@ -36,6 +36,7 @@ class Upgrade:
             latest = later.next(Path(directory, "latest"), tolerates_this=False)
 
             say(f"{this.version} is upgraded to {later.version}, with one migration more")
+            self._half_install(later, self._servers[:1])
             forward = self._site(later)
             promise(self._revision() == later.revision, f"the SSO database has schema {later.revision}")
 
@@ -47,6 +48,7 @@ class Upgrade:
             promise(all(each == wanted for each in installed.values()), "the newer version stays installed for the next upgrade")
 
             say(f"{latest.version}, whose schema does not work with the running servers")
+            self._half_install(latest, self._servers)
             before = self._state()
             with env.playbooks_of(latest.collections):
                 refused = env.playbook(SITE)
@@ -72,6 +74,14 @@ class Upgrade:
             "upgrade_refused_encrypts_elsewhere": len(refused_encrypts),
             "upgrade_longest_pause_of_encryption_seconds": round(max(seen.longest_pause(host, began) for host in self._servers if host != master), 2),
         }
+
+    def _half_install(self, release: releases.Release, hosts: list[str]) -> None:
+        """Leave an incomplete installation of a release: it has the dependencies, but another ssod. site.yml must complete it, which takes
+        much less time than a whole installation.
+        """
+        target = f"/opt/ssod/{release.version}"
+        for host in hosts:
+            self._env.ssh(host, f"cp -aH /opt/ssod/current {target} && rm {target}/.wheelhouse")
 
     def _site(self, release: releases.Release) -> Run:
         """Run the release's site.yml. Check that every server runs the release, and was restarted once and in order."""

@@ -81,6 +81,7 @@ def fault(name: str, old: str, new: str, break_it: Any, mend: Any, *, broken: bo
     mend(old)
     wait_for(lambda: server(old)["mastership"] == "passive" and server(old)["master"] == new, f"{old} follows {new}", 60)
     site = env.must("holdfast.sso.site")
+    promise(site.changed == 0, f"a second site.yml changes nothing, even after a promotion {site.changes}")
     wait_for(settled, f"{old} is a standby again", 30)
     promise(server(old)["sealed_key_id"] == server(new)["key_id"], f"{old} keeps a current sealed copy again")
 
@@ -90,7 +91,7 @@ def fault(name: str, old: str, new: str, break_it: Any, mend: Any, *, broken: bo
     figures |= {
         "promote_seconds": round(encrypted - promotion.started, 2),
         "activation_to_last_attached_seconds": round(encrypted - seen.first_claim(new, promotion.started), 2),
-        "site_afterwards_changed": site.changed,
+        "site_afterwards_seconds": round(site.seconds, 1),
     }
     say(f"  {figures}")
     return figures
@@ -196,8 +197,6 @@ def wait_until_up(host: str) -> None:
 
 
 with Watch(env) as watch:
-    second = env.must("holdfast.sso.site")
-    promise(second.changed == 0, f"a second site.yml changes nothing {second.changes}")
     probes.start()
     began_all = time.time()
 
@@ -247,8 +246,6 @@ write_report(
             "promote_seconds": max(run["promote_seconds"] for run in promoted),
             "activation_to_last_attached_seconds": max(run["activation_to_last_attached_seconds"] for run in promoted),
             "refusal_seen_after_seconds": max(run["refusal_seen_after_seconds"] for run in promoted),
-            "site_second_run_changed": second.changed,
-            "site_second_run_seconds": round(second.seconds, 1),
             "leaks": len(leaked),
         },
         "promoted": promoted,

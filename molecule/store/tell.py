@@ -301,8 +301,6 @@ with Watch(env) as watch:
     equip()
     for host in SERVERS:
         env.ssh(host, "cat > /usr/local/lib/ask.py", stdin=(HERE.parent / "shared" / "ask.py").read_bytes())
-    second = env.must("holdfast.sso.site")
-    promise(second.changed == 0, f"a second site.yml changes nothing {second.changes}")
     declared()
     everybody_asks_everything()
     every_way_in()
@@ -323,7 +321,6 @@ write_report(
         "hosts": {host: env.ssh(host, ". /etc/os-release; printf %s $VERSION_CODENAME") for host in [*SERVERS, "db1"]},
         "figures": figures
         | {
-            "site_second_run_changed": second.changed,
             "seconds": round(time.time() - began),
             "leaks": len(leaked),
         },
