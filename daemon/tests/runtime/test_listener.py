@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from pathlib import Path
 from typing import cast
 
 from ssod.errors import DatabaseUnavailable
-from ssod.runtime.listener import Listener
+from ssod.runtime.listener import LISTEN_PAUSE, Listener
 from ssod.service.authority import Authority
 from ssod.service.feed import Feed
 from ssod.service.offload import Offload
 from ssod.storage.changes import Change
+from ssod.storage.engine import connect
 from ssod.storage.repository import Database
 
 
@@ -71,6 +73,25 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
             listener._take([Change("application", "b")])
             await listener.keep_authority()
         assert reads.done == [{"a", "c"}, set(), None, None]
+        listener.close()
+
+    asyncio.run(story())
+
+
+def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path: Path) -> None:
+    """Each attempt would take CPU time from a database that is recovering."""
+
+    async def story() -> None:
+        database = Database(connect(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
+        reads = cast("Authority", Reads([DatabaseUnavailable("gone")]))
+        listener = Listener(database, Feed(lambda: "a"), reads, Offload(1), lambda _: None)
+        listener.note_database(reachable=False)
+        listener.read_anew()
+        attempts = [asyncio.create_task(listener.once()), asyncio.create_task(listener.keep_authority())]
+        ended, _ = await asyncio.wait(attempts, timeout=2 * LISTEN_PAUSE)
+        assert not ended
+        listener.note_database(reachable=True)
+        await asyncio.wait_for(asyncio.gather(*attempts), 10)
         listener.close()
 
     asyncio.run(story())

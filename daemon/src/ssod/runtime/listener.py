@@ -15,7 +15,7 @@ from ssod.storage.changes import Announced, Change
 from ssod.storage.lines import LOOK_PAUSE, Line, LineLost, open_line
 from ssod.storage.repository import Database
 
-# While the database is lost, try to connect again after this time (seconds).
+# After an error of the database, wait at least this long before the next attempt (seconds).
 LISTEN_PAUSE = 0.5
 
 # After a change of one of these kinds, access rights must be read again.
@@ -40,6 +40,8 @@ class Listener:
         # Set when the master, its secrets or the enrolled servers may have changed. The watcher (runtime/loops.py) then reads the
         # database.
         self.environment = asyncio.Event()
+        self._reachable = asyncio.Event()
+        self._reachable.set()
 
     @property
     def hears(self) -> bool:
@@ -59,11 +61,25 @@ class Listener:
     def close(self) -> None:
         self._offload.close()
 
+    def note_database(self, *, reachable: bool) -> None:
+        """The watcher calls this after each of its reads."""
+        if reachable:
+            self._reachable.set()
+        else:
+            self._reachable.clear()
+
+    async def _pause(self) -> None:
+        """Wait before the next attempt. While the database is lost, only the watcher tries to connect, because each attempt takes CPU
+        time from a database that is recovering.
+        """
+        await asyncio.sleep(LISTEN_PAUSE)
+        await self._reachable.wait()
+
     async def once(self) -> None:
         try:
             line = await self._offload(open_line, self._database)
         except DatabaseUnavailable:
-            await asyncio.sleep(LISTEN_PAUSE)
+            await self._pause()
             return
         self._line = line
         self._lost.clear()
@@ -156,6 +172,6 @@ class Listener:
             self._outdate(changed)  # try again soon, because somebody may have lost a role
             if not isinstance(error, DatabaseUnavailable):
                 raise
-            await asyncio.sleep(LISTEN_PAUSE)
+            await self._pause()
             return
         self._feed.wake()

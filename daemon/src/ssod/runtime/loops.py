@@ -213,7 +213,9 @@ class Watcher:
     async def once(self) -> None:
         node = self._membership.node
         self._listener.environment.clear()
-        if await self._look() and not self._listener.hears:
+        reachable = await self._look()
+        self._listener.note_database(reachable=reachable)
+        if reachable and not self._listener.hears:
             with suppress(DatabaseUnavailable):  # the next read reports it
                 await self._authority.reload()
         self._follower.retarget()
