@@ -1,5 +1,5 @@
 """Creates an external CA with an intermediate CA. `authority.py DIRECTORY NAME=ADDRESS...` writes
-DIRECTORY/NAME/{host.pem,host.key,ca.pem}.
+DIRECTORY/NAME/{host.pem,host.key,ca.pem} for each host, and for the program of each person in operations.py.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+from operations import EVERYBODY
 
 
 class Authority:
@@ -51,27 +52,39 @@ def _host(name: str, address: str, signer: Authority) -> tuple[ec.EllipticCurveP
     return key, _sign(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]), key, signer, [(names, False), (usages, False)])
 
 
+def _program(name: str, signer: Authority) -> tuple[ec.EllipticCurvePrivateKey, x509.Certificate]:
+    key = ec.generate_private_key(ec.SECP256R1())
+    extensions = [x509.SubjectAlternativeName([x509.DNSName(name)]), x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])]
+    return key, _sign(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]), key, signer, [(each, False) for each in extensions])
+
+
 def _pem(*certificates: x509.Certificate) -> bytes:
     return b"".join(certificate.public_bytes(serialization.Encoding.PEM) for certificate in certificates)
 
 
+def _write(at: Path, key: ec.EllipticCurvePrivateKey, shown: list[x509.Certificate], trusted: list[x509.Certificate]) -> None:
+    at.mkdir(parents=True, mode=0o700)
+    (at / "host.pem").write_bytes(_pem(*shown))
+    (at / "ca.pem").write_bytes(_pem(*trusted))
+    (at / "host.key").touch(mode=0o600)
+    (at / "host.key").write_bytes(key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()))
+
+
 def main(directory: Path, hosts: dict[str, str]) -> None:
-    """Write the files of all hosts. The intermediate CA is in host.pem for the first host, in ca.pem for the second, and so on in turn,
-    because users have files of both kinds.
+    """Write all files. The intermediate CA is in host.pem for the first host, in ca.pem for the second, and so on in turn, because users
+    have files of both kinds.
     """
     root = Authority("Example Root CA")
     issuing = Authority("Example Issuing CA", root)
     for number, (name, address) in enumerate(hosts.items()):
         key, certificate = _host(name, address, issuing)
-        at = directory / name
-        at.mkdir(parents=True, mode=0o700)
-        beside = number % 2 == 0
-        (at / "host.pem").write_bytes(_pem(certificate, issuing.certificate) if beside else _pem(certificate))
-        (at / "ca.pem").write_bytes(_pem(root.certificate) if beside else _pem(root.certificate, issuing.certificate))
-        (at / "host.key").touch(mode=0o600)
-        (at / "host.key").write_bytes(
-            key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-        )
+        if number % 2 == 0:
+            _write(directory / name, key, [certificate, issuing.certificate], [root.certificate])
+        else:
+            _write(directory / name, key, [certificate], [root.certificate, issuing.certificate])
+    for name in EVERYBODY:
+        key, certificate = _program(name, issuing)
+        _write(directory / name, key, [certificate, issuing.certificate], [root.certificate])
 
 
 if __name__ == "__main__":

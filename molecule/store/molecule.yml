@@ -1,12 +1,11 @@
 ---
-# A PostgreSQL host and four SSO servers: the master, a standby, and two plain ones, one of them on Debian 12. Their addresses are IPv6.
+# A PostgreSQL host, the master with a PKCS#11 token, a standby with a TPM2, and a plain SSO server on Debian 12. Their addresses are IPv6.
 # Their certificates come from an external intermediate CA.
 platforms:
   - {name: db1, ipv6: true, release: trixie, layers: [postgresql], groups: [sso_database]}
-  - {name: m1, ipv6: true, release: trixie, layers: [ssod], groups: [sso_servers, sso_master]}
-  - {name: m2, ipv6: true, release: trixie, layers: [ssod], groups: [sso_servers, sso_standbys]}
-  - {name: s1, ipv6: true, release: trixie, layers: [ssod], groups: [sso_servers]}
-  - {name: s2, ipv6: true, release: bookworm, layers: [ssod], groups: [sso_servers]}
+  - {name: m1, ipv6: true, release: trixie, layers: [tokens, ssod], groups: [sso_servers, sso_master]}
+  - {name: m2, ipv6: true, release: trixie, layers: [tokens, ssod], groups: [sso_servers, sso_standbys]}
+  - {name: s1, ipv6: true, release: bookworm, layers: [client, ssod], groups: [sso_servers]}
 ansible:
   playbooks:
     converge: converge.yml

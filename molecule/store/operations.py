@@ -18,7 +18,7 @@ PEOPLE = {
     "Application User": "alice",
     "SSO Auditor": "audi",
 }
-STRANGER = "mallory"
+EVERYBODY = [*PEOPLE.values(), "mallory"]  # the last one has no role
 
 Question = tuple[str, str, Any]
 

@@ -1,7 +1,7 @@
-"""Tests the whole store: it is created by playbooks, used through every interface, exported and imported, and a user with each access
-role tries every action.
+"""Tests the rotation of the master secret (rotation.py), and then the whole store. The store is created by playbooks, used through every
+interface, exported and imported. A user with each access role tries every action.
 
-Unix users are real users of the hosts. Programs use certificates of the environment's CA. The values are created for each run, and must not
+Unix users are real users of the hosts. Programs use certificates of an external CA. The values are created for each run, and must not
 appear in any output.
 """
 
@@ -12,26 +12,22 @@ import json
 import secrets
 import shlex
 import subprocess
-import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+import programs
 from leaks import Watch, secrets_of
+from operations import EVERYBODY, Question, allowed, questions
+from original import imported
+from rotation import Rotation
+from sealing import PIN, change, restart_without_the_master
 from story import PROJECT, Environment, promise, say, wait_for, write_report
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-
-from certificates import Programs  # noqa: E402
-from operations import PEOPLE, STRANGER, Question, allowed, questions  # noqa: E402
-from original import imported  # noqa: E402
-from sealing import PIN, change, restart_without_the_master  # noqa: E402
-
 SERVERS = ["m1", "m2", "s1"]
-EVERYBODY = [*PEOPLE.values(), STRANGER]
 STORE = str(HERE / "store.yml")
 SSOCTL = "/opt/ssod/current/bin/ssoctl"
 UNIT = """\
@@ -45,7 +41,7 @@ LoadCredential=sftp-password:/run/ssod/credentials.sock
 ExecStart=/bin/sh -c 'sha256sum < "$CREDENTIALS_DIRECTORY/sftp-password" > /run/transfer.sum'
 """
 
-env = Environment("mol-store", PROJECT / "inventories" / "standby" / "groups.yml")
+env = Environment("mol-store", PROJECT / "inventories" / "standby" / "groups.yml", HERE / "inventory" / "hosts.yml")
 values = {name: f"value-{secrets.token_hex(16)}" for name in ("password", "alice", "program")}
 digests = {name: hashlib.sha256(value.encode()).hexdigest() for name, value in values.items()}
 VALUES, EXPORTED, SOCKET = env.state / "values.json", env.state / "store.yml", env.state / "forwarded.sock"
@@ -112,7 +108,6 @@ def declared() -> None:
 
 def everybody_asks_everything() -> None:
     """Try each action with each role, on both interfaces. The table in docs/access.md says which requests must be refused."""
-    programs = Programs(env, EVERYBODY)
     files = env.must_ask("s1", "GET", "/v1/applications/files")
     value = {"application": "files", "context": "c", "plaintext": "dg=="}
     asked = questions(files, env.must_ask("s1", "POST", "/v1/encrypt", value)["ciphertext"])
@@ -121,7 +116,7 @@ def everybody_asks_everything() -> None:
     wrong, refused = [], 0
     for name in EVERYBODY:
         at_socket = [(status, document) for status, document, _at in ask_each("s1", name, list(asked.values()))]
-        over_tls = programs.ask_each("m2", name, list(asked.values()))
+        over_tls = programs.ask_each(env, "m2", name, list(asked.values()))
         for face, answers in (("socket", at_socket), ("TLS", over_tls)):
             for act, (status, document) in zip(asked, answers, strict=True):
                 was_refused = status == 403 and problem(document) == "forbidden"
@@ -298,9 +293,8 @@ def moved() -> None:
 
 with Watch(env) as watch:
     began = time.time()
+    figures.update(Rotation(env).tell())
     equip()
-    for host in SERVERS:
-        env.ssh(host, "cat > /usr/local/lib/ask.py", stdin=(HERE.parent / "shared" / "ask.py").read_bytes())
     declared()
     everybody_asks_everything()
     every_way_in()
