@@ -13,6 +13,8 @@ driver:
 ansible:
   env:
     PYTHONPATH: ""  # and Ansible runs exactly as on a user's control node
+    # `scripts/test package` sets HOLDFAST_COLLECTIONS to the folder of an installed copy.
+    ANSIBLE_COLLECTIONS_PATH: ${HOLDFAST_COLLECTIONS}:${MOLECULE_PROJECT_DIRECTORY}/collections
 provisioner:
   inventory:
     links:

@@ -1,7 +1,7 @@
 """Makes `ansible-playbook` use less CPU time in tests. Python runs this file at its start if PYTHONPATH names this folder.
 
 The changes replace internals of the locked version of Ansible, and must not change what a playbook does. tests/unit/test_fast_ansible.py
-checks that. The scenario `default` and `scripts/test package` run Ansible without them.
+checks that. The scenario `default` runs Ansible without them until it moves the data to PostgreSQL.
 """
 
 import os
