@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import pwd
+import re
 from collections.abc import Callable, Iterator
 from http.client import HTTPConnection, HTTPException
 from io import BytesIO
@@ -31,6 +32,8 @@ from schemathesis.checks import (
 from schemathesis.config import SchemathesisConfig
 from servers import Fleet, Server
 from urllib3 import HTTPResponse
+
+from ssod.transport.routes.openbao_system import _CODE
 
 REQUESTS = int(os.environ.get("HOLDFAST_SCHEMATHESIS_REQUESTS", "2000"))
 EXAMPLES = 10  # for one operation, before the next one is tested
@@ -145,11 +148,17 @@ def written_as_integers(value: Any) -> Any:
     return int(value) if isinstance(value, float) and value.is_integer() else value
 
 
+def with_described_status(case: Case) -> Case:
+    """A caller can choose the status code of one answer. Replace each valid choice by a code that is described."""
+    for name in case.query.keys() & {"activecode", "sealedcode"}:
+        if re.fullmatch(_CODE, str(case.query[name])):
+            case.query[name] = "503"
+    return case
+
+
 def made_right(case: Case) -> Case:
     case.body = written_as_integers(case.body)
-    # A caller can choose the status code of this answer. Use one that is described.
-    case.query.update(dict.fromkeys(case.query.keys() & {"activecode", "sealedcode"}, "503"))
-    return made_quick(case)
+    return case
 
 
 @st.composite
@@ -169,7 +178,7 @@ def known(draw: st.DrawFn, cases: st.SearchStrategy[Case]) -> Case:
 
 def cases_of(operation: Any) -> st.SearchStrategy[Case]:
     right = operation.as_strategy(GenerationMode.POSITIVE).map(made_right)
-    return right | known(right) | operation.as_strategy(GenerationMode.NEGATIVE).map(made_quick)
+    return (right | known(right) | operation.as_strategy(GenerationMode.NEGATIVE)).map(made_quick).map(with_described_status)
 
 
 @pytest.fixture(params=CALLERS)
