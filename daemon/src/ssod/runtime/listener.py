@@ -69,8 +69,8 @@ class Listener:
             self._reachable.clear()
 
     async def _pause(self) -> None:
-        """Wait before the next attempt. While the database is lost, only the watcher tries to connect, because each attempt takes CPU
-        time from a database that is recovering.
+        """Wait before the next attempt. While the database is lost, only the watcher tries to connect, because each attempt takes
+        CPU time from a database that is recovering.
         """
         await asyncio.sleep(LISTEN_PAUSE)
         await self._reachable.wait()
