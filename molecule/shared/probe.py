@@ -11,9 +11,9 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import http.client
 import json
 import os
+import re
 import socket
 import sys
 import threading
@@ -24,36 +24,43 @@ SOCKET = "/run/ssod/ssod.sock"
 TIMEOUT = 5.0
 
 
-class Connection(http.client.HTTPConnection):
-    """HTTP over the unix socket of ssod."""
-
-    def __init__(self) -> None:
-        super().__init__("localhost", timeout=TIMEOUT)
-
-    def connect(self) -> None:
-        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        self.sock.settimeout(TIMEOUT)
-        self.sock.connect(SOCKET)
-
-
 class Asker:
-    """One persistent connection, which is opened again after a failure."""
+    """One persistent connection, which is opened again after a failure. http.client would take as much CPU time as ssod's answer."""
 
     def __init__(self) -> None:
-        self._connection: Connection | None = None
+        self._connection: socket.socket | None = None
 
     def ask(self, method: str, path: str, body: dict | None = None) -> tuple[int, dict]:
         """Returns (status, document). Without an answer, returns (0, {"type": reason})."""
+        content = b"" if body is None else json.dumps(body).encode()
+        head = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {len(content)}\r\n\r\n"
         try:
-            if self._connection is None:
-                self._connection = Connection()
-            headers = {"Content-Type": "application/json"} if body is not None else {}
-            self._connection.request(method, path, json.dumps(body) if body is not None else None, headers)
-            response = self._connection.getresponse()
-            return response.status, json.loads(response.read())
-        except (OSError, http.client.HTTPException, ValueError) as error:
-            self._connection = None
+            return self._exchange(head.encode() + content)
+        except (OSError, ValueError) as error:
+            self._close()
             return 0, {"type": f"{type(error).__name__}: {error}"}
+
+    def _exchange(self, request: bytes) -> tuple[int, dict]:
+        if self._connection is None:
+            self._connection = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+            self._connection.settimeout(TIMEOUT)
+            self._connection.connect(SOCKET)
+        self._connection.sendall(request)
+        received = b""
+        while chunk := self._connection.recv(65536):
+            received += chunk
+            head, separator, content = received.partition(b"\r\n\r\n")
+            head = head.lower()
+            if separator and (length := re.search(rb"\r\ncontent-length: (\d+)", head)) and len(content) >= int(length[1]):
+                if b"\r\nconnection: close" in head:
+                    self._close()
+                return int(head.split()[1]), json.loads(content)
+        raise ConnectionError("ssod closed the connection before its answer was complete")
+
+    def _close(self) -> None:
+        if self._connection is not None:
+            self._connection.close()
+            self._connection = None
 
 
 class Probe:

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import shlex
+import socket
 import subprocess
 import sys
 import time
@@ -25,6 +26,7 @@ T = TypeVar("T")
 
 PROJECT = Path(__file__).resolve().parent.parent.parent
 TESTHOSTS = PROJECT / "scripts" / "testhosts"
+SSOD_SOCKET = "/run/ssod/ssod.sock"
 SSH_FAILED = 255  # ssh's own exit code if it has no connection
 
 
@@ -35,7 +37,7 @@ class PromiseBroken(Exception):
 def _shared(connection: Path) -> list[str]:
     """Options of ssh for a connection that later commands use too. It ends soon after the last of them, or when its host is lost."""
     options = ["ControlMaster=auto", f"ControlPath={connection}", "ControlPersist=20"]
-    options += ["ConnectTimeout=5", "ServerAliveInterval=2", "ServerAliveCountMax=3"]
+    options += ["ConnectTimeout=5", "ServerAliveInterval=2", "ServerAliveCountMax=3", "StreamLocalBindUnlink=yes"]
     return [word for option in options for word in ("-o", option)]
 
 
@@ -82,7 +84,7 @@ def wait_for(condition: Callable[[], T], what: str, seconds: float) -> T:
         if ended > deadline:
             raise PromiseBroken(f"not within {seconds:.0f} s: {what}")
         # Between two checks. Most of them start programs on hosts, which costs CPU time, so pause for longer than a check takes.
-        time.sleep(min(max(0.1, 3 * (ended - began)), 1.0))
+        time.sleep(min(max(0.25, 5 * (ended - began)), 1.0))
 
 
 def read_answer(received: bytes) -> tuple[int, Any]:
@@ -234,10 +236,15 @@ class Environment:
         """Run one of testhosts' commands off, on, stop, cut and join."""
         subprocess.run([str(TESTHOSTS), verb, self.name, host], check=True, stdout=subprocess.DEVNULL)
         self._connection(host).unlink(missing_ok=True)
+        self._forwarded(host).unlink(missing_ok=True)
 
     def _connection(self, host: str) -> Path:
         """The socket of the connection that all commands on a host share. A new connection for each one costs more than most commands."""
         return self.state / f"{host}.ssh"
+
+    def _forwarded(self, host: str) -> Path:
+        """The socket of the host's ssod, which the shared connection forwards to this machine."""
+        return self.state / f"{host}.ssod"
 
     def ssh(self, host: str, command: str, *, check: bool = True, stdin: bytes | None = None) -> str:
         """Run a shell command on a host as root. Returns its output."""
@@ -249,6 +256,7 @@ class Environment:
         connection = self._connection(host)
         reused = connection.exists()
         ssh = ["ssh", "-F", "/dev/null", "-i", variables["ansible_ssh_private_key_file"], *_shared(connection)]
+        ssh += ["-L", f"{self._forwarded(host)}:{SSOD_SOCKET}"]
         ssh += [*shlex.split(variables["ansible_ssh_common_args"]), f"root@{variables['ansible_host']}", command]
         done = subprocess.run(ssh, input=stdin or b"", capture_output=True, check=False)
         if done.returncode == SSH_FAILED and reused:
@@ -265,8 +273,24 @@ class Environment:
 
     def ask(self, host: str, method: str, path: str, body: object = None, *, user: str = "root") -> tuple[int, Any]:
         """Send a request to a host's ssod over its unix socket, as a Unix user. Returns (status, document)."""
+        if (method, user) == ("GET", "root") and (answer := self._get_forwarded(host, path)):
+            return answer
         command = f"setpriv --reuid {user} --regid {user} --init-groups python3 -I -S /usr/local/lib/ask.py {method} {shlex.quote(path)}"
         return read_answer(self.ssh_bytes(host, command, stdin=json.dumps(body).encode() if body is not None else b""))
+
+    def _get_forwarded(self, host: str, path: str) -> tuple[int, Any] | None:
+        """Ask without starting a process, which saves most of the CPU time. Returns None if there is no answer, or if the answer is 403:
+        the connection has the groups that root had when it was opened.
+        """
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.settimeout(30)
+            try:
+                connection.connect(str(self._forwarded(host)))
+                connection.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode())
+                answer = read_answer(b"".join(iter(lambda: connection.recv(65536), b"")))
+            except (OSError, PromiseBroken):
+                return None
+        return answer if answer[0] != 403 else None
 
     def must_ask(self, host: str, method: str, path: str, body: object = None, *, user: str = "root") -> Any:
         """Send a request, and stop unless the answer is 200."""
