@@ -9,7 +9,7 @@ platforms:
   - {name: m2, release: bookworm, layers: [ssod], groups: [sso_servers, sso_standbys], user: admin}
   # The next two hosts are empty until the environment is recovered to them.
   - {name: elsewhere, release: trixie, groups: [spare], user: admin}
-  - {name: elsewhere-db, release: trixie, layers: [postgresql], groups: [spare], user: admin}
+  - {name: elsewhere-db, release: trixie, layers: [postgresql, ssod], groups: [spare], user: admin}
 provisioner:
   inventory:
     links:

@@ -29,6 +29,11 @@ def fill(env: Environment) -> None:
     env.must_ask("m1", "PUT", "/v1/applications/teams/mappings/group:old-team", account)
 
 
+def use_installed_ssod(env: Environment, host: str) -> None:
+    """Until now, playbooks have installed a temporary ssod on this database host for each proof. Let them use the one in its image."""
+    env.ssh(host, "ln --symbolic /opt/ssod/[0-9]* /opt/ssod/current")
+
+
 def drill(env: Environment, backups: Path) -> dict[str, float]:
     """Create the two files while a standby is off. The drill succeeds with them, and fails if one byte of either file is changed."""
     standby = next(name for name in ("m1", "m2") if env.must_ask(name, "GET", "/v1/status")["server"]["mastership"] != "active")
@@ -38,6 +43,7 @@ def drill(env: Environment, backups: Path) -> dict[str, float]:
     (manifest,) = backups.glob("*/manifest.json")
     known = json.loads(manifest.read_text(encoding="utf-8"))
     promise({known["database"]["file"], known["secret"]["file"]} < {path.name for path in manifest.parent.iterdir()}, "both files are there")
+    use_installed_ssod(env, "db1")
     green = env.must("holdfast.sso.drill", "-vvv")
     report = json.loads(max((backups / "drills").glob("*.json")).read_text(encoding="utf-8"))
     promise(report["ok"] and "GREEN" in green.output, "the drill is green")
@@ -111,6 +117,7 @@ def recover(env: Environment, backups: Path, passphrase: Path, ciphertext: str) 
     promise(cluster.code != 0 and "recover to standby_promotion first" in cluster.output, "a cluster is refused, with what to do instead")
     refused = elsewhere.playbook(RECOVER, *words())
     promise(refused.code != 0 and f"{new} has no group old-team" in refused.output, "a group that the new hosts lack is refused by name")
+    use_installed_ssod(elsewhere, NEW["sso_database"])
     for task in ("Prepare it for the new servers", "Back up the master secret here"):
         killed(elsewhere, task, *words(), *names)
     run = elsewhere.must(RECOVER, *words(), *names)
