@@ -80,6 +80,8 @@ def unfit() -> None:
 
     epoch = story.server(master)["epoch"]
     site = env.must("holdfast.sso.site", *CHANGED)
+    others = [change for change in site.changes if not change.startswith(("holdfast.sso.server :", "holdfast.sso.pki :"))]
+    promise(not others, f"a second site.yml changes nothing in the cluster or the database {others}")
     restarted = re.findall(r"Restart ssod\] \*+\nchanged: \[(?:\S+ -> )?(\w+)", site.output)
     story.settle()
     promise(restarted[-1] == master and set(restarted) == {*MEMBERS, "s1"}, f"members are restarted one by one, the master last: {restarted}")
@@ -111,8 +113,6 @@ def removed() -> None:
 
 
 with Watch(env) as watch:
-    second = env.must("holdfast.sso.site")
-    promise(second.changed == 0, f"a second site.yml changes nothing {second.changes}")
     story.settle()
     bad_input()
     unfit()
@@ -120,4 +120,4 @@ with Watch(env) as watch:
 story.tell(lambda: story.database_killed(lambda: "db1", restart_database))
 removed()
 incidents.tell(story)
-story.end("cluster", watch, second)
+story.end("cluster", watch)

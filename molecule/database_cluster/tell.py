@@ -104,4 +104,4 @@ with Watch(env) as watch:
 
 story.tell(lambda: story.database_killed(story.master), promoted_with_less)
 adopted()
-story.end("database_cluster", watch, second)
+story.end("database_cluster", watch)

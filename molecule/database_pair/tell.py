@@ -126,4 +126,4 @@ for _block in range(3):
     book.run("cluster-two-members", standby)
 book.end()
 story.settle()
-story.end("database_pair", watch, second)
+story.end("database_pair", watch)

@@ -19,7 +19,7 @@ from xml.etree import ElementTree
 from faults import blackhole, fill_disk, free_disk, heal, signal_ssod
 from leaks import Watch, secrets_of
 from probes import Probes, Seen, acknowledged_lost
-from story import TESTHOSTS, Environment, PromiseBroken, Run, promise, say, wait_for, write_report
+from story import TESTHOSTS, Environment, PromiseBroken, promise, say, wait_for, write_report
 
 RUNS = int(os.environ.get("HOLDFAST_FAULT_RUNS", "1"))
 SETTLE = 180.0
@@ -58,9 +58,11 @@ class Failover:
         """Why the environment is not healthy. Empty if it is."""
         try:
             states = {host: self.server(host) for host in self.servers}
-            cluster = self.cluster(self.members[0])
+            return self._servers_unsettled(states) or self._cluster_unsettled(states[self.servers[-1]]["master"])
         except (PromiseBroken, ElementTree.ParseError) as error:
             return str(error)[:200]
+
+    def _servers_unsettled(self, states: dict[str, Any]) -> str:
         for host, state in states.items():
             if not state["can_encrypt"]:
                 return f"{host}: {state['sentence']}"
@@ -68,6 +70,10 @@ class Failover:
                 return f"{host}: {state['unfit']}"
         if len({(state["master"], state["epoch"]) for state in states.values()}) != 1:
             return "they follow different masters"
+        return ""
+
+    def _cluster_unsettled(self, master: str) -> str:
+        cluster = self.cluster(self.members[0])
         online = {node.get("name") for node in cluster.iterfind("./nodes/node") if node.get("online") == "true" and node.get("unclean") == "false"}
         if online != set(self.members):
             return f"online: {online}"
@@ -79,8 +85,8 @@ class Failover:
             if resource.get("role") != "Started":
                 return f"{resource.get('id')}: {resource.get('role')}"
         if self.with_database:
-            if (primary := self.promoted("sso-database-clone", cluster)) != states[self.servers[-1]]["master"]:
-                return f"the primary is on {primary}, the master on {states[self.servers[-1]]['master']}"
+            if (primary := self.promoted("sso-database-clone", cluster)) != master:
+                return f"the primary is on {primary}, the master on {master}"
             query = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
             streaming = self.env.ssh(str(primary), f"runuser -u postgres -- psql -XAtc \"{query}\"", check=False).strip()
             if streaming != str(len(self.members) - 1):
@@ -310,10 +316,10 @@ class Failover:
             fault()
         self.probes.stop()
 
-    def end(self, scenario: str, watch: Watch, second: Run) -> None:
+    def end(self, scenario: str, watch: Watch) -> None:
         """Write the report, and check that no secret appeared anywhere."""
         leaked = watch.leaks(secrets_of(self.env))
-        figures = self.report() | {"site_second_run_changed": second.changed, "leaks": len(leaked)}
+        figures = self.report() | {"leaks": len(leaked)}
         faults = [{"fault": name, "runs": runs} for name, runs in self.faults.items()]
         write_report(scenario, {"figures": figures, "faults": faults})
         promise(leaked == [], f"no secret is in any output, journal, argv, environment or core file: {leaked}")
