@@ -80,8 +80,6 @@ def unfit() -> None:
 
     epoch = story.server(master)["epoch"]
     site = env.must("holdfast.sso.site", *CHANGED)
-    others = [change for change in site.changes if not change.startswith(("holdfast.sso.server :", "holdfast.sso.pki :"))]
-    promise(not others, f"a second site.yml changes nothing in the cluster or the database {others}")
     restarted = re.findall(r"Restart ssod\] \*+\nchanged: \[(?:\S+ -> )?(\w+)", site.output)
     story.settle()
     promise(restarted[-1] == master and set(restarted) == {*MEMBERS, "s1"}, f"members are restarted one by one, the master last: {restarted}")
@@ -113,6 +111,8 @@ def removed() -> None:
 
 
 with Watch(env) as watch:
+    second = env.must("holdfast.sso.site")
+    promise(second.changed == 0, f"a second site.yml changes nothing {second.changes}")
     story.settle()
     bad_input()
     unfit()
