@@ -25,7 +25,7 @@ TIMEOUT = 5.0
 
 
 class Asker:
-    """One persistent connection, which is opened again after a failure. http.client would take as much CPU time as ssod's answer."""
+    """One persistent connection, which is opened again after a failure. It avoids http.client, to save CPU time."""
 
     def __init__(self) -> None:
         self._connection: socket.socket | None = None
