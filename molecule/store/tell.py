@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 import secrets
 import shlex
 import subprocess
@@ -41,7 +42,8 @@ LoadCredential=sftp-password:/run/ssod/credentials.sock
 ExecStart=/bin/sh -c 'sha256sum < "$CREDENTIALS_DIRECTORY/sftp-password" > /run/transfer.sum'
 """
 
-env = Environment("mol-store", PROJECT / "inventories" / "standby" / "groups.yml", HERE / "inventory" / "hosts.yml")
+SCENARIO = os.environ.get("MOLECULE_SCENARIO_NAME", "store")  # the scenario lifecycle is a link to this one
+env = Environment(f"mol-{SCENARIO}", PROJECT / "inventories" / "standby" / "groups.yml", HERE / "inventory" / "hosts.yml")
 values = {name: f"value-{secrets.token_hex(16)}" for name in ("password", "alice", "program")}
 digests = {name: hashlib.sha256(value.encode()).hexdigest() for name, value in values.items()}
 VALUES, EXPORTED, SOCKET = env.state / "values.json", env.state / "store.yml", env.state / "forwarded.sock"
@@ -310,7 +312,7 @@ with Watch(env) as watch:
 
 leaked = watch.leaks(secrets_of(env) | {f"the value of {name}": value.encode() for name, value in values.items()} | {"the token's PIN": PIN.encode()})
 write_report(
-    "store",
+    SCENARIO,
     {
         "hosts": {host: env.ssh(host, ". /etc/os-release; printf %s $VERSION_CODENAME") for host in [*SERVERS, "db1"]},
         "figures": figures
