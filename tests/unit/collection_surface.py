@@ -1,18 +1,19 @@
-"""Lists everything that playbooks and inventories can rely on: modules, lookups, roles, playbooks, and the cluster's resource agent.
+"""Lists everything that playbooks and inventories can rely on: modules, lookups, filters, roles, playbooks, alerts, and the cluster's resource agent.
 
-python tests/unit/collection_surface.py   prints the list
+PYTHONPATH=collections python tests/unit/collection_surface.py   prints the list
 """
 
 from __future__ import annotations
 
 import ast
 import importlib.util
+import inspect
 import os
 import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -30,20 +31,29 @@ def surface() -> Surface:
     found = {
         **_plugins("module", "modules"),
         **_plugins("lookup", "lookup"),
+        **_filters(),
         **_roles(),
         "playbooks": [path.stem for path in (PROJECT / "playbooks").glob("*.yml")],
         "rulebooks": [path.stem for path in (PROJECT / "extensions/eda/rulebooks").glob("*.yml")],
+        "alerts": re.findall(r"- alert: (\w+)", (PROJECT / "roles/monitoring/templates/rules.yml.j2").read_text()),
         "groups and variables that playbooks read": list(_names()),
         "ocf:holdfast:sso-master": list(_agent()),
     }
     runtime = _read(PROJECT / "meta/runtime.yml")
     found.update({f"module_defaults group/{NAME}{group}": modules for group, modules in runtime["action_groups"].items()})
-    # A redirected name offers the same as its target.
-    for kind, names in runtime.get("plugin_routing", {}).items():
-        for name, route in names.items():
-            if "redirect" in route:
-                kind = kind.removesuffix("s")
-                found[f"{kind} {name}"] = found[f"{kind} {route['redirect'].removeprefix(NAME)}"]
+    return with_redirects(found, runtime.get("plugin_routing", {}))
+
+
+def with_redirects(found: Surface, routing: dict[str, Any]) -> Surface:
+    """Add the old names of renamed plugins. `routing` is `plugin_routing` of meta/runtime.yml. A name offers the same as its target."""
+    targets = {
+        f"{kind.removesuffix('s')} {name}": f"{kind.removesuffix('s')} {route['redirect'].removeprefix(NAME)}"
+        for kind, names in routing.items()
+        for name, route in names.items()
+        if "redirect" in route
+    }
+    for _step in targets:  # a target may be redirected too
+        found = {**found, **{name: found[target] for name, target in targets.items() if target in found}}
     return found
 
 
@@ -61,6 +71,35 @@ def _plugins(kind: str, directory: str) -> Surface:
             options.update(_fragment(fragment).get("options", {}))
         found[f"{kind} {path.stem}"] = [*_options(options), *_returned(texts["RETURN"] or {})]
     return found
+
+
+def _filters() -> Surface:
+    """Ansible does not check a filter's arguments against its documentation, so list those of the function too."""
+    found = {}
+    for path in (PROJECT / "plugins/filter").glob("[a-z]*.py"):
+        module = importlib.import_module(f"ansible_collections.{NAME}plugins.filter.{path.stem}")
+        assert path.samefile(str(module.__file__)), f"{module.__file__} belongs to another copy of the collection"
+        for name, function in module.FilterModule().filters().items():
+            beside = path.with_name(f"{name}.yml")
+            texts = _read(beside) if beside.exists() else _documentation(path)
+            found[f"filter {name}"] = [*filter_arguments(function), *_options(texts["DOCUMENTATION"]["options"]), *_returned(texts["RETURN"])]
+    return found
+
+
+def filter_arguments(function: Callable[..., Any]) -> Iterator[str]:
+    """The arguments of a filter, by name and by position. The first parameter is the value before the `|`, so its name may change."""
+    for number, argument in enumerate(list(inspect.signature(function).parameters.values())[1:], 1):
+        if argument.kind in (argument.VAR_POSITIONAL, argument.VAR_KEYWORD):
+            yield f"{argument.kind.description} arguments"
+            continue
+        if argument.kind is not argument.POSITIONAL_ONLY:
+            yield f"{argument.name} by name"
+        if argument.kind is not argument.KEYWORD_ONLY:
+            yield f"{argument.name} as argument {number}"
+        if argument.default is argument.empty:
+            yield needs(f"the argument {argument.name}")
+        else:
+            yield f"the argument {argument.name} defaults to {argument.default!r}"
 
 
 def _documentation(path: Path) -> dict[str, Any]:

@@ -1,8 +1,9 @@
-"""Playbooks and inventories for earlier releases still work with the present modules, lookups, roles, playbooks and resource agent."""
+"""Playbooks and inventories for earlier releases still work with the present modules, lookups, filters, roles, playbooks and resource agent."""
 
 from __future__ import annotations
 
 import sys
+import typing as t
 from pathlib import Path
 
 import pytest
@@ -10,9 +11,49 @@ import pytest
 sys.path.append(str(Path(__file__).parent))
 
 import collection_surface  # noqa: E402
-from comparison import RELEASES, check  # noqa: E402
+from comparison import RELEASES, broken, check  # noqa: E402
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 def test_collection_keeps_every_released_interface(release: Path) -> None:
     check(release / "collection.json", collection_surface.surface())
+
+
+def offering(function: t.Callable[..., t.Any], name: str = "join") -> dict[str, list[str]]:
+    return {f"filter {name}": list(collection_surface.filter_arguments(function))}
+
+
+RELEASED = offering(lambda host, port, brackets=True: None)
+
+
+@pytest.mark.parametrize(
+    ("function", "lost"),
+    [
+        (lambda address, port, brackets=True: None, None),
+        (lambda host, port=7443, brackets=True, scheme="": None, None),
+        (lambda host, port: None, "brackets by name: is gone"),
+        (lambda host, number, brackets=True: None, "port by name: is gone"),
+        (lambda host, port, *, brackets=True: None, "brackets as argument 2: is gone"),
+        (lambda host, port, scheme="", brackets=True: None, "brackets as argument 2: is gone"),
+        (lambda host, port, brackets=False: None, "the argument brackets defaults to True: is gone"),
+        (lambda host, port, brackets=True, *, scheme: None, "needs the argument scheme: is new"),
+    ],
+)
+def test_only_incompatible_arguments_of_a_filter_are_reported(function: t.Callable[..., t.Any], lost: str | None) -> None:
+    found = broken(RELEASED, offering(function))
+    assert (f"filter join: {lost}" in found) if lost else (found == [])
+
+
+@pytest.mark.parametrize(
+    ("redirects", "lost"),
+    [
+        ({}, ["filter join: is gone"]),
+        ({"join": "host_port"}, []),
+        ({"join": "joined", "joined": "host_port"}, []),
+        ({"join": "mistyped"}, ["filter join: is gone"]),
+    ],
+)
+def test_a_renamed_filter_is_kept_only_by_a_redirect(redirects: dict[str, str], lost: list[str]) -> None:
+    renamed = offering(lambda host, port, brackets=True: None, "host_port")
+    routing = {"filter": {name: {"redirect": f"holdfast.sso.{target}"} for name, target in redirects.items()}}
+    assert broken(RELEASED, collection_surface.with_redirects(renamed, routing)) == lost

@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import pyrage
+from labels import labels
 from pki import Authority
 from places import without_places
 from postgres import Postgres, running_postgres
@@ -71,6 +72,7 @@ MAPPINGS: dict[str, Any] = {
     "hosts/certificate:h1": {"external_id": "h1$", "credentials": {"password": "of a host"}},
 }
 REVOKED = "5e" * 32
+AUTOMATIC = 'promotion = "automatic"\ntakeover_after = 6.0\ntakeover_rank = {rank}'
 
 
 def put(server: Server, kind: str, values: dict[str, Any]) -> None:
@@ -120,7 +122,65 @@ def ssoctl(server: Server, *words: str | Path) -> None:
     subprocess.run([sys.executable, "-m", "ssod.cli", "--socket", server.socket, *words], check=True)
 
 
-def run(server: Server, kept: Path) -> dict[str, Any]:
+def join(server: Server) -> None:
+    server.start()
+    server.enrol()
+    wait_for(lambda: server.status()["can_encrypt"], f"{server.name} can encrypt")
+
+
+def take_over(server: Server, database: str) -> dict[str, Any]:
+    """Let `server` take over from a killed master, and then pause takeovers. Returns what its status says about them."""
+    lost = Server(server.root.parent, server.authority, "m2", database)
+    lost.configure("master", AUTOMATIC.format(rank=2))
+    try:
+        join(lost)
+        wait_for(lambda: server.ok("GET", "/v1/master/candidates")["candidates"][0]["after"], "m2 has reported as a standby")
+        lost.ok("POST", "/v1/master/activate", {})
+        wait_for(lambda: server.status()["master"] == "m2" and server.status()["can_encrypt"], "m1 follows m2")
+    finally:
+        lost.stop(signal.SIGKILL)
+    wait_for(lambda: (takeovers(server)["last"] or {}).get("acted_at"), "m1 has taken over", 60)
+    server.ok("POST", "/v1/master/pause", {"reason": "Umzug ins Süd-Rechenzentrum"})
+    server.ok("POST", "/v1/master/pause", {"reason": "for a minute", "seconds": 60})
+    wait_for(lambda: len(takeovers(server)["pauses"]) == 2, "the status shows both pauses")
+    wait_for(lambda: re.search(rb"^ssod_events_told_total [1-9]", server.call("GET", "/metrics")[1], re.M), "an event is sent", 60)
+    return takeovers(server)
+
+
+def takeovers(server: Server) -> Any:
+    return server.ok("GET", "/v1/status")["takeovers"]
+
+
+def run_copy(server: Server, database: str) -> None:
+    """Run a second ssod with the master's name, until it has recorded itself in the database."""
+    root = server.root.parent / "copy"
+    root.mkdir()
+    copy = Server(root, server.authority, server.name, database)
+    before = server.log.stat().st_size
+    try:
+        copy.start()
+        wait_for(lambda: b"another running ssod" in server.log.read_bytes()[before:], "the master warns about its copy", 60)
+    finally:
+        copy.stop()
+
+
+def keep_sealed_cache(server: Server, database: str, kept: Path) -> dict[str, Any]:
+    """Keep the sealed cache of a server that cannot become the master. Returns what its status says about the cache."""
+    plain = Server(server.root.parent, server.authority, "s1", database, may_become_master=False)
+    plain.configure("sealing", 'provider = "file"\ncache_max_age = 86400.0')
+    try:
+        join(plain)
+        wait_for(lambda: plain.status()["sealing"]["cache"]["vouched_at"], "s1 has written its cache")
+        cache: dict[str, Any] = plain.status()["sealing"]["cache"]
+    finally:
+        plain.stop()
+    (kept / "cache").mkdir()
+    for name in ("keyring.sealed", "sealing.key"):
+        shutil.copy(plain.root / name, kept / "cache")
+    return cache
+
+
+def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     """Use the environment. Returns the plain text of everything that was stored."""
     identity = pyrage.x25519.Identity.generate()
     (kept / "identity").write_text(f"# test data\n{identity}\n")
@@ -156,10 +216,18 @@ def run(server: Server, kept: Path) -> dict[str, Any]:
     shares = [(kept / f"{name}.share").read_text() for name in ("alice", "carol")]
     back_up(server, kept, "shares.age", {"recipients": [escrow["recipient"]]}, {"shares": shares})
 
+    taken_over = take_over(server, database)
+    run_copy(server, database)
+    cache = keep_sealed_cache(server, database, kept)
+
     ssoctl(server, "export", "--output", kept / "store")
     alice = server.authority.issue(server.root, "alice")
     status, ticket = server.call("POST", "/v1/applications/erp/tickets", {}, files=alice)
     assert status == 200, ticket
+    used = server.call("POST", "/v1/applications/erp/tickets", {}, files=alice)[1]
+    server.ok("POST", "/v1/applications/erp/tickets/redeem", {"ticket": used["ticket"]})
+    server.refused("GET", "/v1/applications/unknown")  # the metric of refusals has a label only after the first refusal
+    metrics = server.call("GET", "/metrics")[1].decode()
     return {
         "configs": CONFIGS,
         "mappings": MAPPINGS,
@@ -167,7 +235,11 @@ def run(server: Server, kept: Path) -> dict[str, Any]:
         "ticket": ticket["ticket"],
         "revoked": REVOKED,
         "key_ids": server.status()["held_key_ids"],
-        "metrics": sorted(re.findall(r"^# TYPE (ssod_.*)$", server.call("GET", "/metrics")[1].decode(), re.MULTILINE)),
+        "epoch": server.status()["epoch"],
+        "takeovers": taken_over,
+        "cache": cache,
+        "metrics": sorted(re.findall(r"^# TYPE (ssod_.*)$", metrics, re.MULTILINE)),
+        "labels": labels(metrics),
     }
 
 
@@ -178,9 +250,12 @@ def leave(kept: Path, postgres: Postgres | None) -> None:
         database = f"sqlite:///{root}/sso.db" if postgres is None else postgres.url()
         migrate(database)
         server = Server(root, Authority(), "m1", database)
+        server.configure("master", AUTOMATIC.format(rank=1))
+        server.environment["SSOD_BOOT_ID"] = "test data"
         with server.config.open("a") as configuration:
             configuration.write(
                 '[events]\nenvironment = "harbour"\nmaster_lost_after = 20.0\ncertificate_days = 30\nsecret_days = 300\n'
+                'program = "/bin/true"\n'  # the database records which events were sent
             )
         if postgres is not None:
             # A sealed copy has two formats. The run with SQLite covers the default one. Here, the key comes from systemd.
@@ -189,14 +264,14 @@ def leave(kept: Path, postgres: Postgres | None) -> None:
             server.configure("sealing", 'provider = "systemd-creds"\ncredential = "sealing-key-tpm2"')
             server.environment["CREDENTIALS_DIRECTORY"] = str(kept / "credentials")
         try:
-            contents = run(server, kept)
+            contents = run(server, database, kept)
         finally:
             server.stop()
         (kept / "contents.json").write_text(json.dumps(contents, indent=1, ensure_ascii=False) + "\n")
         (kept / "ssod.toml").write_text(without_places(server.config.read_text(), server, database))
         state = kept / "state"
         state.mkdir()
-        for pattern in ("audit.anchor", "audit.log*", "keyring.sealed", "sealing.key"):
+        for pattern in ("audit.anchor", "audit.log*", "instance", "keyring.sealed", "sealing.key"):
             for file in server.root.glob(pattern):
                 if file.suffix != ".reserve":  # 16 MB of zeros, reserved for a full disk
                     shutil.copy(file, state)

@@ -152,9 +152,13 @@ def _client() -> Surface:
                 lines += [f"attribute {attribute}" for attribute in inspect.signature(thing).parameters]
             continue
         for method, function in methods.items():
-            if method == "__init__" or not method.startswith("_"):
-                found[f"ssod.client.{name}.{method}"] = list(_called(function))
+            if method in {"__init__", "__enter__", "__exit__", "__aenter__", "__aexit__"} or not method.startswith("_"):
+                found[f"ssod.client.{name}.{method}"] = [*_called(function), _awaited(function)]
     return found
+
+
+def _awaited(function: Callable[..., Any]) -> str:
+    return "is awaited" if inspect.iscoroutinefunction(function) else "is not awaited"
 
 
 def _called(function: Callable[..., Any]) -> Iterator[str]:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import gzip
 import json
 import shutil
+import socket
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -15,12 +17,21 @@ import forked
 import pytest
 import yaml
 from comparison import RELEASES
-from pki import Authority
+from labels import labels
 from places import with_places
 from servers import Server
+from sqlalchemy import NullPool, create_engine, text
 from waiting import wait_for
 
-ENVIRONMENTS = [pytest.param(left, id=f"{left.parent.name}-{left.name}") for release in RELEASES for left in release.glob("*/")]
+from ssod.storage.takeovers import read_said
+
+ENVIRONMENTS = [left for release in RELEASES for left in sorted(release.glob("*/"))]
+# The first release was recorded with one server only.
+WITH_STANDBYS = [left for left in ENVIRONMENTS if left.parent.name != "37b3534"]
+
+
+def name_of(environment: Path) -> str:
+    return f"{environment.parent.name}-{environment.name}"
 
 
 def ssoctl(server: Server, *words: str | Path) -> str:
@@ -36,6 +47,7 @@ class Left:
 
     files: Path
     server: Server
+    database: str
     contents: dict[str, Any]
 
     def ask(self, caller: str, method: str, path: str, body: Any = None) -> Any:
@@ -45,10 +57,10 @@ class Left:
         return answer
 
 
-@pytest.fixture(scope="module", params=ENVIRONMENTS)
-def left(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Left]:
-    root = tmp_path_factory.mktemp("released")
-    files = shutil.copytree(request.param, root / "files")
+@contextmanager
+def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> Iterator[Left]:
+    """Start today's ssod with a copy of the files in `environment`."""
+    files = shutil.copytree(environment, root / "files")
     for file in files.rglob("*"):
         file.chmod(0o700 if file.is_dir() else 0o600)
     if (files / "sso.dump").exists():
@@ -56,18 +68,42 @@ def left(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactor
     else:
         database = f"sqlite:///{root}/sso.db"
         (root / "sso.db").write_bytes(gzip.decompress((files / "sso.db.gz").read_bytes()))
-    server = Server(root, authority, "m1", database)
+    server = Server(root, request.getfixturevalue("authority"), "m1", database)
     server.config.write_text(with_places((files / "ssod.toml").read_text(), server, database))
     shutil.copytree(files / "state", server.root, dirs_exist_ok=True)
     server.environment["CREDENTIALS_DIRECTORY"] = str(files / "credentials")
     ssoctl(server, "audit", "verify", "--config", server.config)
     ssoctl(server, "database", "migrate", "--config", server.config)
-    try:
-        server.start()
-        wait_for(lambda: server.status()["can_encrypt"], "the master acts, with the keyring that it had sealed")
-        yield Left(files, server, json.loads((files / "contents.json").read_text()))
-    finally:
-        server.stop()
+    with socket.socket() as closed:
+        # Other programs may have the recorded ports now. So give the servers a port that refuses connections.
+        closed.bind(("127.0.0.1", 0))
+        with create_engine(database, poolclass=NullPool).begin() as connection:
+            connection.execute(text("UPDATE server SET address = :address"), {"address": f"127.0.0.1:{closed.getsockname()[1]}"})
+        try:
+            server.start()
+            wait_for(lambda: server.status()["can_encrypt"], "the master acts, with the keyring that it had sealed")
+            yield Left(files, server, database, json.loads((files / "contents.json").read_text()))
+        finally:
+            server.stop()
+
+
+@pytest.fixture(scope="module", params=ENVIRONMENTS, ids=name_of)
+def left(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Left]:
+    """An environment that several tests share. They must not change its values."""
+    with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
+        yield shared
+
+
+@pytest.fixture(scope="module", params=WITH_STANDBYS, ids=name_of)
+def with_standbys(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Left]:
+    with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
+        yield shared
+
+
+@pytest.fixture(params=ENVIRONMENTS, ids=name_of)
+def unshared(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Left]:
+    with running(request.param, tmp_path, request) as own:
+        yield own
 
 
 def test_every_configuration_and_credential_is_what_was_stored(left: Left) -> None:
@@ -141,12 +177,51 @@ def test_the_audit_log_goes_on_where_it_was(left: Left) -> None:
 
 def test_metrics_keep_their_names(left: Left) -> None:
     assert left.server.ok("GET", "/v1/secret/rotation")["left"] > 0, "there is something to measure of the rotation"
+    left.server.refused("GET", "/v1/applications/unknown")  # so that there is a refusal to count
     served = left.server.call("GET", "/metrics")[1].decode().splitlines()
     assert [name for name in left.contents["metrics"] if f"# TYPE {name}" not in served] == []
 
 
-def test_an_export_comes_back_into_an_empty_environment(left: Left) -> None:
-    """This must be the last test of an environment, because the import encrypts values of the retired key with the current one."""
+def test_metrics_keep_their_labels(with_standbys: Left) -> None:
+    server = with_standbys.server
+    # These two requests add the metrics of a rotation and of refusals.
+    server.ok("GET", "/v1/secret/rotation")
+    server.refused("GET", "/v1/applications/unknown")
+    assert set(with_standbys.contents["labels"]) <= set(labels(server.call("GET", "/metrics")[1].decode()))
+
+
+def test_the_master_resumes_its_epoch(with_standbys: Left) -> None:
+    """The database names an earlier run of ssod as the master, and a copy of the master that has ended."""
+    status = with_standbys.server.status()
+    assert (status["mastership"], status["epoch"]) == ("active", with_standbys.contents["epoch"])
+
+
+def test_takeovers_pauses_and_reports_of_standbys_are_kept(with_standbys: Left) -> None:
+    stored = with_standbys.contents["takeovers"]
+    found = with_standbys.server.ok("GET", "/v1/status")["takeovers"]
+    assert missing(stored["last"], found["last"]) == []
+    (endless,) = (pause for pause in stored["pauses"] if pause["until"] is None)
+    assert missing([endless], [pause for pause in found["pauses"] if pause["until"] is None]) == []
+    with create_engine(with_standbys.database, poolclass=NullPool).connect() as connection:
+        reports = {each.server: (each.rank, each.after, each.unfit) for each in read_said(connection)}
+    assert reports["m2"] == (2, 6.0, ())
+
+
+def test_a_sealed_cache_opens_and_has_its_age(with_standbys: Left, tmp_path: Path) -> None:
+    """The time of the master's confirmation is encrypted together with the keyring."""
+    server = Server(tmp_path, with_standbys.server.authority, "s1", with_standbys.database, may_become_master=False)
+    server.configure("sealing", 'provider = "file"\ncache_max_age = 1.0')
+    shutil.copytree(with_standbys.files / "cache", server.root, dirs_exist_ok=True)
+    try:
+        server.start()
+        refusal = wait_for(lambda: server.status()["sealing"]["cache"]["refusal"], "s1 has read its cache")
+    finally:
+        server.stop()
+    assert f"confirmed the sealed cache at {with_standbys.contents['cache']['vouched_at']}" in refusal
+
+
+def test_an_export_comes_back_into_an_empty_environment(unshared: Left) -> None:
+    left = unshared
     for application in left.server.ok("GET", "/v1/applications")["applications"]:
         left.server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
     left.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
