@@ -98,10 +98,10 @@ class FakeMappings:
         return {**self.mapping_document(unquote(principal), {**new, "version": version}), "changes": changes}
 
     def delete_mapping(self, application: str, principal: str, dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
-        self.get_mapping(application, principal)
+        version = self.get_mapping(application, principal)["version"]
         if not dry_run:
             del self.state["mappings"][application, unquote(principal)]
-        return {}
+        return {"version": version}
 
     def get_credentials(self, application: str, **_unused: t.Any) -> dict[str, t.Any]:
         mapping = self.find_mapping(application, self.caller)
@@ -158,16 +158,15 @@ class FakeMappings:
         }
 
 
-MAPPING = (*FIELDS, "credentials", "ciphertexts", "if_version")
 UNIT_CREDENTIAL = "/v1/applications/([^/]+)/unit-credentials/([^/]+)/([^/]+)"
-ROUTES: list[tuple[str, str, tuple[str, ...], t.Callable[..., dict[str, t.Any]]]] = [
-    ("GET", "/v1/applications/([^/]+)/mappings", (), FakeMappings.list_mappings),
-    ("GET", "/v1/applications/([^/]+)/mappings/([^/]+)", (), FakeMappings.get_mapping),
-    ("PUT", "/v1/applications/([^/]+)/mappings/([^/]+)", MAPPING, FakeMappings.put_mapping),
-    ("DELETE", "/v1/applications/([^/]+)/mappings/([^/]+)", (), FakeMappings.delete_mapping),
-    ("GET", "/v1/applications/([^/]+)/credentials", (), FakeMappings.get_credentials),
-    ("GET", "/v1/applications/([^/]+)/unit-credentials", (), FakeMappings.list_unit_credentials),
-    ("GET", UNIT_CREDENTIAL, (), FakeMappings.get_unit_credential),
-    ("PUT", UNIT_CREDENTIAL, ("config", "field"), FakeMappings.put_unit_credential),
-    ("DELETE", UNIT_CREDENTIAL, (), FakeMappings.delete_unit_credential),
+ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
+    ("GET", "/v1/applications/([^/]+)/mappings", FakeMappings.list_mappings),
+    ("GET", "/v1/applications/([^/]+)/mappings/([^/]+)", FakeMappings.get_mapping),
+    ("PUT", "/v1/applications/([^/]+)/mappings/([^/]+)", FakeMappings.put_mapping),
+    ("DELETE", "/v1/applications/([^/]+)/mappings/([^/]+)", FakeMappings.delete_mapping),
+    ("GET", "/v1/applications/([^/]+)/credentials", FakeMappings.get_credentials),
+    ("GET", "/v1/applications/([^/]+)/unit-credentials", FakeMappings.list_unit_credentials),
+    ("GET", UNIT_CREDENTIAL, FakeMappings.get_unit_credential),
+    ("PUT", UNIT_CREDENTIAL, FakeMappings.put_unit_credential),
+    ("DELETE", UNIT_CREDENTIAL, FakeMappings.delete_unit_credential),
 ]

@@ -17,6 +17,8 @@ class FakeRotation:
     state: dict[str, t.Any]
     new_key_id: t.Callable[[], str]
     current_key_id: t.Callable[[], str | None]
+    make_current: t.Callable[[dict[str, t.Any]], None]
+    noticed: t.Callable[[str], dict[str, t.Any]]
 
     def get_rotation(self, **_unused: t.Any) -> dict[str, t.Any]:
         coming = self.state["next"]
@@ -31,7 +33,7 @@ class FakeRotation:
         changed = self.state["next"] is None
         if changed:
             key_id = self.new_key_id()
-            self.state["next"] = {"key_id": key_id, "created_at": "2026-11-23T12:00:00Z"}
+            self.state["next"] = {"key_id": key_id, "created_at": "2026-11-23T12:00:00Z", "retired_at": None}
             self.state["held"].append(key_id)
         return {"changed": changed, "current_key_id": self.current_key_id(), "next_key_id": self.state["next"]["key_id"]}
 
@@ -40,11 +42,9 @@ class FakeRotation:
         if "s1" in servers and self.state["servers"]["s1"]["attached"] is False:
             raise Problem(409, "rotation-refused", conditions=["s1 does not hold it"])
         if not body["dry_run"]:
-            for key in self.state["keys"]:
-                key["state"] = "retired"
-            self.state["keys"].append({**self.state["next"], "state": "current"})
+            self.make_current(self.state["next"])
             self.state.update(next=None, under_retired=2500)
-        return {"changed": True, "current_key_id": self.current_key_id(), "servers": [{"name": name} for name in servers]}
+        return {"changed": True, "current_key_id": self.current_key_id(), "servers": [self.noticed(name) for name in servers]}
 
     def renew(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
         renewed = min(body["limit"], self.state["under_retired"])
@@ -53,9 +53,9 @@ class FakeRotation:
         return {"renewed": renewed, "last": place if renewed == body["limit"] else None, "damaged": []}
 
 
-ROUTES: list[tuple[str, str, tuple[str, ...], t.Callable[..., dict[str, t.Any]]]] = [
-    ("GET", "/v1/secret/rotation", (), FakeRotation.get_rotation),
-    ("POST", "/v1/secret/rotation/prepare", (), FakeRotation.prepare_rotation),
-    ("POST", "/v1/secret/rotation/switch", ("without", "timeout", "dry_run"), FakeRotation.switch),
-    ("POST", "/v1/secret/rotation/renew", ("after", "limit"), FakeRotation.renew),
+ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
+    ("GET", "/v1/secret/rotation", FakeRotation.get_rotation),
+    ("POST", "/v1/secret/rotation/prepare", FakeRotation.prepare_rotation),
+    ("POST", "/v1/secret/rotation/switch", FakeRotation.switch),
+    ("POST", "/v1/secret/rotation/renew", FakeRotation.renew),
 ]

@@ -2,7 +2,9 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""An ssod without cryptography. It follows docs/api.md, and has only the state that the modules can see.
+"""An ssod without cryptography. It has only the state that the modules can see.
+
+Every request and every answer is compared with the OpenAPI description of the real ssod. A difference fails the test.
 
 It does not handle HTTP: handle() takes a request and returns a status and a document.
 """
@@ -11,18 +13,31 @@ from __future__ import annotations
 
 import base64
 import copy
+import dataclasses
 import hashlib
 import json
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.tests.unit import fake_mappings, fake_rotation
+from ansible_collections.holdfast.sso.tests.unit import fake_check, fake_mappings, fake_rotation
 from ansible_collections.holdfast.sso.tests.unit.fake_problem import Problem
 
-__all__ = ["KEY_CANARY", "FakeSsod", "Problem"]
+__all__ = ["KEY_CANARY", "FakeSsod", "Problem", "Undescribed", "media_type"]
 
 # This text stands for key bytes, which must never appear in any output. As in the real ssod, only the backup itself contains them.
 KEY_CANARY = "canary-key-bytes-7f3a"
+
+
+@dataclasses.dataclass(frozen=True)
+class Undescribed:
+    """A Problem or a document for `FakeSsod.instead` that today's ssod is not described to send. `reason` says who would send it."""
+
+    answer: t.Any
+    reason: str
+
+
+def media_type(status: int) -> str:
+    return "application/problem+json" if status >= 400 else "application/json"
 
 
 class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
@@ -32,6 +47,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         self.calls: list[tuple[str, str, t.Any]] = []
         # A test can put a Problem or a document here, which then replaces the answer: {"GET /v1/secret": Problem(...)}.
         self.instead: dict[str, t.Any] = {}
+        self._faults: list[str] = []
         # The backups that this process made for recipients, by SHA-256. Only these can be verified without an identity.
         self._made: dict[str, dict[str, t.Any]] = {}
         self._serial = 0
@@ -68,6 +84,8 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             **last_seen,
             "version": "0.1.0",
             "last_seen": "2026-11-23T12:00:00Z",
+            "audit_sequence": None,
+            "audit_head": None,
         }
 
     def new_key_id(self) -> str:
@@ -76,11 +94,28 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
 
     def generate(self) -> str:
         key_id = self.new_key_id()
-        for key in self.state["keys"]:
-            key["state"] = "retired"
-        self.state["keys"].append({"key_id": key_id, "created_at": "2026-11-23T12:00:00Z", "state": "current"})
+        self.make_current({"key_id": key_id, "created_at": "2026-11-23T12:00:00Z", "retired_at": None})
         self.state["held"] = [key["key_id"] for key in self.state["keys"]]
         return key_id
+
+    def make_current(self, new: dict[str, t.Any]) -> None:
+        for key in self.state["keys"]:
+            key.update(state="retired", retired_at="2026-11-23T12:00:00Z")
+        self.state["keys"].append({**new, "state": "current"})
+
+    def noticed(self, name: str) -> dict[str, t.Any]:
+        """What the master reports about a server that it has notified, and that then has all keys."""
+        return {
+            "name": name,
+            "reachable": True,
+            "attached": True,
+            "key_id": self.current_key_id(),
+            "held_key_ids": list(self.state["held"]),
+            "sealed_key_id": None,
+            "epoch": self.state["epoch"],
+            "seconds": 0.1,
+            "detail": None,
+        }
 
     def spread(self, *names: str) -> None:
         for name in names or self.state["servers"]:
@@ -105,40 +140,89 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     # Requests ---------------------------------------------------------------------------------------------------------
 
     def handle(self, method: str, target: str, content: bytes) -> tuple[int, dict[str, t.Any]]:
-        path, _unused, query = target.partition("?")
         body = json.loads(content) if content else None
         self.calls.append((method, target, body))
-        try:
-            if f"{method} {path}" in self.instead:
-                given = self.instead[f"{method} {path}"]
-                if isinstance(given, Problem):
-                    raise given
-                return 200, given
-            for known_method, pattern, members, act in ROUTES:
-                match = re.fullmatch(pattern, path)
-                if match and known_method == method:
-                    unknown = set(body or ()) - set(members)
-                    if unknown:
-                        raise Problem(400, "malformed-request", f"unknown member {sorted(unknown)}")
-                    return 200, act(self, *match.groups(), body=body or {}, dry_run="dry_run=true" in query, query=query)
-            raise Problem(404, "no-such-path", f"there is nothing at {path}")
-        except Problem as problem:
-            return problem.status, problem.document
+        faults = fake_check.request_faults(method, target, body)
+        given = self.instead.get(f"{method} {target.partition('?')[0]}")
+        answer = given.answer if isinstance(given, Undescribed) else given
+        if answer is None:
+            answer = Problem(400, "malformed-request") if faults else self._answer(method, target, body or {})
+        status, document = (answer.status, answer.document) if isinstance(answer, Problem) else (200, answer)
+        if not isinstance(given, Undescribed):
+            faults += fake_check.answer_faults(method, target, status, media_type(status), document)
+        self._faults += [f"{method} {target}: {fault}" for fault in faults]
+        return status, document
+
+    def check(self) -> None:
+        """Fail if a request or an answer since the last check was not as described. handle() runs in a thread, where it cannot fail a test."""
+        faults, self._faults = self._faults, []
+        if faults:
+            raise AssertionError("\n  ".join(["The OpenAPI description of ssod does not allow this:", *dict.fromkeys(faults)]))
+
+    def _answer(self, method: str, target: str, body: dict[str, t.Any]) -> dict[str, t.Any] | Problem:
+        path, _unused, query = target.partition("?")
+        for known_method, pattern, act in ROUTES:
+            match = re.fullmatch(pattern, path)
+            if match and known_method == method:
+                try:
+                    return act(self, *match.groups(), body=body, dry_run="dry_run=true" in query, query=query)
+                except Problem as problem:
+                    return problem
+        return Problem(404, "no-such-path", f"the fake has nothing at {path}")
 
     def get_status(self, **_unused: t.Any) -> dict[str, t.Any]:
         backup = self.state["backup"] or {}
         return {
-            "server": {"name": "m1", "state": "attached", "sentence": "attached", "mastership": self.mastership},
+            "server": self.this_server(),
             "database": {"reachable": True, "kind": "sqlite", "detail": None},
             "environment": {
                 "id": "5e5e5e5e-0000-4000-8000-000000000001",
                 "master": self.state["master"],
                 "epoch": self.state["epoch"],
+                "epoch_since": "2026-11-23T12:00:00Z",
+                "master_confirmed_seconds": 0.5 if self.state["master"] else None,
+                "disabled_at": None,
                 "current_key_id": self.current_key_id(),
                 "backup_verified_at": backup.get("verified_at"),
                 "backup_place": backup.get("place"),
             },
             "servers": list(self.state["servers"].values()),
+            "takeovers": None,
+        }
+
+    def this_server(self) -> dict[str, t.Any]:
+        return {
+            "name": "m1",
+            "version": "0.1.0",
+            "state": "attached",
+            "since": "2026-11-23T12:00:00Z",
+            "uptime_seconds": 60,
+            "sentence": "attached",
+            "key_id": self.current_key_id(),
+            "sealed_key_id": self.current_key_id(),
+            "held_key_ids": self.state["held"],
+            "sealing": {"key": "file", "sealed_under": "file", "problem": None, "cache": None},
+            "epoch": self.state["epoch"],
+            "master": self.state["master"],
+            "mastership": self.mastership,
+            "managed_by": "operator",
+            "mandate": True,
+            "may_become_master": True,
+            "unfit": [],
+            "can_encrypt": self.state["backup"] is not None,
+            "can_decrypt": bool(self.state["held"]),
+            "audit_problem": "",
+            "certificate_expires_at": "2027-11-23T12:00:00Z",
+            "certificate": {
+                "key": "1e" * 32,
+                "serial": "1e",
+                "expires_at": "2027-11-23T12:00:00Z",
+                "days_left": 365,
+                "expiring_authority": "",
+                "issuer": "ca" * 32,
+                "authorities": ["ca" * 32],
+                "revoked": False,
+            },
         }
 
     def get_secret(self, **_unused: t.Any) -> dict[str, t.Any]:
@@ -222,19 +306,8 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     def distribute(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
         names = body["servers"] or list(self.state["servers"])
         self.spread(*names)
-        servers = [
-            {
-                "name": name,
-                "reachable": True,
-                "attached": True,
-                "key_id": self.current_key_id(),
-                "epoch": self.state["epoch"],
-                "seconds": 0.1,
-                "detail": None,
-            }
-            for name in names
-        ]
-        return {"key_id": self.current_key_id(), "servers": servers}
+        coming = self.state["next"] or {}
+        return {"key_id": self.current_key_id(), "next_key_id": coming.get("key_id"), "servers": [self.noticed(name) for name in names]}
 
     def get_master(self, **_unused: t.Any) -> dict[str, t.Any]:
         return {
@@ -242,6 +315,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "master": self.state["master"],
             "epoch": self.state["epoch"],
             "mastership": self.mastership,
+            "managed_by": "operator",
             "may_become_master": True,
             "sentence": f"{self.mastership}: a fake",
         }
@@ -263,7 +337,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         if changed and not body["dry_run"]:
             self.mastership = "passive"
             self.state.update(master=None, epoch=self.state["epoch"] + 1)
-        return {"changed": changed, "epoch": self.state["epoch"]}
+        return {"changed": changed, "epoch": self.state["epoch"], "recorded": True}
 
     def list_servers(self, **_unused: t.Any) -> dict[str, t.Any]:
         return {"servers": list(self.state["servers"].values())}
@@ -377,6 +451,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "key_id": self.current_key_id(),
             "properties": {field: value for field, value in bag["properties"].items() if reveal or not fields[field]},
             "masked": sorted(field for field in bag["properties"] if fields[field]),
+            "cached_at": None,
         }
 
     def put_config(
@@ -427,7 +502,6 @@ NEW_APPLICATION: dict[str, t.Any] = {
         "credential_cache": True,
     },
 }
-APPLICATION = (*NEW_APPLICATION, "data_loss", "if_version")
 
 
 def _unordered(value: t.Any) -> t.Any:
@@ -435,31 +509,31 @@ def _unordered(value: t.Any) -> t.Any:
     return sorted(value) if isinstance(value, list) and all(isinstance(each, str) for each in value) else value
 
 
-ROUTES: list[tuple[str, str, tuple[str, ...], t.Callable[..., dict[str, t.Any]]]] = [
-    ("GET", "/v1/status", (), FakeSsod.get_status),
-    ("GET", "/v1/secret", (), FakeSsod.get_secret),
-    ("POST", "/v1/secret/generate", (), FakeSsod.generate_secret),
-    ("POST", "/v1/secret/backup", ("passphrase", "recipients", "reminder"), FakeSsod.make_backup),
-    ("POST", "/v1/secret/backup/verify", ("backup", "passphrase", "identity", "place", "record"), FakeSsod.verify_backup),
-    ("POST", "/v1/secret/restore", ("backup", "passphrase", "identity", "shares", "dry_run"), FakeSsod.restore),
-    ("POST", "/v1/secret/distribute", ("servers", "timeout"), FakeSsod.distribute),
-    ("GET", "/v1/master", (), FakeSsod.get_master),
-    ("POST", "/v1/master/activate", ("expected_epoch", "dry_run", "after_restore"), FakeSsod.activate),
-    ("POST", "/v1/master/deactivate", ("dry_run",), FakeSsod.deactivate),
-    ("GET", "/v1/servers", (), FakeSsod.list_servers),
-    ("PUT", "/v1/servers/([^/]+)", ("address", "may_become_master"), FakeSsod.put_server),
-    ("DELETE", "/v1/servers/([^/]+)", (), FakeSsod.delete_server),
-    ("GET", "/v1/revocations", (), FakeSsod.list_revocations),
-    ("GET", "/v1/roles", (), FakeSsod.list_roles),
-    ("PUT", "/v1/roles/([^/]+)", ("members",), FakeSsod.put_role),
-    ("GET", "/v1/applications", (), FakeSsod.list_applications),
-    ("GET", "/v1/applications/([^/]+)", (), FakeSsod.get_application),
-    ("PUT", "/v1/applications/([^/]+)", APPLICATION, FakeSsod.put_application),
-    ("DELETE", "/v1/applications/([^/]+)", (), FakeSsod.delete_application),
-    ("GET", "/v1/applications/([^/]+)/config", (), FakeSsod.list_configs),
-    ("GET", "/v1/applications/([^/]+)/config/([^/]+)", (), FakeSsod.get_config),
-    ("PUT", "/v1/applications/([^/]+)/config/([^/]+)", ("properties", "ciphertexts", "if_version"), FakeSsod.put_config),
-    ("DELETE", "/v1/applications/([^/]+)/config/([^/]+)", (), FakeSsod.delete_config),
+ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
+    ("GET", "/v1/status", FakeSsod.get_status),
+    ("GET", "/v1/secret", FakeSsod.get_secret),
+    ("POST", "/v1/secret/generate", FakeSsod.generate_secret),
+    ("POST", "/v1/secret/backup", FakeSsod.make_backup),
+    ("POST", "/v1/secret/backup/verify", FakeSsod.verify_backup),
+    ("POST", "/v1/secret/restore", FakeSsod.restore),
+    ("POST", "/v1/secret/distribute", FakeSsod.distribute),
+    ("GET", "/v1/master", FakeSsod.get_master),
+    ("POST", "/v1/master/activate", FakeSsod.activate),
+    ("POST", "/v1/master/deactivate", FakeSsod.deactivate),
+    ("GET", "/v1/servers", FakeSsod.list_servers),
+    ("PUT", "/v1/servers/([^/]+)", FakeSsod.put_server),
+    ("DELETE", "/v1/servers/([^/]+)", FakeSsod.delete_server),
+    ("GET", "/v1/revocations", FakeSsod.list_revocations),
+    ("GET", "/v1/roles", FakeSsod.list_roles),
+    ("PUT", "/v1/roles/([^/]+)", FakeSsod.put_role),
+    ("GET", "/v1/applications", FakeSsod.list_applications),
+    ("GET", "/v1/applications/([^/]+)", FakeSsod.get_application),
+    ("PUT", "/v1/applications/([^/]+)", FakeSsod.put_application),
+    ("DELETE", "/v1/applications/([^/]+)", FakeSsod.delete_application),
+    ("GET", "/v1/applications/([^/]+)/config", FakeSsod.list_configs),
+    ("GET", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.get_config),
+    ("PUT", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.put_config),
+    ("DELETE", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.delete_config),
     *fake_mappings.ROUTES,
     *fake_rotation.ROUTES,
 ]

@@ -18,7 +18,8 @@ from unittest.mock import patch
 
 from ansible.module_utils.common.parameters import PASS_VARS
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod
+from ansible_collections.holdfast.sso.tests.unit import fake_check
+from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, media_type
 
 # From ansible-core 2.21 on, the invocation is returned only when the controller asks for it.
 INVOCATION = {"_ansible_inject_invocation": True} if "inject_invocation" in PASS_VARS else {}
@@ -70,6 +71,7 @@ class Rig:
             except SystemExit as ending:
                 exit_code = int(ending.code or 0)
         self.printed += stdout.getvalue()
+        self.ssod.check()
         return Outcome(stdout.getvalue(), exit_code)
 
     def four_ways(self, name: str, /, **options: t.Any) -> tuple[Outcome, Outcome]:
@@ -106,7 +108,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         status, document = self.server.ssod.handle(self.command, self.path, content)
         payload = json.dumps(document).encode()
         self.send_response(status)
-        self.send_header("Content-Type", "application/problem+json" if status >= 400 else "application/json")
+        self.send_header("Content-Type", media_type(status))
         self.send_header("Content-Length", str(len(payload)))
         self.end_headers()
         self.wfile.write(payload)
@@ -128,6 +130,7 @@ class _UnixServer(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
 @contextlib.contextmanager
 def listening(ssod: FakeSsod, path: str) -> t.Iterator[None]:
     """The fake ssod behind a real unix socket."""
+    fake_check.description()  # this takes a second, which must not count for the time limit of a request
     server = _UnixServer(path, ssod)
     thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
     thread.start()

@@ -28,6 +28,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[4]
 def payroll(ssod: FakeSsod) -> None:
     """A configuration, and a mapping of the caller."""
     fields = [{"name": "host", "masked": False}, {"name": "password", "masked": True}]
+    ssod.generate()
     ssod.put_application("payroll", body={"description": "", "fields": fields})
     ssod.put_config("payroll", "gateway", {"properties": {"host": "gw", "password": CANARY}}, dry_run=False)
     body = {"external_id": "A4711", "position": 0, "disabled_by_administrator": None, "credentials": {"password": CANARY}}
@@ -46,6 +47,7 @@ def ansible(rig: Rig, directory: pathlib.Path, expression: str) -> subprocess.Co
     environment = {**kept, "ANSIBLE_COLLECTIONS_PATH": str(directory), "ANSIBLE_NOCOLOR": "1", "HOME": str(directory)}
     command = [sys.executable, "-m", "ansible", "playbook", "-vvvvv", "-i", "localhost,", str(directory / "play.yml")]
     done = subprocess.run(command, env=environment, cwd=directory, capture_output=True, text=True, check=False)
+    rig.ssod.check()
     assert CANARY.partition(" ")[0] not in done.stdout + done.stderr
     return done
 

@@ -21,6 +21,7 @@ PROPERTIES = {"host": "gw.example.com", "password": CANARY}
 def payroll(ssod: FakeSsod) -> None:
     """An application with fields, one of them masked."""
     fields = [{"name": "host", "masked": False}, {"name": "port", "masked": False}, {"name": "password", "masked": True}]
+    ssod.generate()
     ssod.put_application("payroll", body={"description": "", "fields": fields})
 
 

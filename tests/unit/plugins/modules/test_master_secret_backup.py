@@ -12,7 +12,7 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.rig import Rig
 
 CANARY = "canary-passphrase-81c2"
@@ -75,14 +75,14 @@ def test_passphrase_option_appears_in_no_output(rig: Rig, ssod: FakeSsod, option
     """This includes the invocation, the diff, and an error that contains the passphrase."""
     del options["passphrase_file"]
     assert rig.run("master_secret_backup", **options, passphrase=CANARY).changed
-    ssod.instead["GET /v1/secret"] = Problem(500, "internal", f"the daemon leaks {CANARY}")
+    ssod.instead["GET /v1/secret"] = Undescribed(Problem(500, "internal", f"the daemon leaks {CANARY}"), "an ssod with a defect")
     assert rig.run("master_secret_backup", **options, passphrase=CANARY).failed
     assert CANARY not in rig.printed
 
 
 def test_passphrase_from_a_file_appears_in_no_output(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The passphrase from a file on the managed host is also masked, in case a daemon repeats it."""
-    ssod.instead["POST /v1/secret/backup"] = Problem(500, "internal", f"the daemon leaks {CANARY}")
+    ssod.instead["POST /v1/secret/backup"] = Undescribed(Problem(500, "internal", f"the daemon leaks {CANARY}"), "an ssod with a defect")
     assert rig.run("master_secret_backup", **options).failed
     assert CANARY not in rig.printed
 

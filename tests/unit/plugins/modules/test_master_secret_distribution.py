@@ -43,28 +43,38 @@ def test_only_named_servers_are_asked(rig: Rig, ssod: FakeSsod) -> None:
 def test_error_names_every_server_without_the_current_secret(rig: Rig, ssod: FakeSsod) -> None:
     """The message names all these servers, and the result contains the state of each."""
     current = ssod.generate()
-    held = {"attached": True, "epoch": 3, "seconds": 0.1}
+    other = ssod.new_key_id()
     servers = [
-        {"name": "m1", "reachable": True, "key_id": current, "detail": None, **held},
-        {"name": "m2", "reachable": False, "key_id": None, "detail": "no answer within 10 s", **held},
-        {"name": "s1", "reachable": True, "key_id": "01ab", "detail": None, **held},
-        {"name": "s2", "reachable": True, "key_id": None, "detail": None, **held},
+        ssod.noticed("m1"),
+        {**ssod.noticed("m2"), "reachable": False, "key_id": None, "held_key_ids": [], "detail": "no answer within 10 s"},
+        {**ssod.noticed("s1"), "key_id": other, "held_key_ids": [other]},
+        {**ssod.noticed("s2"), "key_id": None, "held_key_ids": []},
     ]
-    ssod.instead["POST /v1/secret/distribute"] = {"key_id": current, "servers": servers}
+    ssod.instead["POST /v1/secret/distribute"] = {"key_id": current, "next_key_id": None, "servers": servers}
     outcome = rig.run("master_secret_distribution")
     assert outcome.failed
     assert outcome["conditions"] == [
         "m2 cannot be reached: no answer within 10 s",
-        "s1 holds 01ab",
+        f"s1 holds {other}",
         "s2 holds no secret",
     ]
     assert outcome["msg"].startswith(f"3 of 4 servers do not hold the current master secret {current}: m2 cannot")
     assert outcome["distribution"]["servers"] == servers
 
 
+def test_server_without_the_next_secret_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
+    """During a rotation, the current secret is not enough."""
+    current = ssod.generate()
+    coming = ssod.prepare_rotation()["next_key_id"]
+    answer = ssod.distribute({"servers": ["m2", "s1"]})
+    answer["servers"][1]["held_key_ids"] = [current]
+    ssod.instead["POST /v1/secret/distribute"] = answer
+    assert rig.run("master_secret_distribution")["conditions"] == [f"s1 does not hold the next secret {coming}"]
+
+
 def test_server_missing_from_the_answer_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """A missing answer does not prove that a server holds the secret."""
-    ssod.instead["POST /v1/secret/distribute"] = {"key_id": ssod.generate(), "servers": []}
+    ssod.instead["POST /v1/secret/distribute"] = {"key_id": ssod.generate(), "next_key_id": None, "servers": []}
     assert rig.run("master_secret_distribution", servers=["s1"])["conditions"] == ["s1 was not asked"]
 
 
@@ -81,7 +91,7 @@ def test_unknown_server_names_are_refused(rig: Rig, ssod: FakeSsod, check: bool)
 def test_unreachable_database_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """An unknown list of servers must not look like a list of servers that all hold the secret."""
     database = {"reachable": False, "kind": "postgresql", "detail": "db1 refuses the connection"}
-    ssod.instead["GET /v1/status"] = {"server": {}, "database": database, "environment": None, "servers": None}
+    ssod.instead["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
     outcome = rig.run("master_secret_distribution")
     assert outcome["problem"] == "database-unavailable"
     assert "db1 refuses the connection" in outcome["msg"]

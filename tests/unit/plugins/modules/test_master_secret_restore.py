@@ -11,7 +11,7 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.rig import Rig
 
 CANARY = "canary-passphrase-52d0"
@@ -104,7 +104,7 @@ def test_an_identity_is_read_from_a_private_file(rig: Rig, ssod: FakeSsod, tmp_p
     outcome = rig.run("master_secret_restore", path=options["path"], identity_file=str(identity))
     assert outcome.changed
     assert ssod.calls[-1][2]["identity"] == IDENTITY
-    ssod.instead["POST /v1/secret/restore"] = Problem(500, "internal", f"the daemon leaks {IDENTITY}")
+    ssod.instead["POST /v1/secret/restore"] = Undescribed(Problem(500, "internal", f"the daemon leaks {IDENTITY}"), "an ssod with a defect")
     assert rig.run("master_secret_restore", path=options["path"], identity_file=str(identity)).failed
     assert IDENTITY not in rig.printed
 

@@ -71,16 +71,15 @@ def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:
 
 def test_info_returns_the_server_status_unchanged(rig: Rig, ssod: FakeSsod) -> None:
     """So a play can check what manages the mastership, and why a member is unfit to be the master."""
-    member = {"name": "m1", "managed_by": "cluster", "mandate": False, "unfit": ["its certificate expired"]}
-    database = {"reachable": True, "kind": "postgresql", "detail": None}
-    ssod.instead["GET /v1/status"] = {"server": member, "database": database, "environment": None, "servers": []}
+    member = {**ssod.this_server(), "managed_by": "cluster", "mandate": False, "unfit": ["its certificate expired"]}
+    ssod.instead["GET /v1/status"] = {**ssod.get_status(), "server": member}
     assert rig.run("server_info")["server"] == member
 
 
 def test_info_returns_none_if_the_servers_are_unknown(rig: Rig, ssod: FakeSsod) -> None:
     """The last known servers are not returned as the current ones."""
     database = {"reachable": False, "kind": "postgresql", "detail": "away"}
-    ssod.instead["GET /v1/status"] = {"server": {"name": "m1"}, "database": database, "environment": None, "servers": None}
+    ssod.instead["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
     found = rig.run("server_info")
     assert found["servers"] is None
     assert found["environment"] is None
@@ -88,10 +87,15 @@ def test_info_returns_none_if_the_servers_are_unknown(rig: Rig, ssod: FakeSsod) 
 
 def test_server_that_does_not_answer_cannot_become_the_master(rig: Rig, ssod: FakeSsod) -> None:
     """The database still has its last report. Otherwise a playbook would choose a standby that was lost together with the master."""
+    state = {"state": "attached", "mastership": "passive", "epoch": 3, "key_id": ssod.generate(), "version": "0.1.0", "proved": None}
     ssod.instead["POST /v1/look"] = {
-        "servers": [{"name": "m2", "answers": False, "problem": "no route to host"}, {"name": "m3", "answers": True, "problem": ""}]
+        "servers": [
+            {"name": "m2", "answers": False, "problem": "no route to host", "sentence": "", **dict.fromkeys(state)},
+            {"name": "m3", "answers": True, "problem": "", "sentence": "attached", **state},
+        ]
     }
-    ssod.instead["GET /v1/master/candidates"] = {"candidates": [{"name": name, "fit": True, "after": 10.0, "reasons": []} for name in ("m2", "m3")]}
+    candidates = [{"name": name, "fit": True, "after": 10.0, "reasons": []} for name in ("m2", "m3")]
+    ssod.instead["GET /v1/master/candidates"] = {"master": "m1", "epoch": 3, "prevented": [], "candidates": candidates}
     lost, fit = rig.run("server_info", everywhere=True)["everywhere"]["candidates"]
     assert lost == {"name": "m2", "fit": False, "after": None, "reasons": ["it does not answer: no route to host"]}
     assert fit["fit"]
