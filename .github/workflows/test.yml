@@ -1,0 +1,49 @@
+---
+name: Test
+
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  change:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ matrix.minutes }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {name: quick, arguments: "", minutes: 30}
+          - {name: ci, arguments: ci, minutes: 75}
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}  # some tests check out earlier releases
+      - uses: ./.github/actions/test
+        with:
+          name: ${{ matrix.name }}
+          arguments: ${{ matrix.arguments }}
+
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        # Every scenario that `scripts/test ci` does not run.
+        scenario: [cluster, database_pair, hosts, interrupted, monitoring, restore, servers, store]
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: ./.github/actions/test
+        with:
+          name: ${{ matrix.scenario }}
+          arguments: molecule ${{ matrix.scenario }}

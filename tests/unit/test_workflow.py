@@ -1,0 +1,22 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The GitHub workflow runs every scenario."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import yaml
+
+PROJECT = Path(__file__).parents[2]
+IN_CI = ["default", "standby_promotion", "database_cluster"]
+
+
+def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
+    """A link in molecule/ is another name of a scenario."""
+    workflow = yaml.safe_load((PROJECT / ".github/workflows/test.yml").read_text())
+    nightly = workflow["jobs"]["nightly"]["strategy"]["matrix"]["scenario"]
+    scenarios = [file.parent.name for file in PROJECT.glob("molecule/*/molecule.yml") if not file.parent.is_symlink()]
+    assert sorted(nightly + IN_CI) == sorted(scenarios)
