@@ -8,11 +8,14 @@ from __future__ import annotations
 import os
 import signal
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
+import waiting
 from hypothesis import HealthCheck, settings
+from needs import find_program, require
 
 if TYPE_CHECKING:
     from pki import Authority
@@ -44,6 +47,12 @@ def pytest_collection_finish() -> None:
         Server.popen = forked.Popen
 
 
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    """Put the seconds that the test has measured into the JUnit report."""
+    item.user_properties.extend(waiting.figures)
+    waiting.figures.clear()
+
+
 @pytest.fixture(scope="session")
 def authority() -> Authority:
     from pki import Authority
@@ -56,5 +65,17 @@ def postgres() -> Iterator[Postgres]:
     """PostgreSQL runs at the start of each test. A test that stops it must start it again."""
     from postgres import running_postgres
 
+    require("postgres")
     with running_postgres() as cluster:
         yield cluster
+
+
+@pytest.fixture(scope="module")
+def any_database(request: pytest.FixtureRequest) -> Callable[[Path], str]:
+    """Returns the URL of a new, empty database for tests that work with both engines. This is PostgreSQL if it is installed, and
+    otherwise a SQLite file in the given directory.
+    """
+    if find_program("postgres") is None:
+        return lambda directory: f"sqlite:///{directory}/sso.db"
+    postgres = request.getfixturevalue("postgres")
+    return lambda _directory: postgres.url()

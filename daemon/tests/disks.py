@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from needs import find_program
+
 
 def _run(*command: str) -> None:
     subprocess.run(command, check=True, capture_output=True)
@@ -37,7 +39,7 @@ def ext4_disk(place: Path) -> Iterator[Path]:
     place.mkdir()
     image = place.with_suffix(".image")
     _run("truncate", "-s", "64M", str(image))
-    _run("mkfs.ext4", "-q", str(image))
+    _run(str(find_program("mkfs.ext4")), "-q", str(image))
     _run("mount", "-o", "loop", str(image), str(place))
     try:
         yield place

@@ -16,7 +16,13 @@ Files = tuple[Path, Path]
 
 @contextmanager
 def acting_as(uid: int) -> Iterator[None]:
-    """Connections that are opened inside belong to another user. The kernel records the user only when a connection is opened."""
+    """Connections that are opened inside belong to this user. The kernel records the user only when a connection is opened.
+
+    Only root can act as another user.
+    """
+    if uid == os.geteuid():
+        yield
+        return
     os.setegid(uid)
     os.seteuid(uid)
     try:

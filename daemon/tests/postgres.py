@@ -21,7 +21,7 @@ from pathlib import Path
 
 import psycopg
 from pki import Authority
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 SUPERUSER = "ssod"
 # These settings are not crash-safe, because the tests store no data that matters.
@@ -40,18 +40,38 @@ def binaries() -> Path:
 
 # Linux gives ports from 32768 on to outgoing connections. A server that listened there could lose its port while it restarts.
 _PORTS = range(20000, 32768)
-_taken: set[int] = set()
+_BLOCK = 64
+_reservations: list[socket.socket] = []
+
+
+def _own_ports() -> Iterator[int]:
+    """Ports that no other test process uses, even while their server is stopped.
+
+    A process reserves a block of ports with an abstract unix socket. All users share these names, and the kernel frees them.
+    """
+    blocks = list(_PORTS[:-_BLOCK:_BLOCK])
+    random.SystemRandom().shuffle(blocks)  # hypothesis seeds the usual generator
+    for first in blocks:
+        reservation = socket.socket(socket.AF_UNIX)
+        try:
+            reservation.bind(f"\0holdfast-test-ports-{first}")
+        except OSError:
+            reservation.close()
+            continue
+        _reservations.append(reservation)
+        yield from range(first, first + _BLOCK)
+
+
+_unused = _own_ports()
 
 
 def free_port() -> int:
     """A port that nobody uses, and that this function has not returned before."""
-    while True:
-        port = random.SystemRandom().choice(_PORTS)  # hypothesis seeds the usual generator
+    for port in _unused:
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", port))
-            if port not in _taken:
-                _taken.add(port)
-                return port
+            return port
+    raise AssertionError(f"all ports in {_PORTS} are taken")
 
 
 def _unprivileged() -> str | None:
@@ -141,30 +161,34 @@ class Postgres:
         """Stop the server at once, as a power failure would. Committed data is still there at the next start."""
         if self._process is not None:
             self._process.send_signal(signal.SIGQUIT)
-            self._process.wait(30)
+            self._process.wait(LIMIT)
             self._process = None
 
     def promote(self) -> None:
         """Make the standby the primary."""
-        self._run("pg_ctl", "promote", "-D", str(self._data), "-t", "30")
+        self._run("pg_ctl", "promote", "-D", str(self._data), "-t", "60")
 
     def remove(self) -> None:
         self.stop()
         shutil.rmtree(self.directory)
 
-    def _everyone(self) -> list[int]:
+    def _signal_children(self, number: int) -> None:
+        """Call this only while the main process is frozen, because it starts and removes children all the time."""
         assert self._process is not None
-        children = Path(f"/proc/{self._process.pid}/task/{self._process.pid}/children").read_text().split()
-        return [self._process.pid, *map(int, children)]
+        for child in Path(f"/proc/{self._process.pid}/task/{self._process.pid}/children").read_text().split():
+            os.kill(int(child), number)
 
     def freeze(self) -> None:
         """The server neither answers nor refuses connections, like a host that has disappeared."""
-        for pid in self._everyone():
-            os.kill(pid, signal.SIGSTOP)
+        assert self._process is not None
+        self._process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self._process.pid, os.WSTOPPED | os.WNOWAIT)
+        self._signal_children(signal.SIGSTOP)
 
     def thaw(self) -> None:
-        for pid in self._everyone():
-            os.kill(pid, signal.SIGCONT)
+        assert self._process is not None
+        self._signal_children(signal.SIGCONT)
+        self._process.send_signal(signal.SIGCONT)
 
     def execute(self, statement: str, database: str = "postgres") -> None:
         directory = str(self.directory)

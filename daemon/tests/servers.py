@@ -7,6 +7,7 @@ import grp
 import http.client
 import json
 import os
+import pwd
 import signal
 import socket
 import ssl
@@ -21,10 +22,11 @@ import pyrage
 from described import check_answer
 from pki import Authority
 from postgres import free_port
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 # The group of the user that runs the tests. Their requests at the socket come from a member of this group.
 OWN_GROUP = f"group:{grp.getgrgid(os.getgid()).gr_name}"
+OWN_USER = f"user:{pwd.getpwuid(os.getuid()).pw_name}"
 
 # Opens the backups from `make_ready`. They use a key instead of a passphrase, because deriving a key from a passphrase takes
 # seconds by design.
@@ -32,7 +34,7 @@ IDENTITY = pyrage.x25519.Identity.generate()
 
 
 class UnixConnection(http.client.HTTPConnection):
-    def __init__(self, path: str, timeout: float = 30.0) -> None:
+    def __init__(self, path: str, timeout: float = LIMIT) -> None:
         super().__init__("localhost", timeout=timeout)
         self._path = path
 
@@ -170,14 +172,14 @@ file = "{self.audit}"
         if self.process.poll() is None:
             self.process.send_signal(number)
             self.process.send_signal(signal.SIGCONT)
-        code = self.process.wait(30)
+        code = self.process.wait(LIMIT)
         self.process = None
         for path in (self.socket, self.credentials_socket):
             Path(path).unlink(missing_ok=True)
         return code
 
     def connection(
-        self, files: tuple[Path, Path] | None = None, *, timeout: float = 30.0, ca: Path | None = None
+        self, files: tuple[Path, Path] | None = None, *, timeout: float = LIMIT, ca: Path | None = None
     ) -> http.client.HTTPConnection:
         """Connect with mutual TLS and these files (certificate, key). Without files, connect to the unix socket. `ca` replaces the
         server's own list of trusted CAs.
@@ -194,7 +196,7 @@ file = "{self.audit}"
         headers: dict[str, str] | None = None,
         *,
         files: tuple[Path, Path] | None = None,
-        timeout: float = 30.0,
+        timeout: float = LIMIT,
         ca: Path | None = None,
     ) -> tuple[http.client.HTTPResponse, bytes]:
         """Send one request on a new connection. Returns the answer and its body."""
@@ -207,7 +209,7 @@ file = "{self.audit}"
             connection.close()
 
     def call(
-        self, method: str, path: str, body: Any = None, *, files: tuple[Path, Path] | None = None, timeout: float = 30.0
+        self, method: str, path: str, body: Any = None, *, files: tuple[Path, Path] | None = None, timeout: float = LIMIT
     ) -> tuple[int, Any]:
         """Returns (status, document). Fails if the answer does not match the API's description."""
         headers = {"Content-Type": "application/json"} if body is not None else {}

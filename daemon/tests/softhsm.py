@@ -6,6 +6,8 @@ import os
 import subprocess
 from pathlib import Path
 
+from needs import require
+
 MODULE = "/usr/lib/softhsm/libsofthsm2.so"
 PIN = "1234-test"
 
@@ -14,6 +16,7 @@ class SoftHsm:
     """`environment` lets SoftHSM find the tokens, in this process and in its child processes."""
 
     def __init__(self, root: Path) -> None:
+        require("softhsm2-util")
         self.tokens = root / "tokens"
         self.tokens.mkdir()
         self.configuration = root / "softhsm2.conf"

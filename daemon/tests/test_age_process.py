@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import re
 
-import pyrage
 import pytest
+from cheap_age import ITS_PASSPHRASE, SEALED
 
 from ssod.age_process import AgeRequest, _open, strongest
-
-SEALED = pyrage.passphrase.encrypt(b"a keyring", "correct horse 42")
 
 
 def with_work_factor(factor: int) -> bytes:
@@ -34,10 +32,10 @@ def test_backup_with_a_low_work_factor_is_made_again(chosen: list[int], kept: in
 @pytest.mark.parametrize(
     ("content", "passphrase", "failure"),
     [
-        (SEALED, "correct horse 42", None),
+        (SEALED, ITS_PASSPHRASE, None),
         (SEALED, "another", "wrong-passphrase"),
-        (SEALED[:-1], "correct horse 42", "damaged"),
-        (FASTER, "correct horse 42", "too-slow"),
+        (SEALED[:-1], ITS_PASSPHRASE, "damaged"),
+        (FASTER, ITS_PASSPHRASE, "too-slow"),
     ],
     ids=["right", "wrong", "cut off", "too much work for this machine"],
 )

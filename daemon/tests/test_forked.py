@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import forked
+from waiting import LIMIT
 
 LOOK = """
 import json, os, random, signal, ssl, sys
@@ -76,4 +77,4 @@ def test_forked_process_is_killed_with_the_tests(tmp_path: Path) -> None:
         assert tests.stdout is not None
         assert tests.stdout.readline() == "started\n"
         tests.kill()
-        assert tests.communicate(timeout=20)[0] == "", "its output ends when no process has it open"
+        assert tests.communicate(timeout=LIMIT)[0] == "", "its output ends when no process has it open"

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import threading
-import time
 
 import pytest
+from waiting import LIMIT, wait_for
 
 from ssod.names import Names
 
@@ -19,7 +19,7 @@ class Resolver:
         self.found = ["192.0.2.1"]
 
     def __call__(self, host: str) -> list[str]:
-        assert self.lets.wait(30)
+        assert self.lets.wait(LIMIT)
         if not self.found:
             raise OSError(f"{host} is not known")
         return self.found
@@ -49,10 +49,7 @@ def test_last_result_is_used_while_the_nameserver_is_dead() -> None:
     assert found.slow("db") == ["192.0.2.1"]
     resolver.found = ["192.0.2.2"]
     resolver.lets.set()
-    deadline = time.monotonic() + 20
-    while found.slow("db") is not None:
-        assert time.monotonic() < deadline
-        time.sleep(0.01)  # between two checks
+    wait_for(lambda: found.slow("db") is None, "a lookup is fast again")
 
 
 def test_lookup_succeeds_for_the_next_caller_after_a_timeout() -> None:

@@ -375,6 +375,7 @@ PARSERS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("parser", PARSERS, ids=lambda parser: parser.says)
 @fuzzed
 @given(data=st.data())

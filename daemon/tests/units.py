@@ -16,7 +16,7 @@ HIERARCHIES = [Path("/sys/fs/cgroup/systemd"), Path("/sys/fs/cgroup")]
 _ASK = """
 import socket, sys
 connection = socket.socket(socket.AF_UNIX)
-connection.settimeout(30)
+connection.settimeout(60)
 connection.bind(sys.argv[2].encode().replace(b"@", b"\\0", 1))
 connection.connect(sys.argv[1])
 connection.shutdown(socket.SHUT_WR)
@@ -38,12 +38,14 @@ def hierarchy() -> Path | None:
 def control_group(name: str) -> Iterator[Path]:
     at = hierarchy()
     assert at is not None
-    made = at / name
-    made.mkdir(exist_ok=True)
+    # Each use has its own slice, because other tests may use the same unit at the same time.
+    made = at / f"holdfast{os.urandom(8).hex()}.slice" / name
+    made.mkdir(parents=True)
     try:
         yield made
     finally:
         made.rmdir()
+        made.parent.rmdir()
 
 
 def ask(

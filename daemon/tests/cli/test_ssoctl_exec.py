@@ -12,6 +12,7 @@ import forked
 import pytest
 from fake_ssod import FakeSsod, problem
 from ssoctl_harness import Ssoctl
+from waiting import LIMIT
 
 from ssod.cli.private_files import make_directory
 
@@ -39,7 +40,7 @@ def run(ssoctl: Ssoctl) -> Run:
         # A forked process does not read the locale again.
         popen = subprocess.Popen if "LC_ALL" in variables else forked.Popen
         with popen(command, env=kept | variables, stdout=pipe, stderr=pipe) as process:
-            out, err = process.communicate(timeout=30)
+            out, err = process.communicate(timeout=LIMIT)
         return subprocess.CompletedProcess(command, process.returncode, out, err)
 
     return finished
@@ -97,6 +98,7 @@ def test_exec_can_use_another_variable_for_the_directory(run: Run) -> None:
     assert run(*command, CREDENTIALS_DIRECTORY="/run/credentials/x").stdout == b"db1"
 
 
+@pytest.mark.needs("user namespaces")
 def test_private_files_work_without_root(tmp_path: Path) -> None:
     """Only the helper process was in a user namespace. The program itself runs in the original one."""
     user = os.getuid() or 65534

@@ -16,6 +16,7 @@ import forked
 import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
+from waiting import LIMIT
 
 from ssod.cli.lean import COMMANDS, DEFAULT_SOCKET, Command, asked
 
@@ -151,15 +152,15 @@ def test_ctrl_c_while_fitness_waits_says_what_to_do(fake: FakeSsod, ssoctl: Ssoc
 
     def fit(_: Request) -> Reply:
         arrived.set()
-        answer.wait(20)
+        answer.wait(LIMIT)
         return ok(FIT)
 
     fake.answers["GET /v1/master/fitness"] = fit
     command = ssoctl.command("master", "fitness")
     with subprocess.Popen(command, env=ssoctl.environment, stderr=subprocess.PIPE, text=True) as process:
-        assert arrived.wait(20)
+        assert arrived.wait(LIMIT)
         process.send_signal(signal.SIGINT)
-        _, err = process.communicate(timeout=20)
+        _, err = process.communicate(timeout=LIMIT)
         answer.set()
     assert (process.returncode, err) == (130, "\nssoctl: interrupted\n  next: see `systemctl status ssod`\n")
 

@@ -20,11 +20,11 @@ BOTH_WAYS = STAND_IN.replace("#!/bin/sh\n", '#!/bin/sh\n[ "$1" = encrypt ] || { 
 
 FAILING = "#!/bin/sh\ncat > /dev/null\necho 'no TPM2 device' >&2\necho half > \"$5\"\nexit 4\n"
 
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="the command refuses everybody but root, which another test holds it to")
-
 
 @pytest.fixture
 def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The directory for a fake systemd-creds. It needs no root, so the command may believe that it runs as root."""
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
     directory = tmp_path / "bin"
     directory.mkdir()
     monkeypatch.setenv("PATH", f"{directory}:/usr/bin:/bin")
@@ -37,7 +37,6 @@ def install(programs: Path, script: str) -> None:
     program.chmod(0o755)
 
 
-@needs_root
 def test_create_pipes_the_key_and_writes_a_private_file(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     install(programs, STAND_IN)
     output = tmp_path / "key"
@@ -51,7 +50,6 @@ def test_create_pipes_the_key_and_writes_a_private_file(programs: Path, ssoctl: 
     assert not list(tmp_path.glob(".*.new"))
 
 
-@needs_root
 def test_create_passes_the_name_and_key_type_to_systemd_creds(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     install(programs, STAND_IN)
     output = tmp_path / "sealing-key-host+tpm2.cred"
@@ -59,7 +57,6 @@ def test_create_passes_the_name_and_key_type_to_systemd_creds(programs: Path, ss
     assert (programs / "arguments").read_text().split()[1:3] == ["--name=sealing-key-host+tpm2", "--with-key=host+tpm2"]
 
 
-@needs_root
 def test_pin_is_written_only_if_it_changed(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The PIN goes through a pipe, complete and without its line end. --check reports the change, but does not write."""
     install(programs, BOTH_WAYS)
@@ -80,7 +77,6 @@ def test_pin_is_written_only_if_it_changed(programs: Path, ssoctl: Ssoctl, tmp_p
     assert (programs / "piped").read_text() == "5678"
 
 
-@needs_root
 def test_create_makes_a_different_key_each_time(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     install(programs, STAND_IN)
     for name in ("one", "two"):
@@ -88,7 +84,6 @@ def test_create_makes_a_different_key_each_time(programs: Path, ssoctl: Ssoctl, 
     assert (tmp_path / "one").read_bytes() != (tmp_path / "two").read_bytes()
 
 
-@needs_root
 @pytest.mark.parametrize("dangling", [False, True])
 def test_create_never_replaces_an_existing_key(programs: Path, ssoctl: Ssoctl, tmp_path: Path, dangling: bool) -> None:
     install(programs, STAND_IN)
@@ -104,7 +99,6 @@ def test_create_never_replaces_an_existing_key(programs: Path, ssoctl: Ssoctl, t
     assert dangling or output.read_text() == "precious"
 
 
-@needs_root
 def test_create_does_not_replace_a_key_that_appears_meanwhile(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     output = tmp_path / "key"
     install(programs, STAND_IN + f"echo precious > {output}\n")
@@ -112,7 +106,6 @@ def test_create_does_not_replace_a_key_that_appears_meanwhile(programs: Path, ss
     assert output.read_text() == "precious\n"
 
 
-@needs_root
 def test_create_leaves_no_file_if_systemd_creds_fails(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     install(programs, FAILING)
     finished = ssoctl("sealing", "create", "--output", tmp_path / "key")
@@ -121,7 +114,7 @@ def test_create_leaves_no_file_if_systemd_creds_fails(programs: Path, ssoctl: Ss
     assert sorted(path.name for path in tmp_path.iterdir()) == ["bin"]
 
 
-@needs_root
+@pytest.mark.usefixtures("programs")
 def test_create_suggests_another_provider_without_systemd_creds(
     ssoctl: Ssoctl, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -13,6 +13,7 @@ from pathlib import Path
 import pyrage
 import pytest
 from fake_ssod import FakeSsod, problem
+from needs import require
 from ssoctl_harness import ENVIRONMENT, KEY, Ssoctl
 
 from ssod.core.shares import join
@@ -32,6 +33,7 @@ FITS = {
 @pytest.fixture
 def holders(tmp_path: Path) -> dict[str, str]:
     """The recipients of three people by name. Their identities are in NAME.key."""
+    require("age")
     found = {}
     for name in ("alice", "bob", "carol"):
         key = tmp_path / f"{name}.key"

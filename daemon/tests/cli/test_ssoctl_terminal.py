@@ -18,6 +18,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok
 from ssoctl_harness import Ssoctl, master_document, status_document
 from test_ssoctl_backup import ABOUT, BACKUP, CANARY, VERIFY, verified
 from test_ssoctl_master import ACTIVATED
+from waiting import LIMIT
 
 from ssod.cli.main import COMMANDS
 
@@ -47,7 +48,7 @@ def at_a_terminal(ssoctl: Ssoctl, arguments: Sequence[str | Path], answers: Sequ
         if waiting and waiting[0][0] in screen:
             os.write(terminal, waiting.pop(0)[1].encode())
     os.close(terminal)
-    return process.wait(20), screen
+    return process.wait(LIMIT), screen
 
 
 @pytest.mark.parametrize(("answer", "code", "asked"), [("y\n", 0, 1), ("n\n", 1, 0), ("\n", 1, 0), ("\x04", 1, 0)])
@@ -103,16 +104,16 @@ def test_ctrl_c_during_a_change_reports_a_possible_change(fake: FakeSsod, ssoctl
 
     def activate(_: Request) -> Reply:
         arrived.set()
-        answer.wait(20)
+        answer.wait(LIMIT)
         return ok(ACTIVATED)
 
     fake.answers["POST /v1/master/activate"] = activate
     with subprocess.Popen(
         ssoctl.command("master", "activate"), env=ssoctl.environment, stderr=subprocess.PIPE, text=True
     ) as process:
-        assert arrived.wait(20)
+        assert arrived.wait(LIMIT)
         process.send_signal(signal.SIGINT)
-        _, err = process.communicate(timeout=20)
+        _, err = process.communicate(timeout=LIMIT)
         answer.set()
     assert process.returncode == 130
     assert "perhaps done: this server was made the master; look with: ssoctl master status" in err

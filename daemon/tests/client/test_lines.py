@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from waiting import LIMIT
 
 import ssod.errors
 from ssod import client as c
@@ -95,7 +96,7 @@ Story = Callable[[Scripted, list[tuple[str, tuple[Any, ...]]]], list[object]]
 
 
 def blocking(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
-    client, outcomes = c.Client(scripted.path, timeout=5), []
+    client, outcomes = c.Client(scripted.path, timeout=LIMIT), []
     for name, arguments in questions:
         try:
             outcomes.append(getattr(client, name)(*arguments))
@@ -107,7 +108,7 @@ def blocking(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]]) -
 
 def asynchronous(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
     async def story() -> list[object]:
-        client, outcomes = c.AsyncClient(scripted.path, timeout=5), []
+        client, outcomes = c.AsyncClient(scripted.path, timeout=LIMIT), []
         for name, arguments in questions:
             try:
                 outcomes.append(await getattr(client, name)(*arguments))

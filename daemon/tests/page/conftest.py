@@ -6,7 +6,6 @@ With HOLDFAST_SCREENSHOTS=DIRECTORY, the tests write the pictures for docs/statu
 from __future__ import annotations
 
 import os
-import shutil
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
@@ -16,6 +15,7 @@ from typing import Any
 import pytest
 from edge import Files
 from looking import View
+from needs import find_program, require
 from paged import Make, PagedFleet, all_have_reported
 from pki import Authority
 from playwright.sync_api import Browser, sync_playwright
@@ -28,11 +28,10 @@ from waiting import wait_for
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     """Each test file has its own browser, because its event loop runs in this thread, where other tests start their own."""
-    found = shutil.which("chromium")
-    assert found is not None, "no Chromium is installed: apt-get install chromium"
+    require("chromium")
     arguments = ["--no-sandbox"] if os.getuid() == 0 else []  # root cannot use the sandbox. Only this page is opened
     with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=found, args=arguments)
+        started = playwright.chromium.launch(executable_path=find_program("chromium"), args=arguments)
         yield started
         started.close()
 
@@ -85,6 +84,7 @@ def healthy(tmp_path_factory: pytest.TempPathFactory, authority: Authority, post
 @pytest.fixture
 def own_postgres() -> Iterator[Postgres]:
     """A PostgreSQL server that a test may stop."""
+    require("postgres")
     with running_postgres() as cluster:
         yield cluster
 

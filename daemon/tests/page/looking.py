@@ -10,7 +10,8 @@ from urllib.parse import urlsplit
 from playwright.sync_api import Browser, Locator, expect
 
 # In milliseconds. A page updates every two seconds, and a server notices within a few seconds that its master is dead.
-SOON = 30_000
+SOON = 60_000
+expect.set_options(timeout=SOON)
 PHONE = {"viewport": {"width": 360, "height": 740}}
 
 # The contrast between an element's text and its background, as WCAG 2 defines it.

@@ -20,17 +20,18 @@ from edge import Files, acting_as
 from looking import View
 from paged import page_port
 from servers import Fleet, Server
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 Look = Callable[..., View]
 NOBODY = pwd.getpwnam("nobody").pw_uid
+OWN_UID = os.getuid()
 
 
 def ask(
-    server: Server, path: str, *, uid: int = 0, host: str | None = None, method: str = "GET", port: int | None = None
+    server: Server, path: str, *, uid: int = OWN_UID, host: str | None = None, method: str = "GET", port: int | None = None
 ) -> tuple[int, Any]:
     """The answer on localhost for a user of this host. `port` may be another port that is forwarded to the page."""
-    connection = HTTPConnection("127.0.0.1", port or page_port(server), timeout=30)
+    connection = HTTPConnection("127.0.0.1", port or page_port(server), timeout=LIMIT)
     with acting_as(uid):
         connection.connect()
     try:
@@ -42,7 +43,7 @@ def ask(
         connection.close()
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can connect as another user")
+@pytest.mark.needs("root")
 def test_page_on_localhost_identifies_the_reader_by_unix_user(healthy: Fleet) -> None:
     """The kernel names the user, as for the unix socket. Members of a group with the role see the latest actions. Others see which
     roles are allowed to.
@@ -96,6 +97,7 @@ def test_page_data_contains_no_secrets(healthy: Fleet) -> None:
     assert "change configuration" in shown
 
 
+@pytest.mark.slow
 def test_page_over_tls_identifies_the_reader_by_certificate(healthy: Fleet, look: Look, issued: Callable[..., Files]) -> None:
     """Every certificate of this environment gives access to the page. Without the role, the page says who may see the actions."""
     m1 = healthy["m1"]
@@ -109,6 +111,7 @@ def test_page_over_tls_identifies_the_reader_by_certificate(healthy: Fleet, look
     view.shows("#reader", "You are certificate:admin")
 
 
+@pytest.mark.slow
 def test_page_reports_that_the_certificate_was_revoked(healthy: Fleet, look: Look, issued: Callable[..., Files]) -> None:
     """This happens while the page is open."""
     m1, files = healthy["m1"], issued("leaver")

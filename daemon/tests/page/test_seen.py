@@ -13,7 +13,9 @@ from looking import PHONE, View
 from paged import Make, at
 from playwright.sync_api import expect
 from postgres import Postgres
-from servers import Fleet
+from servers import OWN_GROUP, OWN_USER, Fleet
+
+pytestmark = pytest.mark.slow
 
 Look = Callable[..., View]
 
@@ -38,7 +40,7 @@ def test_page_shows_a_healthy_environment(healthy: Fleet, look: Look) -> None:
     assert not view.page.is_visible("#commands")
     ticking = view.page.locator("#environment [data-since]").first
     expect(ticking).not_to_have_text(ticking.inner_text())
-    assert any(re.search(r"UTC \(\d+ s ago\)\s+user:root\s+enrol server\s+s1\s+allowed", act) for act in view.acts())
+    assert any(re.search(rf"UTC \(\d+ s ago\)\s+{OWN_USER}\s+enrol server\s+s1\s+allowed", act) for act in view.acts())
     with socket.socket() as unused:  # it does not listen, so it refuses connections
         unused.bind(("127.0.0.1", 0))
         m1.ok("PUT", "/v1/servers/s9", {"address": f"127.0.0.1:{unused.getsockname()[1]}"})
@@ -176,7 +178,7 @@ def test_html_in_names_is_shown_as_text(healthy: Fleet, look: Look, issued: Call
     name = "<img src=x onerror=alert(1)>"
     assert m1.call("GET", "/v1/secret", files=issued(name))[0] == 403
     body = {"external_id": "x", "credentials": {}}
-    m1.ok("PUT", "/v1/applications/people", {"type": "individual", "fields": [{"name": "pin"}], "users": ["group:root"]})
+    m1.ok("PUT", "/v1/applications/people", {"type": "individual", "fields": [{"name": "pin"}], "users": [OWN_GROUP]})
     m1.call("PUT", "/v1/applications/people/mappings/user:%3Cscript%3Ealert(2)%3C%2Fscript%3E", body)
     view = look(at(m1))
     dialogs: list[str] = []

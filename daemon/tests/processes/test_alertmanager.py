@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import http.client
 import json
-import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -12,27 +11,28 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from hooked import Listener, listening
 from postgres import free_port
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 from ssod.core.alertmanager import Occurrence, Origin, message
+
+pytestmark = pytest.mark.needs("prometheus-alertmanager")
 
 NEWS = Occurrence("SsoServerDown", "s1", "", datetime.now(UTC), None)
 
 
 @contextmanager
 def alertmanager(root: Path, listener: Listener) -> Iterator[int]:
-    program = shutil.which("prometheus-alertmanager")
-    assert program is not None, "apt-get install prometheus-alertmanager"
     configuration = {
         "route": {"receiver": "ssod", "group_by": ["environment", "alertname"], "group_wait": "0s"},
         "receivers": [{"name": "ssod", "webhook_configs": [{"url": listener.url}]}],
     }
     (root / "alertmanager.yml").write_text(yaml.safe_dump(configuration))
     port = free_port()
-    command = [program, f"--config.file={root}/alertmanager.yml", f"--storage.path={root}/data"]
+    command = ["prometheus-alertmanager", f"--config.file={root}/alertmanager.yml", f"--storage.path={root}/data"]
     with (root / "alertmanager.log").open("wb") as log:
         process = subprocess.Popen(
             [*command, f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="], stdout=log, stderr=log
@@ -45,7 +45,7 @@ def alertmanager(root: Path, listener: Listener) -> Iterator[int]:
 
 
 def tell(port: int, alerts: list[Any]) -> bool:
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=LIMIT)
     try:
         connection.request("POST", "/api/v2/alerts", json.dumps(alerts), {"Content-Type": "application/json"})
         return connection.getresponse().status == 200

@@ -8,6 +8,7 @@ import socket
 from collections.abc import Callable
 
 from servers import Fleet
+from waiting import LIMIT
 
 # More than asyncio's default limit for waiting connections.
 CROWD = 400
@@ -21,6 +22,6 @@ def test_busy_master_accepts_400_waiting_connections(fleet: Callable[..., Fleet]
     try:
         with contextlib.ExitStack() as stack:
             for _ in range(CROWD):
-                stack.enter_context(socket.create_connection((host, int(port)), timeout=1))
+                stack.enter_context(socket.create_connection((host, int(port)), timeout=LIMIT))
     finally:
         server.send(signal.SIGCONT)

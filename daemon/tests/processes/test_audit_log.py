@@ -10,6 +10,7 @@ import sys
 from collections.abc import Callable
 
 import forked
+import pytest
 from edge import acting_as
 from servers import Fleet, Server
 from waiting import wait_for
@@ -67,6 +68,7 @@ def test_audit_lines_deleted_during_a_downtime_are_reported(fleet: Callable[...,
     assert f"{m1.audit}:3: before it lines 3 to {known} are missing" in finished.stderr
 
 
+@pytest.mark.needs("root")
 def test_refused_callers_are_in_the_audit_log(fleet: Callable[..., Fleet]) -> None:
     """Tested on both interfaces, and with both ways of handling a request. Repeated refusals do not create one line each."""
     m1 = fleet("m1")["m1"]

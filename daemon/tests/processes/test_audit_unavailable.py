@@ -15,7 +15,7 @@ import forked
 import pytest
 from disks import ext4_disk, fill, frozen, small_disk
 from servers import Fleet, Server
-from waiting import wait_for
+from waiting import timed, wait_for
 
 from ssod.core.audit import CUT
 
@@ -66,6 +66,7 @@ def mounts() -> Iterator[ExitStack]:
         yield stack
 
 
+@pytest.mark.needs("root")
 def test_full_disk_is_reported_before_requests_fail(mounts: ExitStack, tmp_path: Path, log_on: Callable[[Path], Server]) -> None:
     """There is a warning while the reserved space lasts. Then the health check reports the problem before requests are refused.
     When there is space again, everything works.
@@ -87,6 +88,7 @@ def test_full_disk_is_reported_before_requests_fail(mounts: ExitStack, tmp_path:
     wait_for(lambda: told(server) == WELL, "it is well again")
 
 
+@pytest.mark.needs("root", "mkfs.ext4")
 def test_frozen_disk_stops_only_audited_requests(mounts: ExitStack, tmp_path: Path, log_on: Callable[[Path], Server]) -> None:
     """Requests that need no audit line are still answered, and quickly. Afterwards everything continues, and no line is missing."""
     server = log_on(mounts.enter_context(ext4_disk(tmp_path / "disk")))
@@ -94,7 +96,8 @@ def test_frozen_disk_stops_only_audited_requests(mounts: ExitStack, tmp_path: Pa
     with frozen(server.audit.parent), ThreadPoolExecutor(1) as pool:
         body = {"application": "app", "context": "context", "ciphertext": ciphertext}
         refused = pool.submit(server.refused, "POST", "/v1/decrypt", body)
-        assert server.call("GET", "/v1/applications/app", timeout=2.0)[0] == 200
+        with timed("a request without an audit line", target=2):
+            assert server.call("GET", "/v1/applications/app")[0] == 200
         assert refused.result()["type"] == "audit-unavailable"
         assert told(server) == REFUSES
     wait_for(lambda: told(server) == WELL, "it is well again")

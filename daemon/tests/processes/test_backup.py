@@ -15,6 +15,7 @@ from typing import Any
 
 import pyrage
 import pytest
+from cheap_age import ITS_PASSPHRASE, SEALED
 from keys import secret
 from pki import Authority
 from prepared import create_schema
@@ -129,6 +130,8 @@ def check_document(document: bytes, server: Server) -> None:
     assert Keyring.from_document(document).current.id.hex() == keyring["current"]
 
 
+@pytest.mark.slow
+@pytest.mark.needs("age")
 def test_age_opens_a_backup_with_its_passphrase(m1: Server, with_passphrase: Any, tmp_path: Path) -> None:
     """Debian's age in a terminal returns the keyring as JSON. The description beside the file is correct."""
     content = base64.b64decode(with_passphrase["backup"])
@@ -141,6 +144,7 @@ def test_age_opens_a_backup_with_its_passphrase(m1: Server, with_passphrase: Any
     assert about["current_key_id"] in about["key_ids"] == [m1.status()["key_id"]]
 
 
+@pytest.mark.needs("age")
 def test_age_opens_a_backup_with_an_identity(m1: Server, tmp_path: Path) -> None:
     """`age-keygen` creates the recipient, and `age -d -i` opens the backup for it."""
     identity = tmp_path / "identity"
@@ -252,9 +256,12 @@ def test_wrong_backup_is_refused_and_changes_nothing(m1: Server, m2: Server) -> 
         assert str(IDENTITY) not in line
 
 
-def test_wrong_passphrase_is_not_reported_as_a_damaged_backup(m2: Server, with_passphrase: Any) -> None:
+def test_wrong_passphrase_is_not_reported_as_a_damaged_backup(m2: Server) -> None:
     """The file is complete, but the passphrase is wrong. The error says so, and recommends the reminder as the next step."""
-    refusal = m2.refused("POST", "/v1/secret/restore", {"backup": with_passphrase["backup"], "passphrase": "another long one"})
+    backup = base64.b64encode(SEALED).decode()
+    opened = m2.refused("POST", "/v1/secret/restore", {"backup": backup, "passphrase": ITS_PASSPHRASE})
+    assert opened["detail"].startswith("the backup opens")  # but its content is no keyring
+    refusal = m2.refused("POST", "/v1/secret/restore", {"backup": backup, "passphrase": "another long one"})
     assert refusal["type"] == "wrong-passphrase"
     assert "about.json" in refusal["next"]
 

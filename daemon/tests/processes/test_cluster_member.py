@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import re
 import signal
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from postgres import Postgres
 from servers import Fleet, Server
-from waiting import wait_for
+from waiting import timed, wait_for
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 ADDED = """[master]
@@ -38,12 +38,6 @@ def fitness(server: Server) -> Any:
     return server.ok("GET", "/v1/master/fitness")
 
 
-def seconds(act: Callable[[], object]) -> float:
-    began = time.monotonic()
-    act()
-    return time.monotonic() - began
-
-
 @contextmanager
 def stopped(postgres: Postgres) -> Iterator[None]:
     postgres.stop()
@@ -60,7 +54,7 @@ def members(fleet: Callable[..., Fleet], postgres: Postgres) -> tuple[Server, Se
     for server in made.servers[:2]:
         manage(server)
     m1, m2, s1 = made.servers
-    assert m1.status()["mastership"] == "active"
+    wait_for(lambda: m1.status()["mastership"] == "active", "m1 is still the master")
     return m1, m2, s1
 
 
@@ -72,8 +66,9 @@ def test_cluster_member_needs_a_mandate_to_become_master(members: tuple[Server, 
         assert refusal["type"] == "activation-refused"
         assert any("managed by the cluster" in condition for condition in refusal["conditions"])
         assert "promote_master.yml" in refusal["next"]
-    assert fitness(m2) == {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}
-    assert fitness(m1) == {"mastership": "active", "mandate": True, "score": 100, "reason": ""}
+    # A server reports a lower score while its disk or the database is slow.
+    wait_for(lambda: fitness(m2) == {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}, "m2 is fit")
+    wait_for(lambda: fitness(m1) == {"mastership": "active", "mandate": True, "score": 100, "reason": ""}, "m1 is fit")
     assert fitness(s1)["score"] == 0
 
     # The cluster first takes the role from one member, which records this in the database, and then gives it to the other.
@@ -81,9 +76,10 @@ def test_cluster_member_needs_a_mandate_to_become_master(members: tuple[Server, 
     answer = m1.ok("POST", "/v1/master/deactivate", {})
     assert (answer["changed"], answer["recorded"]) == (True, True)
     mandate(m2).touch()
-    assert seconds(lambda: m2.ok("POST", "/v1/master/activate", {})) < 2
+    with timed("m2 activates", target=2):
+        m2.ok("POST", "/v1/master/activate", {})
     assert fitness(m2)["mastership"] == "active"
-    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", 2)
+    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", target=2)
 
 
 def test_master_steps_down_when_it_loses_its_mandate(members: tuple[Server, Server, Server]) -> None:
@@ -97,17 +93,18 @@ def test_master_steps_down_when_it_loses_its_mandate(members: tuple[Server, Serv
     assert m1.refused("POST", "/v1/secret/distribute", {})["type"] == "not-master"
     assert m1.call("GET", "/v1/peer/keyring", files=s1.files)[0] == 409
     assert m1.decrypt(ciphertext) == b"value"
-    wait_for(lambda: s1.status()["state"] == "detached", "s1 was let go", 1)
+    wait_for(lambda: s1.status()["state"] == "detached", "s1 was let go", target=1)
     s1.ok("POST", "/v1/encrypt", EMPTY)
     # The mandate comes back while the database still names this server, so the server continues as master.
     mandate(m1).touch()
-    wait_for(lambda: s1.status()["state"] == "attached", "m1 has resumed", 2)
+    wait_for(lambda: s1.status()["state"] == "attached", "m1 has resumed", target=2)
     mandate(m1).unlink()
-    wait_for(lambda: "was withdrawn" in m1.status()["sentence"] or "has not given" in m1.status()["sentence"], "m1 knows", 1)
+    wait_for(lambda: re.search("was withdrawn|has not given", m1.status()["sentence"]), "m1 knows", target=1)
     mandate(m2).touch()
-    assert seconds(lambda: m2.ok("POST", "/v1/master/activate", {})) < 2
+    with timed("m2 activates", target=2):
+        m2.ok("POST", "/v1/master/activate", {})
     assert m2.status()["epoch"] == 2
-    wait_for(lambda: m1.status()["state"] == "attached", "m1 follows m2", 2)
+    wait_for(lambda: m1.status()["state"] == "attached", "m1 follows m2", target=2)
     m1.ok("POST", "/v1/encrypt", EMPTY)
 
 
@@ -116,8 +113,8 @@ def test_killed_master_resumes_only_with_its_mandate(members: tuple[Server, Serv
     m1, _, s1 = members
     m1.stop(signal.SIGKILL)
     m1.start()
-    wait_for(lambda: m1.status()["mastership"] == "active", "m1 has resumed", 2)
-    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", 2)
+    wait_for(lambda: m1.status()["mastership"] == "active", "m1 has resumed", target=2)
+    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", target=2)
     m1.stop(signal.SIGKILL)
     mandate(m1).unlink()
     m1.start()
@@ -138,17 +135,20 @@ def test_master_can_step_down_without_the_database(members: tuple[Server, Server
         assert (answer["changed"], answer["recorded"]) == (True, False)
         assert fitness(m1)["mastership"] == "passive"
         assert m1.call("GET", "/v1/peer/keyring", files=m2.files)[0] == 409
-        wait_for(lambda: fitness(m2)["score"] == 10, "m2 does not find the database", 2)
+        wait_for(lambda: fitness(m2)["score"] == 10, "m2 does not find the database", target=2)
     for server in (m1, m2):
         wait_for(lambda server=server: fitness(server)["score"] == 100, f"{server.name} finds the database")
     mandate(m2).touch()
-    assert seconds(lambda: m2.ok("POST", "/v1/master/activate", {})) < 2
+    with timed("m2 activates", target=2):
+        m2.ok("POST", "/v1/master/activate", {})
 
     postgres.freeze()
     try:
         mandate(m2).unlink()
-        assert seconds(lambda: m2.ok("POST", "/v1/master/deactivate", {})) < 3
-        assert seconds(lambda: fitness(m2)) < 1.5
+        with timed("m2 deactivates", target=3):
+            m2.ok("POST", "/v1/master/deactivate", {})
+        with timed("m2 reports its fitness", target=1.5):
+            fitness(m2)
         assert fitness(m2)["mastership"] == "passive"
     finally:
         postgres.thaw()

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from crashing import Fuse
 from servers import IDENTITY, Fleet, Server, back_up
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 # The test treats an operation with more state changes than this as endless.
 MOST = 60
@@ -91,7 +91,7 @@ def carried_through(story: Story, act: Act, before: Act = lambda _: None) -> lis
             act(story)
         except (OSError, http.client.HTTPException):
             assert story.master.process is not None
-            assert story.master.process.wait(10) == -signal.SIGKILL
+            assert story.master.process.wait(LIMIT) == -signal.SIGKILL
         story.fuse.put_out()
         passed = story.fuse.passed
         process = story.master.process
@@ -157,6 +157,7 @@ def activation(story: Story) -> None:
     story.master.ok("POST", "/v1/master/activate", {})
 
 
+@pytest.mark.slow
 def test_rotation_continues_after_a_crash_at_any_step(story: Story) -> None:
     """Each rotation kills the server at the next state change. All rotations use the same environment."""
     passed = carried_through(story, rotation)
@@ -167,6 +168,7 @@ def test_rotation_continues_after_a_crash_at_any_step(story: Story) -> None:
     assert [key["state"] for key in keys].count("current") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("act", [backup_and_restore, activation, pruning], ids=lambda act: act.__name__)
 def test_other_operations_can_be_repeated_after_a_crash_at_any_step(story: Story, act: Act) -> None:
     """Each operation runs once for each of its state changes, and each time after a rotation. Each can be repeated."""

@@ -14,10 +14,12 @@ from pki import Authority
 from postgres import Postgres
 from servers import Fleet
 from sqlalchemy import select
-from waiting import wait_for
+from waiting import LIMIT, report_seconds, wait_for
 
 from ssod.storage.database import Database
 from ssod.storage.engine import connect
+
+pytestmark = pytest.mark.needs("postgres")
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 
@@ -54,6 +56,7 @@ def pair(authority: Authority) -> Iterator[Pair]:
         made.remove()
 
 
+@pytest.mark.slow
 def test_servers_reconnect_when_the_address_moves_to_the_new_primary(fleet: Callable[..., Fleet], pair: Pair) -> None:
     """The old primary does not answer any more, but its connections stay open. This is the worst way to lose a host."""
     m1, s1 = fleet("m1", "s1", url=pair.url).servers
@@ -70,11 +73,10 @@ def test_servers_reconnect_when_the_address_moves_to_the_new_primary(fleet: Call
     pair.standby.promote()
     began = time.monotonic()
     change = {"properties": {"host": "new"}}
-    wait_for(lambda: m1.call("PUT", "/v1/applications/app/config/c", change)[0] == 200, "m1 writes", 5)
-    written = time.monotonic() - began
-    wait_for(lambda: m1.status()["mastership"] == "active", "m1 is confirmed", 5)
-    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", 5)
-    assert time.monotonic() - began < 4, written
+    wait_for(lambda: m1.call("PUT", "/v1/applications/app/config/c", change)[0] == 200, "m1 writes", target=5)
+    wait_for(lambda: m1.status()["mastership"] == "active", "m1 is confirmed", target=5)
+    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", target=5)
+    report_seconds("all servers work again", time.monotonic() - began, target=4)
     assert s1.ok("GET", "/v1/applications/app/config/c")["cached_at"] is None
 
 
@@ -90,22 +92,21 @@ def test_hanging_query_is_retried_on_the_new_primary(pair: Pair) -> None:
         pair.address.lead_to(pair.standby.port)
         wait_for(lambda: not database.engine.pool.checkedin(), "the reader has the old connection")  # type: ignore[attr-defined]
         assert database.rows(select(3)) == [(3,)]
-        reader.join(3)
+        reader.join(LIMIT)
         assert found == [(2,)]
     finally:
         database.dispose()
 
 
+@pytest.mark.slow
 def test_servers_leave_a_read_only_database_for_the_new_primary(fleet: Callable[..., Fleet], pair: Pair) -> None:
     """The old connections can still read. As soon as the address has moved, no server uses the old database any more."""
     (m1,) = fleet("m1", url=pair.url).servers
     wait_for(pair.has_replayed, "the standby has everything")
     pair.primary.execute("ALTER SYSTEM SET default_transaction_read_only = on")
     pair.primary.execute("SELECT pg_reload_conf()")
-    wait_for(lambda: m1.ok("GET", "/v1/master/fitness")["score"] == 10, "m1 knows that it is read-only", 5)
-    assert "read-only" in m1.ok("GET", "/v1/master/fitness")["reason"]
+    wait_for(lambda: "read-only" in m1.ok("GET", "/v1/master/fitness")["reason"], "m1 knows that it is read-only", target=5)
+    wait_for(lambda: m1.ok("GET", "/v1/master/fitness")["score"] == 10, "m1 has a low score")
     pair.standby.promote()
     pair.address.lead_to(pair.standby.port)
-    began = time.monotonic()
-    wait_for(lambda: m1.ok("GET", "/v1/master/fitness")["score"] == 100, "m1 writes again", 5)
-    assert time.monotonic() - began < 3
+    wait_for(lambda: m1.ok("GET", "/v1/master/fitness")["score"] == 100, "m1 writes again", target=3)

@@ -95,7 +95,7 @@ def test_known_values_stay_available_without_the_database(ready: Fleet, postgres
     finally:
         postgres.start()
     for server in (m1, s1):
-        wait_for(lambda server=server: server.call("POST", "/v1/encrypt", EMPTY)[0] == 200, f"{server.name} encrypts again", 5)
+        wait_for(lambda server=server: server.call("POST", "/v1/encrypt", EMPTY)[0] == 200, f"{server.name} encrypts", target=5)
     assert m1.status()["mastership"] == "active"
     assert s1.ok("GET", "/v1/applications/app/config/read")["cached_at"] is None
     assert s1.ok("GET", "/v1/applications/app/config/unread")["properties"] == {"host": "unread"}
@@ -126,4 +126,4 @@ def test_master_started_without_the_database_resumes_when_it_is_back(ready: Flee
     assert m1.decrypt(ciphertext) == b"value"
     # A detached server asks the master once when a request comes in. So encryption works again at once, and not only after the next
     # regular check.
-    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts again", 2.0)
+    wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts again", target=2.0)

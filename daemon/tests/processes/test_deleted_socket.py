@@ -6,8 +6,11 @@ import socket
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from servers import Fleet
-from waiting import wait_for
+from waiting import LIMIT, wait_for
+
+pytestmark = pytest.mark.slow
 
 
 def test_programs_can_connect_again_after_socket_was_deleted(fleet: Callable[..., Fleet]) -> None:
@@ -19,7 +22,7 @@ def test_programs_can_connect_again_after_socket_was_deleted(fleet: Callable[...
     assert m1.decrypt(ciphertext) == b"value"
     assert Path(m1.credentials_socket).stat().st_mode & 0o777 == 0o600
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as unit:
-        unit.settimeout(10)
+        unit.settimeout(LIMIT)
         unit.connect(m1.credentials_socket)
         assert unit.recv(1) == b"\n"  # ssod refuses this process, because it is not a unit
     assert m1.log.read_text().count("was deleted: the socket is open again") == 2

@@ -13,7 +13,7 @@ import pytest
 from cryptography import x509
 from pki import Authority
 from servers import Fleet, Server
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 
 @pytest.fixture(scope="module")
@@ -164,7 +164,7 @@ def test_stop_finishes_running_requests(server: Server) -> None:
     assert response.status == 200
     assert b"hf1." in response.read()
     assert server.process is not None
-    assert server.process.wait(10) == 0
+    assert server.process.wait(LIMIT) == 0
     assert not Path(server.socket).exists()
 
 
@@ -196,7 +196,7 @@ def test_start_fails_if_the_database_has_no_schema(stranger: Server) -> None:
     """The message names the required schema and the command that creates it. No socket is left."""
     stranger.start(wait=False)
     assert stranger.process is not None
-    assert stranger.process.wait(20) == 2
+    assert stranger.process.wait(LIMIT) == 2
     assert "ssoctl database migrate" in stranger.log.read_text()
     assert not Path(stranger.socket).exists()
 
@@ -206,6 +206,6 @@ def test_start_fails_with_an_invalid_configuration(stranger: Server) -> None:
     stranger.config.write_text(stranger.config.read_text() + "\n[nonsense]\nx = 1\n")
     stranger.start(wait=False)
     assert stranger.process is not None
-    assert stranger.process.wait(20) == 2
+    assert stranger.process.wait(LIMIT) == 2
     assert f"{stranger.config} is refused" in stranger.log.read_text()
     assert "nonsense" in stranger.log.read_text()

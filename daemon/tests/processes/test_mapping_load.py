@@ -55,6 +55,7 @@ def stored(server: Server) -> list[Any]:
     return found
 
 
+@pytest.mark.slow
 def test_load_continues_after_a_faulty_line_is_corrected(m1: Server, tmp_path: Path) -> None:
     """All complete batches before the faulty line are stored, but nothing of its own batch. The second run loads the rest."""
     file = write(tmp_path / "people.csv", broken=2345)
@@ -73,12 +74,13 @@ def test_load_continues_after_a_faulty_line_is_corrected(m1: Server, tmp_path: P
     assert "secret-" not in m1.log.read_text() + m1.audit.read_text() + told
 
 
+@pytest.mark.slow
 def test_interrupted_load_continues_when_it_is_repeated(m1: Server, tmp_path: Path) -> None:
     """After Ctrl-C, only complete batches are stored. The same command loads the rest."""
     file = write(tmp_path / "people.csv")
     progress = tmp_path / "people.csv.progress"
     process = subprocess.Popen(command(m1, file), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    wait_for(progress.exists, "the first batch is loaded", 60)
+    wait_for(progress.exists, "the first batch is loaded")
     process.send_signal(signal.SIGINT)
     _, told = process.communicate(timeout=60)
     if process.returncode == 0:  # it ended before the signal arrived

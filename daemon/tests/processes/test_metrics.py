@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-import shutil
 import signal
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+from needs import require
 from prometheus_client.openmetrics import parser as openmetrics
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
@@ -50,6 +51,7 @@ def test_server_provides_exactly_the_documented_metrics(fleet: Callable[..., Fle
     assert {each.name: set(each.labels) for each in served(m1)} == documented()
 
 
+@pytest.mark.slow
 def test_metrics_have_the_requested_format(fleet: Callable[..., Fleet]) -> None:
     """The default is text. A Prometheus server that prefers OpenMetrics gets that. `promtool` and the strict parser accept both."""
     m1 = fleet("m1")["m1"]
@@ -60,9 +62,9 @@ def test_metrics_have_the_requested_format(fleet: Callable[..., Fleet]) -> None:
 
     kind, text = ask("text/plain")
     assert kind == "text/plain; version=0.0.4; charset=utf-8"
-    promtool = shutil.which("promtool")
-    assert promtool is not None, "apt-get install prometheus"
-    checked = subprocess.run([promtool, "check", "metrics"], input=text, capture_output=True, text=True, check=False)
+    require("promtool")
+    command = ["promtool", "check", "metrics"]
+    checked = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
     assert checked.stderr.splitlines() == ['ssod_certificate_days_left use base unit "seconds" instead of "days"']
     kind, text = ask("application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5")
     assert kind == "application/openmetrics-text; version=1.0.0; charset=utf-8"
@@ -107,6 +109,7 @@ def test_metrics_show_each_step_of_a_rotation(fleet: Callable[..., Fleet]) -> No
     assert of_another == {"ssod_rotation_values_renewed_total"}
 
 
+@pytest.mark.slow
 def test_deleted_sealed_copy_is_reported_and_recreated(fleet: Callable[..., Fleet]) -> None:
     """The server notices it by itself, while only the metrics are read."""
     servers = fleet("m1", "m2")
@@ -120,6 +123,7 @@ def test_deleted_sealed_copy_is_reported_and_recreated(fleet: Callable[..., Flee
     assert m2.sealed.is_file()
 
 
+@pytest.mark.slow
 def test_server_asks_the_master_again_right_after_a_reload(fleet: Callable[..., Fleet]) -> None:
     """The reload cuts off the request that waits at the master. The next one is answered at once."""
     s1 = fleet("m1", "s1")["s1"]

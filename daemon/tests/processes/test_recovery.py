@@ -148,6 +148,7 @@ def test_backup_with_one_changed_byte_is_refused(left: Left) -> None:
     assert (done.returncode, "cut off or altered" in done.stderr) == (1, True)
 
 
+@pytest.mark.slow
 def test_passphrase_is_read_from_standard_input(left: Left) -> None:
     """A wrong passphrase is refused."""
     keyring = pyrage.decrypt(left.backup.read_bytes(), [IDENTITY])

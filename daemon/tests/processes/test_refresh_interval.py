@@ -6,8 +6,11 @@ import signal
 from collections.abc import Callable
 from datetime import datetime
 
+import pytest
 from servers import Fleet
 from waiting import wait_for
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_reload_applies_another_refresh_interval(fleet: Callable[..., Fleet]) -> None:
@@ -24,7 +27,7 @@ def test_a_reload_applies_another_refresh_interval(fleet: Callable[..., Fleet]) 
     wait_for(lambda: "event='reloaded'" in s1.log.read_text(), "the reload is done")
     for _ in range(3):
         before = wait_for(reported, "s1 has reported")
-        wait_for(lambda before=before: reported() > before, "the next report")
+        wait_for(lambda before=before: reported() > before, "the next report", 20)  # less than the old interval
         assert s1.status()["can_encrypt"]
     log = s1.log.read_text()
     assert "detached" not in log[log.index("attached to master") :]

@@ -17,7 +17,7 @@ from pki import Authority
 from postgres import Postgres
 from prepared import create_schema
 from servers import Fleet, Server
-from waiting import wait_for
+from waiting import NOTIFIED, wait_for
 
 AT_ONCE = 1.0
 
@@ -69,18 +69,18 @@ def test_a_removed_server_is_refused_everywhere_within_a_second(fleet: Fleet) ->
     serial = x509.load_pem_x509_certificate(s2.files[0].read_bytes()).serial_number
     assert revocation["serial"] == f"{serial:x}"
     for server in others:
-        wait_for(lambda server=server: refused(server, s2.files), f"{server.name} refuses s2", AT_ONCE)
+        wait_for(lambda server=server: refused(server, s2.files), f"{server.name} refuses s2", NOTIFIED, target=AT_ONCE)
         assert refused(server, s2.files, "/v1/peer/keyring")
         assert refused(server, s2.files, "/v1/servers"), "the role that its certificate has counts no more"
         assert server.ok("GET", "/v1/revocations")["revocations"] == [revocation]
     for connection in held:
         with pytest.raises((http.client.HTTPException, ConnectionError)):
             ask(connection)
-    wait_for(lambda: s2.status()["certificate"]["revoked"], "s2 knows", AT_ONCE)
+    wait_for(lambda: s2.status()["certificate"]["revoked"], "s2 knows", NOTIFIED, target=AT_ONCE)
     assert s2.status()["sentence"].startswith("REMOVED: this server's certificate has been revoked since 2")
     assert "ssod_certificate_revoked 1.0" in s2.exchange("GET", "/metrics")[1].decode()
     # The other servers do not answer it, and so it does not consider itself able to encrypt.
-    wait_for(lambda: not s2.status()["can_encrypt"], "s2 is detached", 5)
+    wait_for(lambda: not s2.status()["can_encrypt"], "s2 is detached", target=5)
     assert processes(others) == before
     assert all(server.status()["can_encrypt"] for server in others)
 
@@ -91,7 +91,7 @@ def test_server_that_was_removed_while_off_is_refused_when_it_starts(fleet: Flee
     s2.stop()
     m1.ok("DELETE", "/v1/servers/s2")
     s2.start()
-    wait_for(lambda: s2.status()["sentence"].startswith("REMOVED"), "s2 says so", 10)
+    wait_for(lambda: s2.status()["sentence"].startswith("REMOVED"), "s2 says so", target=10)
     assert s2.status()["key_id"] is None, "it was given no keyring"
     assert refused(m2, s2.files)
 
@@ -104,7 +104,7 @@ def test_server_with_a_new_key_can_replace_a_removed_one(fleet: Fleet, tmp_path:
     fleet.authority.issue(s2.root, "s2")
     s2.start()
     s2.enrol()
-    wait_for(lambda: s2.status()["can_encrypt"], "the new s2 is attached", 5)
+    wait_for(lambda: s2.status()["can_encrypt"], "the new s2 is attached", target=5)
     assert s2.status()["sentence"].startswith("attached")
     assert m1.call("GET", "/v1/health", files=s2.files)[0] == 200
     assert refused(m1, old)
@@ -117,7 +117,7 @@ def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, po
     m1, m2, s1, s2 = (fleet[name] for name in ("m1", "m2", "s1", "s2"))
     boss = fleet.authority.issue(fleet.root, "boss")
     m1.ok("DELETE", "/v1/servers/s2")
-    wait_for(lambda: refused(s1, s2.files), "s1 refuses s2", AT_ONCE)
+    wait_for(lambda: refused(s1, s2.files), "s1 refuses s2", NOTIFIED, target=AT_ONCE)
     assert m2.call("GET", "/v1/revocations", files=boss)[0] == 200
     postgres.stop()
     try:
@@ -130,7 +130,7 @@ def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, po
         assert status == 503 and "has not yet read who may use the applications" in document["sentence"]
     finally:
         postgres.start()
-    wait_for(lambda: refused(m2, s2.files), "m2 refuses s2 again", 30)
+    wait_for(lambda: refused(m2, s2.files), "m2 refuses s2 again")
     assert m2.call("GET", "/v1/revocations", files=boss)[0] == 200
 
 
@@ -141,9 +141,9 @@ def test_revocation_of_a_program_certificate_can_be_undone(fleet: Fleet) -> None
     key = key_of(shown)
     body = {"name": "boss", "serial": f"{shown.serial_number:x}", "expires_at": f"{shown.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}"}
     m1.ok("PUT", f"/v1/revocations/{key}", body)
-    wait_for(lambda: refused(s1, boss), "s1 refuses it", AT_ONCE)
+    wait_for(lambda: refused(s1, boss), "s1 refuses it", NOTIFIED, target=AT_ONCE)
     s1.ok("DELETE", f"/v1/revocations/{key}")
-    wait_for(lambda: m1.call("GET", "/v1/servers", files=boss)[0] == 200, "m1 lets it in", AT_ONCE)
+    wait_for(lambda: m1.call("GET", "/v1/servers", files=boss)[0] == 200, "m1 lets it in", NOTIFIED, target=AT_ONCE)
     assert s1.refused("DELETE", f"/v1/revocations/{key}")["type"] == "revocation-not-found"
     own = m1.status()["certificate"]["key"]
     assert m1.refused("PUT", f"/v1/revocations/{own}", body)["type"] == "last-certificate"
@@ -165,14 +165,14 @@ def test_servers_reject_a_master_with_a_revoked_certificate(fleet: Fleet) -> Non
     for file, new in zip(stolen, renewed, strict=True):
         file.write_bytes(new.read_bytes())
     m1.send(1)
-    wait_for(lambda: m1.status()["certificate"]["key"] != key, "m1 shows its new certificate", 5)
+    wait_for(lambda: m1.status()["certificate"]["key"] != key, "m1 shows its new certificate", target=5)
     body = {"name": "m1", "serial": "1", "expires_at": "2100-01-01T00:00:00Z"}
-    wait_for(lambda: m1.call("PUT", f"/v1/revocations/{key}", body)[0] == 200, "the old one is revoked", 5)
-    wait_for(lambda: s1.status()["can_encrypt"], "s1 believes the new one", 5)
+    wait_for(lambda: m1.call("PUT", f"/v1/revocations/{key}", body)[0] == 200, "the old one is revoked", target=5)
+    wait_for(lambda: s1.status()["can_encrypt"], "s1 believes the new one", target=5)
     # Now the thief uses the master's address.
     for file, content in zip(stolen, old, strict=True):
         file.write_bytes(content)
     m1.stop(signal.SIGKILL)  # otherwise s1 would keep its connection. After an orderly stop, it would also encrypt for 10 s
     m1.start()
-    wait_for(lambda: "not believed" in s1.ok("POST", "/v1/refresh", {})["server"]["sentence"], "s1 does not believe it", 10)
+    wait_for(lambda: "not believed" in s1.ok("POST", "/v1/refresh", {})["server"]["sentence"], "s1 does not believe it", target=10)
     assert not s1.status()["can_encrypt"]

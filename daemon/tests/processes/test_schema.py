@@ -14,7 +14,7 @@ import pytest
 from pki import Authority
 from servers import Fleet, Server
 from sqlalchemy import text
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 from ssod import __version__
 from ssod.storage.engine import connect
@@ -66,7 +66,7 @@ def test_servers_work_with_a_newer_compatible_schema(fleet: Make, empty_url: str
 def ends(server: Server) -> str:
     """The last message of a server that stops during its start."""
     assert server.process is not None
-    assert server.process.wait(20) == 2
+    assert server.process.wait(LIMIT) == 2
     server.process = None
     return server.log.read_text()
 

@@ -13,7 +13,7 @@ import pytest
 from crashing import Fuse
 from servers import Fleet, Server
 from softhsm import MODULE, PIN, SoftHsm
-from waiting import wait_for
+from waiting import LIMIT, wait_for
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 TPM = 'provider = "systemd-creds"\ncredential = "sealing-key-tpm2"'
@@ -110,7 +110,7 @@ def test_interrupted_change_of_the_sealing_completes_at_the_next_start(fleet: Ca
         fuse.light(1 if moment == "before" else 2)
         m1.start(wait=False)
         assert m1.process is not None
-        assert m1.process.wait(20) == -signal.SIGKILL
+        assert m1.process.wait(LIMIT) == -signal.SIGKILL
         assert fuse.passed[-1] == f"{moment} the sealed copy is written"
         fuse.put_out()
         m1.stop()
@@ -224,7 +224,7 @@ def test_server_with_a_cache_decrypts_after_a_restart_without_the_master(fleet: 
     m1.stop(signal.SIGKILL)
     s1.stop(signal.SIGKILL)
     s1.start()
-    wait_for(lambda: s1.status()["key_id"] is None, "the cache is too old", 5)
+    wait_for(lambda: s1.status()["key_id"] is None, "the cache is too old", target=5)
     refusal = s1.refused("POST", "/v1/decrypt", {"application": "app", "context": "context", "ciphertext": ciphertext})
     assert refusal["type"] == "no-keyring"
     assert "sealing.cache_max_age" in refusal["detail"]
@@ -245,7 +245,7 @@ def test_removed_server_deletes_its_cached_keyring(fleet: Callable[..., Fleet]) 
     s2.stop()
     for name in ("s1", "s2"):
         m1.ok("DELETE", f"/v1/servers/{name}")
-    wait_for(lambda: not s1.sealed.exists(), "s1's cache is gone", 6)
+    wait_for(lambda: not s1.sealed.exists(), "s1's cache is gone", target=6)
     s2.start()
-    wait_for(lambda: not s2.sealed.exists(), "s2's cache is gone", 10)
+    wait_for(lambda: not s2.sealed.exists(), "s2's cache is gone", target=10)
     assert s2.status()["key_id"] is None

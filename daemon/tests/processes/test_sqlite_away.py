@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from servers import Fleet
 from waiting import wait_for
 
 
+@pytest.mark.slow
 def test_health_and_status_say_detached_while_master_cannot_confirm(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
     """Both fields must say so: monitoring checks `state`, and people read `sentence`."""
     m1 = fleet("m1").servers[0]

@@ -138,6 +138,7 @@ def altered(exported: dict[str, Any], section: str, number: int, **members: Any)
     return document
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("section", "number", "members", "words"),
     [
@@ -193,6 +194,7 @@ def test_import_lists_100_problems_and_counts_the_rest(m1: Server) -> None:
     assert refusal["conditions"][-1] == "and 50 more"
 
 
+@pytest.mark.slow
 def test_export_of_many_pages_is_complete(m1: Server) -> None:
     """No entry is missing between two pages, and none appears twice."""
     mappings = [
@@ -209,6 +211,7 @@ def test_export_of_many_pages_is_complete(m1: Server) -> None:
     assert len(m1.ok("GET", EXPORT)["configs"]) < 42
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after", ["", "x", "[]", "[0,[]]", '[9,["a"]]', '[3,["a"]]', '[0,["a","b"]]', '[-1,["a"]]', "[0,[1]]"])
 def test_export_refuses_an_invalid_position(m1: Server, after: str) -> None:
     """The server does not interpret it as another position."""

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from postgres import Postgres
 from servers import Fleet, Server
-from waiting import wait_for
+from waiting import report_seconds, wait_for
 
 from ssod.core.states import CONFIRMATION_WINDOW
 from ssod.core.takeover import STEP
@@ -98,14 +98,15 @@ def test_first_standby_takes_over_from_a_killed_master(ready: Fleet) -> None:
     ciphertext = s1.encrypt(b"value")
     _, epoch = master_seen_by(m1)
     m1.stop(signal.SIGKILL)
-    wait_for(lambda: acts(m2), "m2 acts as the master", AFTER + SLACK)
+    wait_for(lambda: acts(m2), "m2 acts as the master", target=AFTER + SLACK)
     wait_for(lambda: s1.status()["can_encrypt"], "s1 can encrypt")
     assert s1.decrypt(ciphertext) == b"value"
     assert master_seen_by(m3) == ("m2", epoch + 1)
     last = wait_for(lambda: last_takeover(m3), "m2 has written down that it acts")
     assert (last["server"], last["earlier"], last["epoch"]) == ("m2", "m1", epoch + 1)
     assert "m1 had not confirmed its mastership for" in last["reason"]
-    assert AFTER <= last["seconds"] < AFTER + SLACK
+    assert last["seconds"] >= AFTER
+    report_seconds("the takeover", last["seconds"], target=AFTER + SLACK)
     assert '"act":"took over from master"' in m2.audit.read_text()
     assert "m2 took over from m1" in m2.log.read_text()
     m1.start()
@@ -113,6 +114,7 @@ def test_first_standby_takes_over_from_a_killed_master(ready: Fleet) -> None:
     assert (m1.status()["mastership"], m1.status()["master"]) == ("passive", "m2")
 
 
+@pytest.mark.slow
 def test_encryption_continues_when_the_master_is_stopped(ready: Fleet) -> None:
     """The next master is active before the servers stop encrypting without one."""
     m1, m2, _, s1 = ready.servers
@@ -123,6 +125,7 @@ def test_encryption_continues_when_the_master_is_stopped(ready: Fleet) -> None:
     assert refused == []
 
 
+@pytest.mark.slow
 def test_a_master_that_is_restarted_stays_the_master(ready: Fleet) -> None:
     m1, m2, _, s1 = ready.servers
     before = master_seen_by(m2)
@@ -143,7 +146,7 @@ def check_that_nobody_takes_over(ready: Fleet, said: str) -> None:
         wait_for(
             lambda standby=standby: said in standby.log.read_text()[offsets[standby.name] :],
             f"{standby.name} says why it does not take over",
-            AFTER + STEP + SLACK,
+            target=AFTER + STEP + SLACK,
         )
         assert not acts(standby)
 
@@ -158,7 +161,7 @@ def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
     assert "new switches" in why
     (ended,) = m2.ok("POST", "/v1/master/resume", {})["ended"]
     assert ended["reason"] == "new switches"
-    wait_for(lambda: acts(m2), "m2 acts as the master", AFTER + SLACK)
+    wait_for(lambda: acts(m2), "m2 acts as the master", target=AFTER + SLACK)
 
 
 def test_nobody_takes_over_from_a_master_that_was_deactivated(ready: Fleet) -> None:
@@ -168,13 +171,14 @@ def test_nobody_takes_over_from_a_master_that_was_deactivated(ready: Fleet) -> N
     assert master_seen_by(m2)[0] is None
 
 
+@pytest.mark.slow
 def test_loss_of_the_database_causes_no_takeover(ready: Fleet, postgres: Postgres) -> None:
     """The master cannot confirm itself without the database, and gets time to do so when the database is back."""
     m1, m2, _, s1 = ready.servers
     before = master_seen_by(m2)
     postgres.stop()
     try:
-        wait_for(lambda: m1.status()["mastership"] == "unconfirmed", "m1 cannot confirm its mastership", AFTER + SLACK)
+        wait_for(lambda: m1.status()["mastership"] == "unconfirmed", "m1 cannot confirm its mastership", target=AFTER + SLACK)
         time.sleep(AFTER)  # if a standby counted this time, it would take over as soon as the database is back
     finally:
         postgres.start()
@@ -190,7 +194,7 @@ def test_standby_without_a_sealed_copy_does_not_take_over(ready: Fleet) -> None:
     m2.sealed.mkdir()
     try:
         m1.stop(signal.SIGKILL)
-        wait_for(lambda: acts(m3), "m3 acts as the master", AFTER + STEP + SLACK)
+        wait_for(lambda: acts(m3), "m3 acts as the master", target=AFTER + STEP + SLACK)
         found = m3.ok("GET", "/v1/master/candidates")["candidates"]
         assert [(each["name"], each["fit"]) for each in found if each["name"] == "m2"] == [("m2", False)]
     finally:

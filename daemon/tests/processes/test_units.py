@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -13,10 +11,10 @@ import pytest
 from edge import CANARY
 from postgres import Postgres
 from servers import Fleet, Server
-from units import ask, hierarchy
-from waiting import wait_for
+from units import ask
+from waiting import timed, wait_for
 
-pytestmark = pytest.mark.skipif(os.getuid() != 0 or hierarchy() is None, reason="only root can stand in for systemd")
+pytestmark = pytest.mark.needs("root", "control groups")
 
 HERE = "/v1/applications/app/unit-credentials"
 GRANT = {"config": "in", "field": "password"}
@@ -150,9 +148,8 @@ def test_unit_receives_its_credential_without_master_and_database(ready: Fleet, 
     try:
         assert load(s1, "job.service") == CANARY.encode()
         wait_for(lambda: not s1.ok("GET", "/v1/status")["database"]["reachable"], "s1 knows that the database is lost")
-        began = time.monotonic()
-        assert load(s1, "job.service") == CANARY.encode()
-        assert time.monotonic() - began < 2
+        with timed("the unit gets its credential", target=2):
+            assert load(s1, "job.service") == CANARY.encode()
         assert load(s1, "never.service") is None
     finally:
         postgres.start()

@@ -8,9 +8,12 @@ from collections.abc import Callable
 
 import pytest
 from servers import OWN_GROUP, Fleet, Server
+from waiting import timed
 
 from ssod.runtime.main import STOP_GRACE
 from ssod.transport.unread import PATIENCE
+
+pytestmark = pytest.mark.slow
 
 BIG = "/v1/applications/big"
 
@@ -29,10 +32,11 @@ def test_server_stops_soon_although_a_client_reads_nothing(fleet: Callable[..., 
     m1 = _with_large_configuration(fleet)
     connection = m1.connection()
     connection.request("GET", f"{BIG}/config/c")
-    time.sleep(PATIENCE)  # the client reads nothing for this long
-    began = time.monotonic()
-    assert m1.stop() == 0
-    assert time.monotonic() - began < STOP_GRACE
+    answer = connection.getresponse()
+    time.sleep(PATIENCE)  # the client reads nothing more for this long
+    with timed("m1 stops", target=STOP_GRACE):
+        assert m1.stop() == 0
+    answer.close()
     connection.close()
 
 
@@ -41,13 +45,15 @@ def test_client_that_has_not_read_for_longest_is_disconnected(fleet: Callable[..
     m1 = _with_large_configuration(fleet)
     for files in (None, m1.files):
         connections = [m1.connection(files) for _ in range(7)]
+        answers = []
         for connection in connections:
             connection.request("GET", f"{BIG}/config/c")
-            time.sleep(PATIENCE / 4)  # the order of the answers must be that of the requests
+            answers.append(connection.getresponse())  # this reads only the head
+            time.sleep(PATIENCE / 4)  # so that the clients stall one after the other
         time.sleep(PATIENCE)
         assert len(m1.exchange("GET", f"{BIG}/config/c", files=files)[1]) > 10_000_000
         with pytest.raises((http.client.IncompleteRead, ConnectionError)):
-            connections[0].getresponse().read()
-        assert len(connections[-1].getresponse().read()) > 10_000_000
+            answers[0].read()
+        assert len(answers[-1].read()) > 10_000_000
         for connection in connections:
             connection.close()

@@ -156,7 +156,7 @@ def test_a_ticket_is_known_and_has_expired(left: Left) -> None:
     ("backup", "opened_by"),
     [
         ("recipients.age", ["--identity-file", "identity"]),
-        ("passphrase.age", ["--passphrase-file", "passphrase"]),
+        pytest.param("passphrase.age", ["--passphrase-file", "passphrase"], marks=pytest.mark.slow),
         ("shares.age", ["--share-file", "carol.share", "--share-file", "alice.share"]),
     ],
 )

@@ -272,6 +272,7 @@ def test_check_writes_a_line_to_prove_that_the_log_works_again(opened: Open, log
     audit.close()
 
 
+@pytest.mark.needs("root")
 def test_full_disk_is_reported_before_lines_are_refused(tmp_path: Path) -> None:
     """An idle server reports it too. The lines of simultaneous requests are either all in the file, or none is."""
     with small_disk(tmp_path / "disk") as disk:

@@ -135,7 +135,7 @@ def test_program_that_other_users_can_change_is_not_started(tmp_path: Path) -> N
     assert "No such file" in str(problem(str(tmp_path / "absent")))
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a file to somebody else")
+@pytest.mark.needs("root")
 def test_a_program_of_another_user_is_not_started(tmp_path: Path) -> None:
     program = written(tmp_path / "program", f"touch {tmp_path}/started")
     os.chown(program, 65534, 65534)

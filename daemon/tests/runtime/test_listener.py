@@ -7,6 +7,8 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
 
+from waiting import LIMIT
+
 from ssod.errors import DatabaseUnavailable
 from ssod.runtime.listener import LISTEN_PAUSE, Listener
 from ssod.runtime.loops import Watcher
@@ -45,7 +47,7 @@ def test_roles_that_could_not_be_read_are_read_again() -> None:
         listener._take([Change("application", "a")])
         while not reads.done:
             try:
-                async with asyncio.timeout(5):
+                async with asyncio.timeout(LIMIT):
                     await listener.keep_authority()
             except KeyError:
                 pass
@@ -105,7 +107,7 @@ def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path:
         ended, _ = await asyncio.wait(attempts, timeout=2 * LISTEN_PAUSE)
         assert not ended
         await watcher_of(listener, database, reachable=True).once()
-        await asyncio.wait_for(asyncio.gather(*attempts), 10)
+        await asyncio.wait_for(asyncio.gather(*attempts), LIMIT)
         listener.close()
 
     asyncio.run(story())

@@ -17,6 +17,7 @@ from pathlib import Path
 
 import jinja2
 import pytest
+from needs import find_program, require
 
 from ssod.audit_files import files_of, lines_of
 from ssod.core.access import Caller
@@ -50,9 +51,9 @@ def verified(log: Path, last: int) -> list[str]:
 
 
 def zstd(content: bytes) -> bytes:
-    program = shutil.which("zstd")
-    assert program is not None, "apt-get install zstd"
-    return subprocess.run([program, "-qc"], input=content, stdout=subprocess.PIPE, check=True).stdout
+    require("zstd")
+    command = ["zstd", "-qc"]
+    return subprocess.run(command, input=content, stdout=subprocess.PIPE, check=True).stdout
 
 
 @pytest.mark.parametrize(
@@ -109,6 +110,7 @@ def test_a_file_that_is_just_being_compressed_is_read_once(tmp_path: Path) -> No
     assert verified(log, 6) == ["audit.log-20261218", "audit.log"]
 
 
+@pytest.mark.needs("logrotate")
 @pytest.mark.parametrize(
     "of_the_host",
     [
@@ -126,7 +128,7 @@ def test_a_file_that_is_just_being_compressed_is_read_once(tmp_path: Path) -> No
 )
 def test_log_stays_complete_with_any_logrotate_settings_of_the_host(tmp_path: Path, of_the_host: str) -> None:
     """Tested with the real logrotate: three days of a log, the first of them compressed."""
-    program = shutil.which("logrotate") or "/usr/sbin/logrotate"
+    program = find_program("logrotate")
     log = tmp_path / "audit.log"
     text = jinja2.Template(TEMPLATE.read_text(), undefined=jinja2.StrictUndefined).render(
         ansible_managed="managed", _sso_user=getpass.getuser(), sso_audit_keep_days=365

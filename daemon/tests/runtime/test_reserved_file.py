@@ -23,6 +23,7 @@ def test_a_disk_with_space_is_no_problem(tmp_path: Path) -> None:
     file.close()
 
 
+@pytest.mark.needs("root")
 def test_lines_go_to_the_reserved_space_when_the_disk_is_full(tmp_path: Path) -> None:
     """Hundreds of complete lines are written after the disk is full, and then the file refuses. When there is space again, it
     works.

@@ -10,6 +10,7 @@ from threading import Event
 import pytest
 from hosts import ADMIN, BEGAN, Host, World
 from keys import keyring_of, secret
+from waiting import LIMIT, report_seconds
 
 from ssod.core.keyring import Keyring
 from ssod.errors import ActivationRefused, DatabaseUnavailable, InvalidValue
@@ -202,7 +203,7 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
         look = m2.environment.look
 
         def hanging(roster: str | None = None) -> Look:
-            release.wait(20)
+            release.wait(LIMIT)
             return look(roster)
 
         m2.environment.look = hanging  # type: ignore[method-assign]
@@ -213,7 +214,7 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
             world.clock.seconds += 10
             verdict = await m2.fitness.verdict()
             assert (verdict.score, "has not answered" in verdict.reason) == (10, True)
-            assert time.monotonic() - began < 2 * LOOK_LIMIT + 0.5
+            report_seconds("two verdicts", time.monotonic() - began, target=2 * LOOK_LIMIT + 0.5)
         finally:
             release.set()
 

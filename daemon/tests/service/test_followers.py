@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 import pytest
+from waiting import LIMIT
 
 from ssod.errors import NotMaster
 from ssod.service import followers
@@ -23,7 +24,7 @@ def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pyt
         assert not telling.done()
         with pytest.raises(NotMaster), following.asking("s1"):
             raise NotMaster("it is being stopped")
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(LIMIT):
             await telling
 
     asyncio.run(story())
@@ -50,7 +51,7 @@ def test_stopping_master_gives_up_on_a_server_that_does_not_ask_again(monkeypatc
         following = Followers(asyncio.get_running_loop().time)
         with following.asking("s1"):
             pass
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(LIMIT):
             await following.informed()
 
     asyncio.run(story())

@@ -7,11 +7,11 @@ from __future__ import annotations
 import asyncio
 import itertools
 import threading
-import time
 from collections.abc import Awaitable, Callable
 
 import pytest
 from hosts import ADMIN, APP, NOBODY, World
+from waiting import LIMIT, timed
 
 from ssod.core.states import HANDOVER_LIMIT, Mastership
 from ssod.errors import (
@@ -175,7 +175,7 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run) -> None:
             match next(uses):
                 case 1:  # the activation's check: it gets its answer while the other check, which began later, is resuming
                     looking.set()
-                    assert resuming.wait(10)
+                    assert resuming.wait(LIMIT)
                 case 3:  # the confirmation by the other check
                     resuming.set()
                     goes_on.wait(0.5)  # a waiting activation sends no request, and the test gives it this much time to prove that
@@ -184,7 +184,7 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run) -> None:
 
         again.database.hold = hold
         activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
-        assert await asyncio.to_thread(looking.wait, 10)
+        assert await asyncio.to_thread(looking.wait, LIMIT)
         await again.membership.observe()
         assert await activating == (False, [])
         assert (again.node.mastership, again.node.state.epoch) == (Mastership.ACTIVE, 1)
@@ -211,9 +211,9 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
             with pytest.raises(MasterLost, match="no server is the master"):
                 host.node.for_encryption()
         assert m2.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
-        began = time.monotonic()
-        await m2.mastership.activate(ADMIN, None, dry_run=False)
-        assert time.monotonic() - began < 3
+        assert m2.environment.read().earlier_master_confirmed is None, "the next master would have to wait"
+        with timed("m2 becomes the master", target=3):
+            await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert m2.node.can_encrypt
 
     run(story)

@@ -13,6 +13,7 @@ import pytest
 from at_once import at_once
 from keys import counting, secret
 from sqlalchemy import func, insert, select, text
+from waiting import LIMIT
 
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, VersionConflict
 from ssod.storage import schema as t
@@ -137,9 +138,9 @@ def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRe
         with with_secret.transaction() as connection:
             connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": OTHER})
             writing = pool.submit(write)
-            assert began.wait(5)
+            assert began.wait(LIMIT)
         with pytest.raises(StaleKey):
-            writing.result(10)
+            writing.result(LIMIT)
     assert repository.configs("sftp") == []
 
 

@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 import psycopg
 import pytest
 from keys import secret
+from waiting import LIMIT
 
 from ssod.storage.applications import ApplicationRepository
 from ssod.storage.certificates import CertificateRepository
@@ -123,5 +124,5 @@ def test_postgresql_notifies_listeners(database: Database, open_database: Callab
         listener.commit()
         with database.transaction() as writing:
             announce(writing, CHANGE, CHANGE, Change("sso"))
-        payloads = [notify.payload for notify in listener.notifies(timeout=5, stop_after=2)]
+        payloads = [notify.payload for notify in listener.notifies(timeout=LIMIT, stop_after=2)]
     assert from_payloads(payloads) == [CHANGE, Change("sso")]

@@ -18,6 +18,7 @@ from ssod.storage.migrations import migrate
 from ssod.storage.repository import Database, EnvironmentRepository
 
 
+@pytest.mark.needs("postgres")
 def test_restarted_database_is_reached_at_its_last_known_address(
     authority: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -115,6 +115,7 @@ def test_master_learns_of_a_rival_for_its_role(instance: Open) -> None:
     assert rival.id == "clone"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("table", ["server", "master_key", "backup"])
 def test_master_can_confirm_itself_while_another_table_is_locked(postgres: Postgres, table: str) -> None:
     """The confirmation waits only for its own row."""

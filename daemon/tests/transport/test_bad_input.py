@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 from edge import CANARY, Files
-from servers import Server
+from servers import OWN_USER, Server
+from waiting import LIMIT
 
 from ssod.core import envelope
 from ssod.core.limits import BATCH, BODY_BYTES, FIELD_CHARACTERS, RECIPIENTS
@@ -258,7 +259,7 @@ def test_largest_batch_returns_its_results_in_order(m1: Server, face: Files | No
 @pytest.mark.parametrize("wait", ["x", "", "1;2", "0x1", "nan", "-1", "-inf"])
 def test_invalid_wait_is_refused(m1: Server, wait: str) -> None:
     """Requests from enrolled servers are checked like all others."""
-    status, document = m1.call("GET", f"/v1/peer/keyring?wait={wait}", files=m1.files, timeout=5)
+    status, document = m1.call("GET", f"/v1/peer/keyring?wait={wait}", files=m1.files, timeout=LIMIT)
     assert (status, document["type"]) == (400, "urn:holdfast:problem:malformed-request")
 
 
@@ -267,7 +268,7 @@ def test_zero_or_tiny_wait_is_answered_at_once(m1: Server, wait: str) -> None:
     """The answer is 304, because the keyring has not changed."""
     etag = m1.exchange("GET", "/v1/peer/keyring", files=m1.files)[0].getheader("ETag") or ""
     headers = {"If-None-Match": etag}
-    assert m1.exchange("GET", f"/v1/peer/keyring?wait={wait}", headers=headers, files=m1.files, timeout=5)[0].status == 304
+    assert m1.exchange("GET", f"/v1/peer/keyring?wait={wait}", headers=headers, files=m1.files, timeout=LIMIT)[0].status == 304
 
 
 def test_audit_log_records_actions_and_key_ids_but_no_values(m1: Server) -> None:
@@ -281,5 +282,5 @@ def test_audit_log_records_actions_and_key_ids_but_no_values(m1: Server) -> None
         ("encrypt", "app", key_id, "allowed"),
         ("decrypt", "app", key_id, "allowed"),
     ]
-    assert all(line["caller"] == "user:root" and line["tracking_id"] for line in lines)
+    assert all(line["caller"] == OWN_USER and line["tracking_id"] for line in lines)
     assert ciphertext not in m1.audit.read_text()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import http.client
 import json
-import os
 import pwd
 import socket
 import ssl
@@ -20,6 +19,7 @@ from cryptography import x509
 from edge import Files, acting_as
 from pki import Authority
 from servers import Server, client_context
+from waiting import LIMIT
 
 pytestmark = pytest.mark.usefixtures("without_a_trace")
 
@@ -85,7 +85,7 @@ def shake_hands(server: Server, context: ssl.SSLContext) -> bytes:
     """Returns the answer to a request. It is empty if TLS refuses the client, which TLS 1.3 reports only after the request."""
     try:
         with (
-            socket.create_connection(("127.0.0.1", server.port), 10) as plain,
+            socket.create_connection(("127.0.0.1", server.port), LIMIT) as plain,
             context.wrap_socket(plain, server_hostname=server.name) as tls,
         ):
             tls.sendall(b"GET /v1/health HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
@@ -116,7 +116,7 @@ def test_tls_1_2_client_is_refused(m1: Server) -> None:
 
 def test_plain_http_on_the_tls_port_gets_no_http_answer(m1: Server) -> None:
     """The TLS port closes a plain HTTP connection without an HTTP answer."""
-    with socket.create_connection(("127.0.0.1", m1.port), 10) as plain:
+    with socket.create_connection(("127.0.0.1", m1.port), LIMIT) as plain:
         plain.sendall(b"GET /v1/health HTTP/1.1\r\nHost: x\r\n\r\n")
         assert not plain.recv(1000).startswith(b"HTTP")
 
@@ -249,7 +249,7 @@ def test_application_list_contains_only_the_callers_applications(m1: Server, iss
     assert [each["name"] for each in answer["applications"]] == ["app"]
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can connect as another user")
+@pytest.mark.needs("root")
 class TestAtTheSocket:
     """Callers at the unix socket. The kernel tells ssod which user has connected."""
 

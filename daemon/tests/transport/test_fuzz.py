@@ -21,6 +21,7 @@ from pki import Authority
 from postgres import Postgres
 from prepared import create_schema
 from servers import Fleet, Server
+from waiting import LIMIT
 
 API = Path(__file__).parents[3] / "docs" / "api.md"
 PROBLEMS = set(re.findall(r"[a-z]+(?:-[a-z]+)+|forbidden", API.read_text().split("## Errors")[1].split("## HTTP")[0]))
@@ -292,7 +293,7 @@ REQUESTS = [
 def test_damaged_http_request_never_causes_an_internal_error(fuzzed: Server, content: bytes) -> None:
     """A damaged request gets an HTTP answer or none. The fixture `fuzzed` checks that the log contains no internal error."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(20)
+        connection.settimeout(LIMIT)
         connection.connect(fuzzed.socket)
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             connection.sendall(content)

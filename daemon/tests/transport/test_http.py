@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import socket
 import subprocess
-import time
+import termios
 from pathlib import Path
 
 import pytest
 from edge import Files
 from servers import Server
+from waiting import LIMIT, wait_for
 
 from ssod.core.limits import HEAD_BYTES
 
@@ -20,7 +22,7 @@ CONFIG = "/v1/applications/app/config/in"
 def exchange(server: Server, request: bytes) -> bytes:
     """Send a request, and return everything until the server closes the connection."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(10)
+        connection.settimeout(LIMIT)
         connection.connect(server.socket)
         connection.sendall(request)
         received = b""
@@ -144,6 +146,7 @@ def test_incomplete_request_is_not_executed(m1: Server) -> None:
     assert m1.audit.read_bytes() == before
 
 
+@pytest.mark.needs("curl")
 def test_oversized_body_is_refused_without_100_continue(m1: Server, tmp_path: Path) -> None:
     """With Expect: 100-continue, a client sends its body only after the server's permission. The server gives none for a body that
     is too large.
@@ -152,8 +155,8 @@ def test_oversized_body_is_refused_without_100_continue(m1: Server, tmp_path: Pa
     with body.open("wb") as file:
         file.truncate(30 << 20)
     command = ["curl", "-sS", "--unix-socket", m1.socket, "-H", "Content-Type: application/json", "-H", "Expect: 100-continue"]
-    more = ["--expect100-timeout", "60", "--data-binary", f"@{body}", "-w", "\n%{http_code} %{size_upload}", "http://x/v1/encrypt"]
-    finished = subprocess.run([*command, *more], capture_output=True, text=True, check=True, timeout=30)
+    more = ["--expect100-timeout", "120", "--data-binary", f"@{body}", "-w", "\n%{http_code} %{size_upload}", "http://x/v1/encrypt"]
+    finished = subprocess.run([*command, *more], capture_output=True, text=True, check=True, timeout=LIMIT)
     document, _, written = finished.stdout.rpartition("\n")
     assert written == "413 0"
     assert json.loads(document)["type"] == "urn:holdfast:problem:body-too-large"
@@ -176,14 +179,16 @@ def test_connection_stays_open_after_an_error_unless_the_body_is_large(m1: Serve
     connection.close()
 
 
+@pytest.mark.needs("curl")
 def test_request_to_upgrade_to_http_2_is_served_over_http_1_1(m1: Server) -> None:
     """curl --http2 asks for an upgrade in its first request, and otherwise continues with HTTP/1.1."""
     url = "http://x/v1/health"
     command = ["curl", "-sS", "--http2", "--unix-socket", m1.socket, "-w", "%{http_version} %{num_connects}\n", "-o", "/dev/null"]
-    finished = subprocess.run([*command, url, "-o", "/dev/null", url], capture_output=True, text=True, check=True, timeout=30)
+    finished = subprocess.run([*command, url, "-o", "/dev/null", url], capture_output=True, text=True, check=True, timeout=LIMIT)
     assert finished.stdout == "1.1 1\n1.1 0\n"
 
 
+@pytest.mark.needs("curl")
 def test_a_request_that_offers_http_2_keeps_its_body(m1: Server) -> None:
     """Java's client offers HTTP/2 with every request without TLS. The next request on the connection must work too."""
     url, body = "http://x/v1/selftest", ["-H", "Content-Type: application/json", "-d", "{}"]
@@ -199,20 +204,25 @@ def test_a_request_that_offers_http_2_keeps_its_body(m1: Server) -> None:
         "-o",
         "/dev/null",
     ]
-    finished = subprocess.run([*command, url, "-o", "/dev/null", url], capture_output=True, text=True, check=True, timeout=30)
+    finished = subprocess.run([*command, url, "-o", "/dev/null", url], capture_output=True, text=True, check=True, timeout=LIMIT)
     assert finished.stdout == "200 1\n200 0\n"
+
+
+def is_read(connection: socket.socket) -> bool:
+    """Whether the other end of a unix socket has read everything that was sent."""
+    return fcntl.ioctl(connection, termios.TIOCOUTQ, bytes(4)) == bytes(4)
 
 
 def test_a_body_is_never_read_as_a_request(m1: Server) -> None:
     """This also holds if the head comes in two parts, and the second part offers an upgrade to HTTP/2."""
     inner = get("/v1/health")
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(10)
+        connection.settimeout(LIMIT)
         connection.connect(m1.socket)
         connection.sendall(b"POST /v1/selftest HTTP/1.1\r\nHost: x\r\n")
-        time.sleep(0.2)
-        connection.sendall(b"Connection: upgrade\r\nUpgrade: h2c\r\nContent-Length: %d\r\n\r\n" % len(inner))
-        connection.sendall(inner)
+        wait_for(lambda: is_read(connection), "the server has read the first part")
+        # Send the body in the same write, because the server closes the connection as soon as it has the head.
+        connection.sendall(b"Connection: upgrade\r\nUpgrade: h2c\r\nContent-Length: %d\r\n\r\n" % len(inner) + inner)
         received = b""
         while part := connection.recv(65536):
             received += part

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from waiting import LIMIT
 
 from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import ConfigurationRefused
@@ -24,14 +25,14 @@ def without_ipv6(family: int, kind: int) -> socket.socket:
     return socket.socket(family, kind)
 
 
-@pytest.mark.parametrize("host", ["127.0.0.1", "::1"])
+@pytest.mark.parametrize("host", ["127.0.0.1", pytest.param("::1", marks=pytest.mark.needs("IPv6"))])
 def test_ipv6_wildcard_listens_on_ipv4_and_ipv6(host: str) -> None:
-    with listen_at("[::]:0") as listener, socket.create_connection((host, listener.getsockname()[1]), timeout=5):
+    with listen_at("[::]:0") as listener, socket.create_connection((host, listener.getsockname()[1]), timeout=LIMIT):
         pass
 
 
 def test_ipv6_wildcard_listens_on_ipv4_if_the_host_has_no_ipv6() -> None:
-    with listen_at("[::]:0", without_ipv6) as listener, socket.create_connection(listener.getsockname(), timeout=5):
+    with listen_at("[::]:0", without_ipv6) as listener, socket.create_connection(listener.getsockname(), timeout=LIMIT):
         pass
 
 

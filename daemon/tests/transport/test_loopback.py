@@ -40,8 +40,8 @@ IPV4, IPV6 = (socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::1")
 MAPPED = (socket.AF_INET6, "::ffff:127.0.0.1")
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can connect as another user")
-@pytest.mark.parametrize("uid", [0, NOBODY])
+@pytest.mark.needs("IPv6")
+@pytest.mark.parametrize("uid", [os.getuid(), pytest.param(NOBODY, marks=pytest.mark.needs("root"))], ids=["own", "other"])
 @pytest.mark.parametrize(("listening", "to"), [(IPV4, IPV4), (IPV6, IPV6), (IPV4, MAPPED)], ids=["IPv4", "IPv6", "IPv4 by IPv6"])
 def test_local_tcp_connection_is_attributed_to_its_user(listening: Address, to: Address, uid: int) -> None:
     """This is the user who created the socket, for IPv4 and IPv6."""
@@ -49,7 +49,7 @@ def test_local_tcp_connection_is_attributed_to_its_user(listening: Address, to: 
         assert peer_at(ends_of(ours)) == LoopbackPeer(uid)
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can connect as another user")
+@pytest.mark.needs("root")
 def test_closed_client_socket_has_no_user() -> None:
     """The kernel's table wrongly shows root as the owner of such a socket."""
     with connected(IPV4, IPV4, NOBODY) as (ours, theirs):
@@ -60,7 +60,7 @@ def test_closed_client_socket_has_no_user() -> None:
 
 def test_reset_connection_has_no_user() -> None:
     """The connection may have been reset before the server checked it."""
-    with connected(IPV4, IPV4, 0) as (ours, theirs):
+    with connected(IPV4, IPV4, os.getuid()) as (ours, theirs):
         theirs.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         theirs.close()
         with pytest.raises(ConnectionResetError):

@@ -6,26 +6,30 @@ from __future__ import annotations
 
 import base64
 import json
+import os
 import pwd
 import signal
 import socket
 import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from http.client import HTTPConnection
+from pathlib import Path
 from typing import Any
 
 import pytest
 from edge import Files, acting_as
 from pki import Authority
-from postgres import Postgres
 from prepared import create_schema
 from servers import Fleet, Server
+from waiting import LIMIT
 
 PROPERTIES = {"host": "h", "password": "s3cret"}
 READ = "/v1/secret/data/sftp/in"
 MARK = {"X-Vault-Request": "true"}
 USER, ADMINISTRATOR, STRANGER = "games", "sys", "man"
 VALUE = base64.b64encode(b"value").decode()
+# Only root can connect as one of these users.
+FACES = ["tls", *(pytest.param(face, marks=pytest.mark.needs("root")) for face in ("unix", "local"))]
 
 
 class Client:
@@ -39,7 +43,7 @@ class Client:
         if self.face == "tls":
             connection = self.server.connection(self.files)
         else:
-            connection = HTTPConnection("127.0.0.1", self.port, timeout=30) if self.face == "local" else self.server.connection()
+            connection = HTTPConnection("127.0.0.1", self.port, timeout=LIMIT) if self.face == "local" else self.server.connection()
             with acting_as(pwd.getpwnam(self.user).pw_uid):
                 connection.connect()
         try:
@@ -53,10 +57,13 @@ class Client:
 
 
 @pytest.fixture(scope="module")
-def place(tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres) -> Iterator[tuple[Server, int]]:
-    url = postgres.url()
+def place(
+    tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
+) -> Iterator[tuple[Server, int]]:
+    root = tmp_path_factory.mktemp("openbao")
+    url = any_database(root)
     create_schema(url)
-    fleet = Fleet(tmp_path_factory.mktemp("openbao"), authority, url)
+    fleet = Fleet(root, authority, url)
     fleet.add("m1")
     try:
         port = fleet["m1"].listen_locally()
@@ -79,17 +86,18 @@ def job(place: tuple[Server, int]) -> Files:
     return place[0].authority.issue(place[0].root, "job")
 
 
-@pytest.fixture(params=["unix", "tls", "local"])
+@pytest.fixture(params=FACES)
 def client(request: pytest.FixtureRequest, place: tuple[Server, int], job: Files) -> Client:
     return Client(*place, request.param, job)
 
 
 @pytest.fixture
 def local(place: tuple[Server, int], job: Files) -> Client:
-    return Client(*place, "local", job)
+    """The user that runs the tests, at the local port."""
+    return Client(*place, "local", job, pwd.getpwuid(os.getuid()).pw_name)
 
 
-@pytest.fixture(params=["unix", "tls", "local"])
+@pytest.fixture(params=FACES)
 def writer(request: pytest.FixtureRequest, place: tuple[Server, int]) -> Client:
     """An administrator of the application."""
     directory = place[0].root / request.node.name.replace("/", "-")
@@ -294,6 +302,7 @@ def test_local_port_refuses_requests_from_browsers_and_proxies(local: Client, he
     assert local.ask("GET", READ, headers=headers)[0] == status
 
 
+@pytest.mark.needs("root")
 def test_local_port_identifies_its_user(local: Client) -> None:
     """The user has the same rights as at the unix socket."""
     local.user = STRANGER
@@ -390,6 +399,7 @@ def connected(port: int, user: str, source: int = 0) -> socket.socket:
     return made
 
 
+@pytest.mark.needs("root")
 @pytest.mark.parametrize("user", [ADMINISTRATOR, STRANGER])
 def test_request_of_a_disconnected_client_is_not_executed(place: tuple[Server, int], user: str) -> None:
     """This also holds for another user's request if an administrator has connected from the same source port since then."""

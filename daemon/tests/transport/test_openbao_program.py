@@ -10,7 +10,9 @@ from pathlib import Path
 
 import pytest
 from servers import Server
-from waiting import wait_for
+from waiting import LIMIT, wait_for
+
+pytestmark = pytest.mark.slow
 
 DAEMON = Path(__file__).parents[2]
 CACHE = DAEMON.parent / ".cache" / "benchmarks"
@@ -56,7 +58,7 @@ template {{
         yield rendered
     finally:
         running.terminate()
-        running.wait(30)
+        running.wait(LIMIT)
 
 
 def run(bao: str, environment: dict[str, str], *arguments: str) -> str:
@@ -80,6 +82,6 @@ def test_bao_agent_updates_its_file_when_a_secret_changes(bao: str, environment:
     wait_for(lambda: agent.exists() and agent.read_text() == "h", "the agent renders the secret")
     run(bao, environment, "kv", "put", SECRET, "host=changed")
     try:
-        wait_for(lambda: agent.read_text() == "changed", "the agent renders the change", 5)
+        wait_for(lambda: agent.read_text() == "changed", "the agent renders the change", target=5)
     finally:
         run(bao, environment, "kv", "put", SECRET, "host=h")

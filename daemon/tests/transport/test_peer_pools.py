@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from pki import Authority
+from waiting import LIMIT
 
 from ssod.config import TlsConfig
 from ssod.storage.records import ServerRecord
@@ -44,7 +45,7 @@ def test_an_idle_connection_is_closed_without_another_request(tmp_path: Path, mo
         for _ in range(2):
             response = await pools.request(record, "GET", f"https://{address}/", extensions={"sni_hostname": "s1"})
             assert response.content == b"ok"
-        answered = await asyncio.wait_for(ended.get(), 5)
+        answered = await asyncio.wait_for(ended.get(), LIMIT)
         await pools.close()
         server.close()
         return answered

@@ -8,6 +8,7 @@ import socket
 
 import pytest
 from servers import Server
+from waiting import LIMIT
 
 
 def body(value: bytes) -> bytes:
@@ -30,7 +31,7 @@ def chunked(path: str, body: bytes) -> bytes:
 def exchange(server: Server, *parts: bytes, answers: int = 1) -> bytes:
     """Returns the received data, as soon as it has this many answers or the server closes the connection."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(10)
+        connection.settimeout(LIMIT)
         connection.connect(server.socket)
         for part in parts:
             connection.sendall(part)

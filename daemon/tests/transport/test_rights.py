@@ -6,9 +6,13 @@ The callers are real: Unix users of this host, and certificates of the environme
 from __future__ import annotations
 
 import json
+import os
 import pwd
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from functools import cache, partial
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -16,9 +20,9 @@ from api_tables import documented
 from described import operation
 from edge import Files, acting_as
 from pki import Authority
-from postgres import Postgres
 from prepared import create_schema
-from servers import Fleet, Server
+from servers import OWN_GROUP, OWN_USER, Fleet, Server
+from waiting import wait_for
 
 from ssod.core.access import RIGHTS, Role
 
@@ -170,26 +174,64 @@ WITHOUT_A_ROLE = {
 }
 
 
-@pytest.fixture(scope="module")
-def m1(tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres) -> Iterator[Server]:
-    """A server with one member of each role for both interfaces. The roles come from the configuration file, the database and the
-    application.
+def set_up(fleet: Fleet, rename: Callable[[Any], Any] = lambda body: body) -> Server:
+    """Start a server with one member of each role for both interfaces. The roles come from the configuration file, the database and
+    the application. `rename` may replace principals in the body of each request.
     """
-    url = postgres.url()
-    create_schema(url)
-    fleet = Fleet(tmp_path_factory.mktemp("rights"), authority, url)
-    fleet.add("m1", administrators=["user:daemon", "certificate:daemon"])
-    try:
-        fleet.make_ready()
-        m1 = fleet["m1"]
-        m1.ok("PUT", "/v1/roles/sso_affiliate_administrator", {"members": ["group:bin", "certificate:bin"]})
-        m1.ok("PUT", "/v1/roles/sso_auditor", {"members": ["user:mail", "certificate:mail"]})
-        m1.ok("PUT", "/v1/applications/app", PEOPLE)
-        m1.ok("PUT", "/v1/applications/app/config/in", {"properties": {"host": "h"}})
-        m1.ok("PUT", "/v1/applications/accounts", PEOPLE | {"type": "individual"})
-        yield m1
-    finally:
-        fleet.stop()
+    create_schema(fleet.url)
+    fleet.add("m1", administrators=rename(["user:daemon", "certificate:daemon"]))
+    fleet.make_ready()
+    m1 = fleet["m1"]
+    for path, body in (
+        ("/v1/roles/sso_affiliate_administrator", {"members": ["group:bin", "certificate:bin"]}),
+        ("/v1/roles/sso_auditor", {"members": ["user:mail", "certificate:mail"]}),
+        ("/v1/applications/app", PEOPLE),
+        ("/v1/applications/app/config/in", {"properties": {"host": "h"}}),
+        ("/v1/applications/accounts", PEOPLE | {"type": "individual"}),
+    ):
+        m1.ok("PUT", path, rename(body))
+    return m1
+
+
+@pytest.fixture(scope="module")
+def new_fleet(
+    tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
+) -> Iterator[Callable[[], Fleet]]:
+    def make() -> Fleet:
+        root = tmp_path_factory.mktemp("rights")
+        fleet = Fleet(root, authority, any_database(root))
+        stack.callback(fleet.stop)
+        return fleet
+
+    with ExitStack() as stack:
+        yield make
+
+
+@pytest.fixture(scope="module")
+def m1(new_fleet: Callable[[], Fleet]) -> Server:
+    return set_up(new_fleet())
+
+
+def with_own_user(role: Role, body: Any) -> Any:
+    """The body with the user that runs the tests instead of the Unix user or group that has this role."""
+    text = json.dumps(body).replace(f'"user:{USERS[role]}"', json.dumps(OWN_USER))
+    return json.loads(text.replace(f'"group:{USERS[role]}"', json.dumps(OWN_GROUP)))
+
+
+@pytest.fixture(scope="module")
+def where_own_user_is(new_fleet: Callable[[], Fleet]) -> Callable[[Role], Server]:
+    """For each role, a server on which the user that runs the tests has only this role."""
+
+    @cache
+    def server(role: Role) -> Server:
+        m1 = set_up(new_fleet(), partial(with_own_user, role))
+        m1.stop()
+        m1.config.write_text(m1.config.read_text().replace(f"{json.dumps(OWN_GROUP)}, ", ""))
+        m1.start()
+        wait_for(lambda: m1.status()["can_encrypt"], "m1 is the master again")
+        return m1
+
+    return server
 
 
 @pytest.fixture(scope="module")
@@ -199,11 +241,11 @@ def issued(m1: Server) -> dict[str, Files]:
     return {name: m1.authority.issue(directory, name) for name in USERS.values()}
 
 
-def is_forbidden(server: Server, method: str, path: str, body: Any, user: str, files: Files | None) -> bool:
+def is_forbidden(server: Server, method: str, path: str, body: Any, uid: int, files: Files | None) -> bool:
     """Returns whether the caller lacks the role. ssod checks the role first, so any other error means that the caller has it."""
     connection = server.connection(files)
     if files is None:
-        with acting_as(pwd.getpwnam(user).pw_uid):
+        with acting_as(uid):
             connection.connect()
     try:
         content = None if body is None else json.dumps(body)
@@ -217,17 +259,30 @@ def is_forbidden(server: Server, method: str, path: str, body: Any, user: str, f
         connection.close()
 
 
-@pytest.mark.parametrize("role", Role)
-@pytest.mark.parametrize("face", ["unix", "tls"])
-@pytest.mark.parametrize(
+each_operation = pytest.mark.parametrize(
     ("act", "method", "path", "body"), OPERATIONS, ids=[f"{act}-{method} {path}" for act, method, path, _ in OPERATIONS]
 )
+
+
+@pytest.mark.parametrize("role", Role)
+@pytest.mark.parametrize("face", [pytest.param("unix", marks=pytest.mark.needs("root")), "tls"])
+@each_operation
 def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
     m1: Server, issued: dict[str, Files], act: str, method: str, path: str, body: Any, face: str, role: Role
 ) -> None:
     """Callers with any other role get the error `forbidden`."""
     user = USERS[role]
-    forbidden = is_forbidden(m1, method, path, body, user, issued[user] if face == "tls" else None)
+    forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if face == "tls" else None)
+    assert forbidden == (role not in RIGHTS[act])
+
+
+@each_operation
+@pytest.mark.parametrize("role", Role)
+def test_own_user_has_only_the_rights_of_its_role_at_the_socket(
+    where_own_user_is: Callable[[Role], Server], act: str, method: str, path: str, body: Any, role: Role
+) -> None:
+    """This needs no second Unix user, and so no root."""
+    forbidden = is_forbidden(where_own_user_is(role), method, path, with_own_user(role, body), os.getuid(), None)
     assert forbidden == (role not in RIGHTS[act])
 
 

@@ -35,6 +35,8 @@ from urllib3 import HTTPResponse
 
 from ssod.transport.routes.openbao_system import _CODE
 
+pytestmark = pytest.mark.slow
+
 REQUESTS = int(os.environ.get("HOLDFAST_SCHEMATHESIS_REQUESTS", "2000"))
 EXAMPLES = 10  # for one operation, before the next one is tested
 

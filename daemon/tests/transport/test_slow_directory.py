@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import shutil
 import subprocess
 import sys
 import threading
@@ -13,6 +12,7 @@ from pathlib import Path
 
 import pytest
 from hosts import FakeClock
+from waiting import LIMIT
 
 from ssod.errors import UnknownCaller
 from ssod.transport.callers import FRESH_SECONDS, PATIENCE, Callers, Found, NotAtHand, look_up
@@ -32,7 +32,7 @@ class Directory:
         self.down = False
 
     def __call__(self, uid: int, _gid: int | None, held: frozenset[int], _before: Mapping[int, str]) -> Found | None:
-        assert self.answers.wait(30)
+        assert self.answers.wait(LIMIT)
         if self.down:
             raise ConnectionRefusedError
         return Found(f"user{uid}", dict(self.groups), {group: f"held{group}" for group in held - self.groups.keys()})
@@ -164,19 +164,17 @@ for ask in (lambda: directory.groups_of("root", 0), lambda: directory.user_of(0)
 """
 
 
-COMPILER = shutil.which("cc")
-
-
-@pytest.mark.skipif(COMPILER is None, reason="needs a C compiler")
+@pytest.mark.needs("cc")
 def test_other_threads_continue_while_the_directory_hangs(tmp_path: Path) -> None:
     """One of them is the event loop. Python's own os.getgrouplist would stop all threads."""
     (tmp_path / "hanging.c").write_text(HANGING)
-    assert COMPILER is not None
-    subprocess.run([COMPILER, "-shared", "-fPIC", "-o", "hanging.so", "hanging.c"], cwd=tmp_path, check=True)
+    command = ["cc", "-shared", "-fPIC", "-o", "hanging.so", "hanging.c"]
+    subprocess.run(command, cwd=tmp_path, check=True)
     ours, theirs = os.pipe()
     try:
         environment = os.environ | {"LD_PRELOAD": str(tmp_path / "hanging.so"), "PIPE": str(ours)}
-        subprocess.run([sys.executable, "-c", ASK, str(theirs)], env=environment, pass_fds=(ours, theirs), timeout=30, check=True)
+        command = [sys.executable, "-c", ASK, str(theirs)]
+        subprocess.run(command, env=environment, pass_fds=(ours, theirs), timeout=LIMIT, check=True)
     finally:
         os.close(ours)
         os.close(theirs)

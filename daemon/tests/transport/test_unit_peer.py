@@ -15,7 +15,7 @@ from typing import cast
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from units import control_group, hierarchy
+from units import control_group
 
 from ssod.errors import Malformed
 from ssod.transport.unit_peer import Asked, asked_in, peer_of, unit_in
@@ -124,7 +124,7 @@ def unit_of(pid: int, descriptor: int, since: float = float("inf")) -> str | Non
     return peer_of(cast("socket.socket", Connection(pid, descriptor)), since).unit
 
 
-@pytest.mark.skipif(hierarchy() is None, reason="needs control groups")
+@pytest.mark.needs("root", "control groups")
 def test_process_that_reuses_a_pid_belongs_to_no_unit() -> None:
     """Linux 6.16 still returns a descriptor of the original process, and 6.5 returns EINVAL. Older versions only show when a
     process started.

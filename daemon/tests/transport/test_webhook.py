@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from hooked import listening
 from pki import Authority
 from postgres import free_port
+from waiting import LIMIT
 
 from ssod.service.ports import NotDelivered
 from ssod.transport.webhook import Webhook
@@ -77,7 +78,7 @@ def test_request_to_an_unresponsive_webhook_times_out(post: Post, own: tuple[str
             await Webhook(f"http://127.0.0.1:{port}/", None, own, 0.5)(b"{}")
         server.close()
 
-    asyncio.run(asyncio.wait_for(story(), 10))
+    asyncio.run(asyncio.wait_for(story(), LIMIT))
     with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(NotDelivered, match=r"no answer within 0\.5 s"):
         post(f"http://127.0.0.1:{silent.getsockname()[1]}/", seconds=0.5)
 
