@@ -101,6 +101,7 @@ def test_galaxy_yml_has_the_current_build_ignore_list() -> None:
     assert found[0] == allow_list.block(), "run: python tests/unit/allow_list.py"
 
 
+@pytest.mark.slow
 def test_tarball_contains_exactly_the_allowed_files(clone: Path, tmp_path: Path) -> None:
     galaxy(clone, tmp_path, "build", "--output-path", tmp_path)
     (tarball,) = tmp_path.glob("holdfast-sso-*.tar.gz")
@@ -110,6 +111,7 @@ def test_tarball_contains_exactly_the_allowed_files(clone: Path, tmp_path: Path)
     assert {"scripts/wheelhouse", "daemon/pyproject.toml", "daemon/src/ssod/config.py", "daemon/requirements.txt", "ocf/sso-master"} <= built
 
 
+@pytest.mark.slow
 def test_install_from_a_clone_puts_the_collection_into_the_home_directory(clone: Path, tmp_path: Path) -> None:
     """The clone contains a link to itself in `collections`, which the tests create. The installation works, and the link stays."""
     installed = tmp_path / ".ansible/collections/ansible_collections/holdfast/sso"

@@ -34,12 +34,14 @@ def refusal(directory: pathlib.Path, groups: dict[str, list[str]], **variables: 
     return " ".join(done.stdout.split()) if done.returncode else ""
 
 
+@pytest.mark.slow
 def test_hosts_behind_forwarded_ports_are_refused(tmp_path: pathlib.Path) -> None:
     """Vagrant writes such an inventory. Each server would look for the others, and for the database, on itself."""
     said = refusal(tmp_path, GROUPS, ansible_host="127.0.0.1")
     assert "sso_address 127.0.0.1:7443 and sso_database_host 127.0.0.1 for m1 is an address" in said
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("groups", "variables"),
     [

@@ -16,6 +16,7 @@ import pytest
 FIRST = {"ansible.builtin.include_role": {"name": "holdfast.sso.pki", "tasks_from": "control_node"}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("address", "reads_facts"),
     [("{{ ansible_facts.interfaces | first }}.example.com:7443", True), ("192.0.2.1:7443", False)],
@@ -33,6 +34,7 @@ def test_a_later_play_knows_an_address_that_is_made_from_facts(tmp_path: pathlib
     assert (tmp_path / "known").read_text() == f"True {reads_facts}"
 
 
+@pytest.mark.slow
 def test_monitoring_reads_the_addresses_of_hosts_that_are_not_in_the_run(tmp_path: pathlib.Path) -> None:
     """With --limit, no earlier play has read their facts."""
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import pathlib
-import shutil
 import subprocess
 import sys
 import typing as t
@@ -21,7 +20,8 @@ SECRET = "https://hooks.example.com/canary"
 NAMES = ("Configure Alertmanager", "Refuse a receiver that Alertmanager does not accept")
 
 
-@pytest.mark.skipif(shutil.which("amtool") is None, reason="amtool checks the receiver")
+@pytest.mark.slow
+@pytest.mark.needs("amtool")
 @pytest.mark.parametrize(
     ("receiver", "fault"),
     [

@@ -12,6 +12,8 @@ import subprocess
 import sys
 import typing as t
 
+import pytest
+
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 SERVER = {"sso_certificate_directory": "/etc/ssod/tls", "sso_certificate_takes_crl": False}
 POSTGRESQL = {"sso_certificate_directory": "/etc/postgresql/tls", "sso_certificate_takes_crl": True}
@@ -23,6 +25,7 @@ HOSTS: dict[str, dict[str, t.Any]] = {
 }
 
 
+@pytest.mark.slow
 def test_a_certificate_has_the_address_for_ssh_and_the_one_for_others(tmp_path: pathlib.Path) -> None:
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": HOSTS}, "sso_monitoring": {"hosts": {"m1": {}}}}))
     content = "{{ {'names': _sso_certificate_sans, 'reached_at': _sso_certificate_reached_at} | to_json }}"

@@ -17,6 +17,7 @@ import pytest
 VARIABLES = pathlib.Path(__file__).resolve().parents[3] / "roles/cluster/vars/main.yml"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("devices", "address"),
     [

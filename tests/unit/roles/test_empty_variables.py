@@ -47,6 +47,7 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     return tmp_path
 
 
+@pytest.mark.slow
 def test_an_empty_variable_of_a_server_is_not_set(written: pathlib.Path) -> None:
     """In YAML, `sso_event_webhook:` without a value is null. For a variable without a default, that means the same as no variable."""
     expected = (written / "unset").read_text()
@@ -54,6 +55,7 @@ def test_an_empty_variable_of_a_server_is_not_set(written: pathlib.Path) -> None
     assert (written / "empty").read_text() == expected.replace("unset", "empty")
 
 
+@pytest.mark.slow
 def test_a_password_in_the_query_of_the_databases_url_is_accepted(written: pathlib.Path) -> None:
     """An earlier version accepted such a URL, so `ssoctl check` and ssod only warn about it."""
     assert "sso_database_url holds a password" not in (written / "password").read_text()

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import getpass
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -17,7 +16,7 @@ import pytest
 from cryptography import x509
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="the certificate belongs to root")
+@pytest.mark.needs("root")
 def test_the_certificate_of_the_listener_has_its_address(tmp_path: pathlib.Path) -> None:
     host = {"sso_event_address": "192.0.2.5", "sso_certificate_names": "events.example.com"}
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_event_listener": {"hosts": {"control": host}}}))

@@ -10,6 +10,8 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
 PLAY = """
 - hosts: all
   gather_facts: false
@@ -17,6 +19,7 @@ PLAY = """
 """
 
 
+@pytest.mark.slow
 def test_all_names_that_do_not_fit_are_listed_first(tmp_path: pathlib.Path) -> None:
     (tmp_path / "play.yml").write_text(PLAY)
     hosts = ["m1", "db-1.example.com", "app_01", "192.0.2.7", "a" * 65]

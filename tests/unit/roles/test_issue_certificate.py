@@ -11,12 +11,14 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
 
 VAULT = VaultLib([("default", VaultSecret(b"a password"))])
 
 
+@pytest.mark.slow
 def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Path) -> None:
     key = _authority.new_key()
     (tmp_path / "pki").mkdir()

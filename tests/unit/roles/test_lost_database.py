@@ -11,11 +11,13 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 import yaml
 
 ROLE = pathlib.Path(__file__).resolve().parents[3] / "roles/master"
 
 
+@pytest.mark.slow
 def test_a_lost_database_is_named_before_the_master_is_looked_for(tmp_path: pathlib.Path) -> None:
     look = {"server": {"name": "m1"}, "environment": None, "database": {"reachable": False, "detail": "connection refused"}}
     tasks = yaml.safe_load((ROLE / "tasks/activate.yml").read_text(encoding="utf-8"))

@@ -19,6 +19,7 @@ import yaml
 ROLE = pathlib.Path(__file__).resolve().parents[3] / "roles/master"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "is_refused"), [("all", True), ("m2", False)])
 def test_a_dead_master_is_named_with_the_next_step(tmp_path: pathlib.Path, limit: str, is_refused: bool) -> None:
     looks = {"m1": {"unreachable": True, "msg": "ssh: No route to host"}, "m2": {"server": {"name": "m2"}, "environment": {"master": "m1"}}}
@@ -35,6 +36,7 @@ def test_a_dead_master_is_named_with_the_next_step(tmp_path: pathlib.Path, limit
     assert done.returncode == (2 if is_refused else 0), said
 
 
+@pytest.mark.slow
 def test_people_are_asked_once_for_each_loss(tmp_path: pathlib.Path) -> None:
     """The master can come back by itself and be lost again in the same epoch."""
     tasks = yaml.safe_load((ROLE / "tasks/answer_lost_ask.yml").read_text(encoding="utf-8"))

@@ -10,6 +10,7 @@ from pathlib import Path
 import jinja2
 import pytest
 import yaml
+from needs import require
 
 # For each alert: its series, with the values of a healthy and of a failing system. Each alert has its own environment with the same name.
 SERIES = {
@@ -61,13 +62,13 @@ def rendered(**variables: int) -> str:
 
 
 def promtool(*arguments: str | Path) -> str:
-    program = shutil.which("promtool")
-    assert program is not None, "apt-get install prometheus brings promtool"
-    done = subprocess.run([program, *arguments], capture_output=True, text=True, check=False)
+    require("promtool")
+    done = subprocess.run(["promtool", *arguments], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
 
+@pytest.mark.slow
 def test_every_alert_fires_after_its_delay(tmp_path: Path) -> None:
     (tmp_path / "rules.yml").write_text(rendered())
     shutil.copy(STORY, tmp_path)
@@ -101,6 +102,7 @@ def seen(scrape: int, shape: str, expected: set[str]) -> dict[str, object]:
     return {"name": shape[:20], "interval": f"{scrape}s", "input_series": series, "promql_expr_test": tests}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("told", "scrape"), [(3, 3), (15, 15), (60, 60), (3, 15), (3, 60)])
 def test_one_failed_scrape_causes_no_alert(tmp_path: Path, told: int, scrape: int) -> None:
     """A lasting failure always causes an alert. Both are true even if Prometheus scrapes less often than the role assumes."""

@@ -13,6 +13,8 @@ import socket
 import subprocess
 import sys
 
+import pytest
+
 # The files and directories of each host, and what the role finds there. A name that ends with a slash is a directory.
 HOSTS = {
     "clean": ([], ""),
@@ -22,6 +24,7 @@ HOSTS = {
 }
 
 
+@pytest.mark.slow
 def test_a_prometheus_of_others_is_refused(tmp_path: pathlib.Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as listening, socket.socket() as silent:
         silent.bind(("127.0.0.1", 0))

@@ -18,6 +18,7 @@ ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 NAME = "Refuse the next step of the CA"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variables", [{"sso_ca_to": "trust"}, {"sso_ca_to": "trust", "sso_ca_undo": True}])
 def test_the_ca_of_others_is_not_rotated(tmp_path: pathlib.Path, variables: dict[str, object]) -> None:
     task = next(each for each in yaml.safe_load((ROLES / "server/tasks/ca_step.yml").read_text(encoding="utf-8")) if each["name"] == NAME)

@@ -11,7 +11,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 
+
+@pytest.mark.slow
 def test_a_host_without_the_user_of_prometheus_is_refused(tmp_path: pathlib.Path) -> None:
     include = {"ansible.builtin.include_role": {"name": "holdfast.sso.monitoring", "tasks_from": "preflight"}}
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [include]}]))

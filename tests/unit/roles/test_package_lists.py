@@ -12,6 +12,7 @@ import subprocess
 import sys
 import typing as t
 
+import pytest
 import yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
@@ -31,6 +32,7 @@ def installations() -> t.Iterator[tuple[dict[str, t.Any], dict[str, t.Any]]]:
         yield from ((task, after) for task, after in zip(tasks, tasks[1:]) if "ansible.builtin.apt" in task)
 
 
+@pytest.mark.slow
 def test_packages_are_installed_again_with_new_lists_if_those_can_help(tmp_path: pathlib.Path) -> None:
     pairs = [pair for pair in installations() if "update_cache" not in pair[0]["ansible.builtin.apt"]]
     assert len(pairs) >= 4

@@ -11,10 +11,13 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 UTF8 = "CREATE DATABASE sso_recovery OWNER ssod TEMPLATE template0 ENCODING 'UTF8'"
 
 
+@pytest.mark.slow
 def test_the_recovered_database_has_a_locale_that_fits_its_encoding(tmp_path: pathlib.Path) -> None:
     # Before this, the role database has made an empty database named sso.
     hosts = {name: {"__sso_database_look": {"encoding": name, "databases": ["postgres", "sso"]}} for name in ("UTF8", "LATIN1")}

@@ -89,6 +89,7 @@ def recover(directory: pathlib.Path, dump: bytes, clusters: str, candidate: str)
     return done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("clusters", "candidate", "is_refused"),
     [("", "15+248+deb12u1", True), ("17 main 5432 down postgres /data /log", "15+248+deb12u1", False)],
@@ -99,7 +100,7 @@ def test_a_recovery_to_an_older_postgresql_is_refused(tmp_path: pathlib.Path, cl
     assert ("the dump is from PostgreSQL 17, and db1 has or would get PostgreSQL 15" in " ".join(said.split())) == is_refused, said
 
 
-@pytest.mark.skipif(not list(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres")), reason="needs a PostgreSQL of Debian")
+@pytest.mark.needs("postgres")
 def test_a_drill_on_an_older_postgresql_is_refused(tmp_path: pathlib.Path) -> None:
     (tmp_path / "dump").write_bytes(FROM_17.replace(b"17.10", b"99.10"))
     prover = load("sso-prove")

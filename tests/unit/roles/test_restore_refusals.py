@@ -21,6 +21,7 @@ NO_BACKUP = {"server": {"name": "m1"}, "environment": {"current_key_id": "k1"}, 
 LOST = "m1 cannot reach the SSO database, which decides whether a backup fits (connection refused)"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("host", "look", "reason"),
     [

@@ -13,7 +13,10 @@ import subprocess
 import sys
 import tarfile
 
+import pytest
 
+
+@pytest.mark.slow
 def test_ssod_gets_the_python_that_its_wheels_are_for(tmp_path: pathlib.Path) -> None:
     programs = {"python3": "echo 3.9", "sync": "true"}
     for name, act in programs.items():

@@ -16,6 +16,7 @@ import pytest
 VARIABLES = pathlib.Path(__file__).resolve().parents[3] / "roles/cluster_master/vars/main.yml"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "is_formed"), [({"c1": "node1", "c2": "node1"}, False), ({"c1": "c1", "c2": "c2"}, True), ({"c1": "n1"}, True)])
 def test_hosts_with_a_cluster_each_are_not_one_cluster(tmp_path: pathlib.Path, nodes: dict[str, str], is_formed: bool) -> None:
     """A member that is missing from `nodes` did not answer."""

@@ -105,6 +105,7 @@ def test_variable_with_the_socket_can_be_a_template(rig: Rig, tmp_path: pathlib.
     assert done.returncode == 0, done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("payroll")
 @pytest.mark.parametrize(
     ("expression", "words"),

@@ -186,10 +186,7 @@ class Doorkeeper:
         return uid, gid
 
 
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can speak as another user")
-
-
-@needs_root
+@pytest.mark.needs("root")
 def test_root_connects_as_the_given_caller(rig: Rig) -> None:
     """ssod sees the given caller and not root. Afterwards the module is root again, with its own groups."""
     os.chmod(os.path.dirname(rig.socket_path), 0o711)
@@ -202,7 +199,7 @@ def test_root_connects_as_the_given_caller(rig: Rig) -> None:
     assert (os.geteuid(), os.getegid(), os.getgroups()) == (0, os.getgid(), groups)
 
 
-@needs_root
+@pytest.mark.needs("root")
 def test_only_root_can_name_another_caller() -> None:
     """An ordinary user who names another caller gets an error with the next step."""
     with _ssod.acting_as("nobody"), pytest.raises(_ssod.SsodUnreachable) as raised, _ssod.acting_as("daemon"):
