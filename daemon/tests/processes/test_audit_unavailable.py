@@ -116,3 +116,19 @@ def test_deleted_audit_log_is_recreated_and_reported(fleet: Callable[..., Fleet]
     assert [(line["sequence"], line["act"]) for line in lines] == [(known + 1, CUT), (known + 2, "encrypt")]
     assert f"ssod knows of line {known}" in server.log.read_text()
     assert told(server) == WELL
+
+
+@pytest.mark.parametrize("headers", [{}, {"Connection": "close"}], ids=["answered at once", "in its own task"])
+def test_nothing_is_decrypted_if_the_audit_line_cannot_be_written(
+    tmp_path: Path, log_on: Callable[[Path], Server], headers: dict[str, str]
+) -> None:
+    """The directory of the log is gone. The very first request is refused, although the server does not know of the problem yet."""
+    directory = tmp_path / "log"
+    directory.mkdir()
+    server = log_on(directory)
+    body = json.dumps({"application": "app", "context": "context", "ciphertext": server.encrypt(b"value")})
+    directory.rename(tmp_path / "moved")
+    (tmp_path / "moved" / "audit.log").unlink()
+    response, content = server.exchange("POST", "/v1/decrypt", body.encode(), {"Content-Type": "application/json"} | headers)
+    assert response.status == 503
+    assert json.loads(content)["type"] == "urn:holdfast:problem:audit-unavailable"

@@ -21,6 +21,7 @@ from ssod.errors import (
     Forbidden,
     MasterLost,
     NotBackedUp,
+    NotEnrolled,
     NotMaster,
     SecretExists,
 )
@@ -313,3 +314,24 @@ def test_slow_database_call_is_reported_while_it_runs() -> None:
         offload.close()
 
     asyncio.run(story())
+
+
+@pytest.mark.parametrize("seen", [0, 2], ids=["older", "newer"])
+def test_standby_does_not_take_over_for_another_epoch(run: Run, seen: int) -> None:
+    """The master that the standby has watched is not the master of the present epoch."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        assert await m2.mastership.take_over(ADMIN, seen, "lost", lambda: pytest.fail("m2 writes to the database")) is None
+
+    run(story)
+
+
+def test_master_gives_its_keyring_only_to_enrolled_servers(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        assert (await m1.mastership.keyring_for(ADMIN, "s1", None, 0))[2] is not None
+        with pytest.raises(NotEnrolled):
+            await m1.mastership.keyring_for(ADMIN, "stranger", None, 0)
+
+    run(story)

@@ -499,3 +499,33 @@ def test_only_sso_administrators_can_rotate_the_secret(run: Run) -> None:
                 await step
 
     run(story)
+
+
+def test_next_secret_does_not_become_current_if_its_canary_fails(run: Run) -> None:
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        await m1.rotation.prepare(ADMIN)
+        backed_up(m1)
+        with m1.database.transaction() as connection:
+            connection.exec_driver_sql("UPDATE next_key SET canary = (SELECT canary FROM master_key)")
+        with pytest.raises(RotationRefused, match="this master does not hold it"):
+            await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+
+    run(story)
+
+
+def test_database_of_an_older_epoch_does_not_change_the_current_secret(run: Run) -> None:
+    """Somebody has restored a copy from before a promotion and a rotation. The server takes nothing from it."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        old = m1.node.for_decryption().current.id
+        await m1.mastership.deactivate(ADMIN, dry_run=False)
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        coming = await rotate(m2, m1)
+        with m1.database.transaction() as connection:
+            connection.exec_driver_sql("UPDATE environment SET epoch = 1, current_key_id = ?", (old,))
+        await m1.membership.observe()
+        assert m1.node.key_id == coming.hex()
+
+    run(story)

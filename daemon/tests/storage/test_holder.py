@@ -10,6 +10,7 @@ from functools import partial
 import psycopg
 import pytest
 from at_once import at_once
+from patient import connect_patiently
 from postgres import Postgres
 from prepared import create_schema
 from sqlalchemy import text
@@ -29,7 +30,7 @@ def instance(url: str) -> Iterator[Open]:
     with ExitStack() as stack:
 
         def begin(name: str, before: str | None = None) -> EnvironmentRepository:
-            database = Database(connect(url), Instance(name, before))
+            database = Database(connect_patiently(url), Instance(name, before))
             stack.callback(database.dispose)
             return EnvironmentRepository(database)
 
@@ -133,3 +134,13 @@ def test_master_can_confirm_itself_while_another_table_is_locked(postgres: Postg
         )
         assert isinstance(writing[1], float)
     database.dispose()
+
+
+@pytest.mark.parametrize("epoch", [1, 3], ids=["older", "newer"])
+def test_master_cannot_confirm_another_epoch(database: Database, epoch: int) -> None:
+    """The same server is the master of epoch 2, so only the epoch differs."""
+    environment = EnvironmentRepository(database)
+    environment.activate("m2", 0, None)
+    assert environment.activate("m1", 1, None) == 2
+    assert environment.confirm("m1", epoch) is None
+    assert environment.confirm("m1", 2) is not None
