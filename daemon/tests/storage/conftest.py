@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any
 
 import pytest
+from patient import connect_patiently
 from prepared import create_schema
-from sqlalchemy import Dialect, event
-from waiting import LIMIT
 
-from ssod.storage.engine import connect
 from ssod.storage.repository import Database
 
 
@@ -31,24 +27,13 @@ def url(empty_url: str) -> str:
     return empty_url
 
 
-def lengthen_limits(dialect: Dialect, _record: object, _arguments: object, parameters: dict[str, Any]) -> None:
-    """ssod waits only 2 to 5 s for a connection or a lock, which a busy machine can exceed. test_outage.py tests these limits."""
-    if dialect.name == "sqlite":
-        parameters["timeout"] = LIMIT
-    else:
-        parameters["connect_timeout"] = int(LIMIT)
-        parameters["options"] = re.sub(r"_timeout=\d+", f"_timeout={int(LIMIT) * 1000}", parameters["options"])
-
-
 @pytest.fixture
 def open_database(url: str) -> Iterator[Callable[[], Database]]:
     """Opens the database again, as another server would."""
     with ExitStack() as stack:
 
         def another() -> Database:
-            engine = connect(url)
-            event.listen(engine, "do_connect", lengthen_limits)
-            database = Database(engine)
+            database = Database(connect_patiently(url))
             stack.callback(database.dispose)
             return database
 

@@ -9,6 +9,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
+from patient import connect_patiently
 from postgres import Postgres
 
 from ssod.storage.engine import connect
@@ -24,7 +25,7 @@ def database(postgres: Postgres) -> Iterator[Database]:
     """Threads switch as often as possible."""
     interval = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
-    made = Database(connect(postgres.scratch_url()))
+    made = Database(connect_patiently(postgres.scratch_url()))
     yield made
     made.dispose()
     sys.setswitchinterval(interval)

@@ -9,12 +9,12 @@ from functools import partial
 
 import pytest
 from at_once import at_once
+from patient import connect_patiently
 from sqlalchemy import update
 
 from ssod.core.takeover import MOST_TAKEOVERS, PERIOD, TOO_MANY, Situation
 from ssod.core.tenure import Instance
 from ssod.storage import schema as t
-from ssod.storage.engine import connect
 from ssod.storage.repository import Database, EnvironmentRepository, ServerRepository
 from ssod.storage.takeovers import TakeoverRepository
 
@@ -42,7 +42,7 @@ def start(url: str) -> Iterator[Start]:
     with ExitStack() as stack:
 
         def begin(name: str) -> Server:
-            database = Database(connect(url), Instance(f"instance of {name}"))
+            database = Database(connect_patiently(url), Instance(f"instance of {name}"))
             stack.callback(database.dispose)
             return Server(database, name)
 

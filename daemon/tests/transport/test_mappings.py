@@ -6,12 +6,12 @@ import json
 import os
 import pwd
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
 from edge import Files
 from pki import Authority
-from postgres import Postgres
 from prepared import create_schema
 from servers import OWN_GROUP, Fleet, Server
 
@@ -22,10 +22,11 @@ TICKETS = {"tickets_allowed": True, "tickets_validated": False}
 
 
 @pytest.fixture(scope="module")
-def fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority, postgres: Postgres) -> Iterator[Fleet]:
-    url = postgres.url()
+def fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]) -> Iterator[Fleet]:
+    root = tmp_path_factory.mktemp("mappings")
+    url = any_database(root)
     create_schema(url)
-    fleet = Fleet(tmp_path_factory.mktemp("mappings"), authority, url)
+    fleet = Fleet(root, authority, url)
     fleet.add("m1", administrators=["certificate:admin"])
     try:
         fleet.make_ready()
