@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 import subprocess
 import sys
 import time
@@ -12,7 +13,9 @@ from typing import Any
 PROJECT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(PROJECT / "molecule" / "shared"))
 
-from story import Environment, PromiseBroken, Run, wait_for  # noqa: E402  from molecule/shared
+from support.environment import Environment
+from support.hosts import HostError
+from support.waiting import WaitTimeout, wait_for
 
 SPECS: dict[str, list[dict[str, Any]]] = {
     "embedded": [{"name": "sso1", "release": "trixie", "layers": ["client"], "groups": ["sso_servers"]}],
@@ -52,7 +55,7 @@ def run(environment: Environment, host: str, command: str, *, succeeds: bool = T
     text, _word, code = out.rstrip().rpartition("exit ")
     print("\n".join(f"    {line}" for line in text.rstrip().splitlines()), flush=True)
     if (int(code) == 0) is not succeeds:
-        raise PromiseBroken(f"`{command}` on {host} ended with exit code {code}")
+        raise HostError(f"`{command}` on {host} ended with exit code {code}")
     return text
 
 
@@ -82,19 +85,11 @@ def boot(name: str, spec: list[dict[str, Any]], *, redfish: bool) -> None:
     )  # fmt: skip
 
 
-def play(environment: Environment, name: str, *arguments: str, tail: int = 0) -> Run:
-    """Run a playbook, and print the last `tail` lines of its output. The environment prints each task as it begins."""
-    run = environment.must(name, *arguments)
-    if tail:
-        print("\n".join(f"    {line}" for line in run.output.rstrip().splitlines()[-tail:]))
-    return run
-
-
 def provision(environment: Environment, *arguments: str) -> None:
     with Step("Provision it with playbooks/site.yml"):
-        play(environment, "holdfast.sso.site", *arguments)
+        environment.run_playbook("site", *arguments)
     with Step("Store the sample port configuration (samples/sftp-receive-location.yml)"):
-        play(environment, str(PROJECT / "samples" / "store_port_configuration.yml"))
+        environment.run_playbook(PROJECT / "samples" / "store_port_configuration.yml")
 
 
 def embedded(environment: Environment) -> None:
@@ -118,7 +113,7 @@ def account(environment: Environment) -> None:
     """Show a user's own credentials, and a ticket with which a program acts for her."""
     environment.ssh("sso1", "id alice >/dev/null 2>&1 || useradd --system alice")
     with Step("Store an account for alice (samples/store_account.yml)"):
-        play(environment, str(PROJECT / "samples" / "store_account.yml"))
+        environment.run_playbook(PROJECT / "samples" / "store_account.yml")
     title("Alice can read its password, but the administrator cannot")
     run(environment, "sso1", "runuser -u alice -- ssoctl credentials get tax-gateway")
     show(environment, "sso1", "credentials get tax-gateway", succeeds=False)
@@ -133,11 +128,11 @@ def standby(environment: Environment) -> None:
     show(environment, "s1", "status")
     with Step("The master m1 loses power"):
         environment.power("off", "m1")
-        wait_for(lambda: environment.must_ask("s1", "GET", "/v1/status")["server"]["state"] == "detached", "s1 notices", 60)
+        wait_for(lambda: environment.server("s1")["state"] == "detached", "s1 notices")
     title("Decryption still works")
     show(environment, "s1", SAMPLE)
     with Step("The standby m2 takes over automatically"):
-        wait_for(lambda: environment.ask("s1", "POST", "/v1/selftest", {})[0] == 200, "s1 encrypts again", 60)
+        wait_for(lambda: environment.request("s1", "POST", "/v1/selftest", {})[0] == 200, "s1 encrypts again")
     title("Encryption works again, and the old value still opens")
     show(environment, "s1", "selftest")
     show(environment, "s1", SAMPLE)
@@ -148,16 +143,16 @@ def cluster(environment: Environment) -> None:
     provision(environment)
     title("The status")
     show(environment, "s1", "status")
-    master = environment.must_ask("s1", "GET", "/v1/status")["server"]["master"]
+    master = environment.server("s1")["master"]
     other = next(host for host in ("c1", "c2", "c3") if host != master)
     print(environment.ssh(other, "crm_mon --one-shot"))
 
     def encrypts() -> bool:
-        return environment.ask("s1", "POST", "/v1/selftest", {})[0] == 200 and environment.must_ask("s1", "GET", "/v1/status")["server"]["master"] != master
+        return environment.request("s1", "POST", "/v1/selftest", {})[0] == 200 and environment.server("s1")["master"] != master
 
     with Step(f"{master}, which runs the master and the primary of the database, loses power. Another host takes over automatically"):
         environment.power("off", master)
-        wait_for(encrypts, "another member is the master, and s1 encrypts again", 60)
+        wait_for(encrypts, "another member is the master, and s1 encrypts again")
     title("Encryption works again, and the old value still opens")
     show(environment, "s1", "selftest")
     show(environment, "s1", SAMPLE)
@@ -166,15 +161,15 @@ def cluster(environment: Environment) -> None:
 
 
 def main() -> None:
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s", datefmt="%H:%M:%S")
     kind = sys.argv[1]
     name, spec = f"demo-{kind}", SPECS[kind]
     started = time.monotonic()
     with Step(f"Boot the test hosts {', '.join(host['name'] for host in spec)}"):
         boot(name, spec, redfish=kind == "cluster")
-    environment = Environment(name, PROJECT / "inventories" / kind / "groups.yml", say_tasks=True)
-    for host in spec:
-        environment.ssh(host["name"], "install -d /usr/local/lib")
-        environment.ssh(host["name"], "cat > /usr/local/lib/ask.py", stdin=(PROJECT / "molecule/shared/ask.py").read_bytes())
+    inventories = PROJECT / "inventories" / kind / "groups.yml", PROJECT / "tests" / "hosts" / "inventory" / "hosts.yml"
+    environment = Environment(name, *inventories, log_tasks=True)
+    environment.install_tools()
     {"embedded": embedded, "standby": standby, "cluster": cluster}[kind](environment)
     title("Duration of each step")
     for text, seconds in TOOK:
@@ -190,7 +185,7 @@ def main() -> None:
 if __name__ == "__main__":
     try:
         main()
-    except PromiseBroken as broken:
-        sys.exit(f"error: {broken}")
+    except (HostError, WaitTimeout) as error:
+        sys.exit(f"error: {error}")
     except KeyboardInterrupt:
         sys.exit("interrupted: run the demo again to continue, or remove its hosts with `scripts/demo remove`")

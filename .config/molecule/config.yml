@@ -1,6 +1,7 @@
 ---
 # What all scenarios share. Molecule merges each scenario's molecule.yml over this file; a list there replaces the
 # list here. Hosts are made by scripts/testhosts as environment mol-SCENARIO, and its inventory comes last: it wins.
+# The tests read the list of inventories too (molecule/shared/support/scenario.py).
 dependency:
   name: galaxy
   enabled: false
@@ -11,11 +12,13 @@ ansible:
   executor:
     args:
       ansible_playbook:
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventories/standby/groups.yml
+        - --inventory=${MOLECULE_PROJECT_DIRECTORY}/tests/hosts/inventory/hosts.yml
         - --inventory=${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/mol-${MOLECULE_SCENARIO_NAME}/inventory.yml
   env:
     # create.yml links this checkout there, so that holdfast.sso.* is what is being edited.
     ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_PROJECT_DIRECTORY}/collections
-    PYTHONPATH: ${MOLECULE_PROJECT_DIRECTORY}/molecule/shared/fast_ansible
+    ANSIBLE_LOG_PATH: ${MOLECULE_EPHEMERAL_DIRECTORY}/ansible.log
   cfg:
     defaults:
       forks: 10
@@ -31,7 +34,6 @@ ansible:
   playbooks:
     create: ../shared/create.yml
     converge: ../shared/converge.yml
-    side_effect: ../shared/tell.yml
     destroy: ../shared/destroy.yml
 scenario:
   test_sequence:
@@ -40,9 +42,9 @@ scenario:
     - prepare
     - converge
     - idempotence
-    - side_effect
     - verify
-    - cleanup
     - destroy
 verifier:
-  name: ansible
+  name: testinfra
+  options:
+    junit-xml: ${MOLECULE_PROJECT_DIRECTORY}/reports/junit/${MOLECULE_SCENARIO_NAME}.xml

@@ -25,7 +25,8 @@ from waiting import wait_for
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "molecule" / "shared"))
 
-from story import PROJECT, TESTHOSTS, Environment, PromiseBroken
+from support.environment import Environment
+from support.hosts import PROJECT, TESTHOSTS, HostError
 
 NAME = "benchmark"
 DATABASE, MASTERS = "db1", ("m1", "m2")
@@ -60,8 +61,9 @@ def environment(inventory: Path) -> Iterator[Environment]:
             json.dump(HOSTS, file)
             file.flush()
             subprocess.run([str(TESTHOSTS), "up", NAME, "--spec", file.name], check=True, stdout=subprocess.DEVNULL)
-        found = Environment(NAME, PROJECT / "inventories" / "standby" / "groups.yml", inventory)
-        found.must("holdfast.sso.site")
+        groups, variables = PROJECT / "inventories/standby/groups.yml", PROJECT / "tests/hosts/inventory/hosts.yml"
+        found = Environment(NAME, groups, variables, inventory)
+        found.run_playbook("site")
         yield found
     finally:
         subprocess.run([str(TESTHOSTS), "down", NAME], check=True, stdout=subprocess.DEVNULL)
@@ -135,7 +137,7 @@ class Followers:
 def _promote(env: Environment, master: str, followers: Followers) -> tuple[float, float]:
     """The seconds until the last server is attached, and until the playbook has ended."""
     began = time.monotonic()
-    run = env.must("holdfast.sso.promote_master", "-e", f"sso_new_master={master}")
+    run = env.run_playbook("promote_master", "-e", f"sso_new_master={master}")
     return followers.last(master, began) - began, run.seconds
 
 
@@ -143,7 +145,7 @@ def _logins(env: Environment) -> int:
     """The number of hosts to which a promotion logs in. These runs are not timed, because they use -vvv."""
     found = set()
     for master in reversed(MASTERS):
-        run = env.must("holdfast.sso.promote_master", "-vvv", "-e", f"sso_new_master={master}")
+        run = env.run_playbook("promote_master", "-vvv", "-e", f"sso_new_master={master}")
         found |= {line.split(">")[0] for line in run.output.splitlines() if "ESTABLISH SSH CONNECTION" in line}
     return len(found)
 
@@ -171,6 +173,6 @@ def measure(root: Path, sizes: list[int], rounds: int) -> list[Figure]:
                     alone("", "hosts that Ansible logs in to", [logins]),
                 ]
                 fewest = fewest if fewest is not None else figures[-3].ours.median
-    except (PromiseBroken, subprocess.CalledProcessError) as error:
+    except (HostError, subprocess.CalledProcessError) as error:
         raise AssertionError(f"promotion could not be measured: {error}") from error
     return figures

@@ -9,18 +9,9 @@ platforms:
   - {name: q1, release: bookworm, layers: [quorum], groups: [sso_quorum_device]}
   - {name: s1, release: trixie, layers: [ssod], groups: [sso_servers]}
 ansible:
-  playbooks:
-    converge: converge.yml
   executor:
     args:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/inventories/cluster/groups.yml
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/tests/hosts/inventory/hosts.yml
         - --inventory=${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/mol-${MOLECULE_SCENARIO_NAME}/inventory.yml
-scenario:
-  test_sequence:
-    - destroy
-    - create
-    - converge
-    - side_effect
-    - destroy

@@ -10,14 +10,3 @@ platforms:
   # The next two hosts are empty until the environment is recovered to them.
   - {name: elsewhere, release: trixie, groups: [spare], user: admin}
   - {name: elsewhere-db, release: trixie, layers: [postgresql, ssod], groups: [spare], user: admin}
-provisioner:
-  inventory:
-    links:
-      group_vars: ../../tests/hosts/inventory/group_vars
-scenario:
-  test_sequence:
-    - destroy
-    - create
-    - converge
-    - side_effect
-    - destroy

@@ -26,7 +26,7 @@
       ansible.builtin.copy:
         content: >-
           {{ {'hosts': _scenario.platforms, 'redfish': _scenario.driver.redfish | default(false),
-              'names': _scenario.driver.names | default(false), 'warm': _scenario.driver.warm | default(true)} | to_nice_json }}
+              'names': _scenario.driver.names | default(false)} | to_nice_json }}
         dest: "{{ _run_directory }}/hosts.json"
         mode: "0644"
 
@@ -40,3 +40,9 @@
           - "{{ _run_directory }}/hosts.json"
       register: __hosts
       changed_when: "'created=0 started=0' not in __hosts.stdout"
+
+    - name: Let the search for leaks read the output of Molecule's playbooks
+      ansible.builtin.file:
+        src: "{{ _run_directory }}/ansible.log"
+        dest: "{{ __hosts.stdout_lines[-1].removeprefix('inventory: ') | dirname }}/molecule.log"
+        state: link

@@ -1,5 +1,5 @@
 """Creates an external CA with an intermediate CA. `authority.py DIRECTORY NAME=ADDRESS...` writes
-DIRECTORY/NAME/{host.pem,host.key,ca.pem} for each host, and for the program of each person in operations.py.
+DIRECTORY/NAME/{host.pem,host.key,ca.pem} for each host, and for the program of each person in support/people.py.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
-from operations import EVERYBODY
+from support.people import EVERYBODY
 
 
 class Authority:

@@ -7,8 +7,6 @@ platforms:
   - {name: m2, ipv6: true, release: trixie, layers: [tokens, ssod], groups: [sso_servers, sso_standbys]}
   - {name: s1, ipv6: true, release: bookworm, layers: [client, ssod], groups: [sso_servers]}
 ansible:
-  playbooks:
-    converge: converge.yml
   executor:
     args:
       ansible_playbook:
@@ -16,10 +14,3 @@ ansible:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/tests/hosts/inventory/hosts.yml
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory/hosts.yml
         - --inventory=${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/mol-${MOLECULE_SCENARIO_NAME}/inventory.yml
-scenario:
-  test_sequence:
-    - destroy
-    - create
-    - converge
-    - side_effect
-    - destroy

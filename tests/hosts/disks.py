@@ -11,11 +11,6 @@ from pathlib import Path
 from .network import ipv6_of
 from .system import run, write
 
-# Every Python from Debian on a host loads this code first.
-ARCHIVES = Path(__file__).with_name("archives.py")
-WARM = Path(__file__).with_name("warm.py")
-PYTHON = "usr/lib/python3/dist-packages"
-
 BEGIN, END = "# testhosts begin\n", "# testhosts end\n"
 
 
@@ -36,18 +31,10 @@ def prepare(root: Path, name: str, address: str, network: ipaddress.IPv4Network,
     ssh = root / "root/.ssh"
     ssh.mkdir(mode=0o700, exist_ok=True)
     write(ssh / "authorized_keys", f"{user_key.strip()}\n", 0o600)
-    write(root / PYTHON / "testhosts_archives.py", ARCHIVES.read_text())
-    write(root / PYTHON / "testhosts_archives.pth", "import testhosts_archives\n")
     # The default key exchange needs more CPU time for each connection.
     write(root / "etc/ssh/sshd_config.d/testhosts-kex.conf", "KexAlgorithms curve25519-sha256\n")
     write(root / "etc/ssh/ssh_host_ed25519_key", host_key.read_text(), 0o600)
     shutil.copyfile(f"{host_key}.pub", root / "etc/ssh/ssh_host_ed25519_key.pub")
-
-
-def keep_python_warm(root: Path) -> None:
-    """Let Ansible's modules start faster."""
-    write(root / PYTHON / "testhosts_warm.py", WARM.read_text())
-    write(root / PYTHON / "testhosts_warm.pth", "import testhosts_warm; testhosts_warm.hand_over()\n")
 
 
 def add_login(root: Path, user: str, password: str, sudoers: Sequence[str], user_key: str) -> None:

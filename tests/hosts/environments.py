@@ -91,7 +91,6 @@ class Environment:
         self.hosts: tuple[Host, ...] = ()
         self.redfish = False
         self.names = False
-        self.warm = False
         record = self.directory / "env.json"
         if record.exists():
             data = json.loads(record.read_text())
@@ -99,7 +98,6 @@ class Environment:
             self.hosts = tuple(_read_host(row) for row in data["hosts"])
             self.redfish = data.get("redfish", False)
             self.names = data.get("names", False)
-            self.warm = data.get("warm", False)
 
     # --- the whole environment
 
@@ -107,7 +105,6 @@ class Environment:
         """Create and start everything that is missing."""
         self.redfish = self.redfish or wanted.redfish
         self.names = self.names or wanted.names
-        self.warm = self.warm or wanted.warm
         number = self._accept(wanted.hosts)
         pairs = sorted({(host.release, host.layers) for host in self.hosts if not host.image})
         built = dict(zip(pairs, _parallel(lambda pair: images.build_image(*pair), pairs), strict=True))
@@ -290,8 +287,6 @@ class Environment:
         if not (at / "prepared").exists():
             keys = (at / "ssh_host_ed25519_key", (self.directory / "key.pub").read_text())
             disks.prepare(root, host.name, host.address, network.network_of(self.number), *keys)
-            if self.warm:
-                disks.keep_python_warm(root)
             if host.user != "root":
                 disks.add_login(root, host.user, host.password, host.sudoers, keys[1])
             if host.locale:
@@ -384,7 +379,7 @@ class Environment:
 
     def _save(self) -> None:
         self.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
-        switches = {"redfish": self.redfish, "names": self.names, "warm": self.warm}
+        switches = {"redfish": self.redfish, "names": self.names}
         record = {"number": self.number, **switches, "hosts": [asdict(host) for host in self.hosts]}
         write(self.directory / "env.json", json.dumps(record, indent=2) + "\n")
 

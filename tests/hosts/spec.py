@@ -14,7 +14,7 @@ from .images import LAYERS, RELEASES
 NAME = re.compile(r"[a-z]([a-z0-9-]{0,30}[a-z0-9])?")
 GROUP = re.compile(r"[a-z_][a-z0-9_]*")
 FIELDS = {"name", "release", "layers", "groups", "realtime", "disk", "ipv6", "user", "password", "sudoers", "locale", "priority"}
-SWITCHES = ("redfish", "names", "warm")  # options of the environment
+SWITCHES = ("redfish", "names")  # options of the environment
 SMALLEST_DISK = 64
 # Hosts have addresses from .11 on. Those from .201 on are for addresses that move between hosts.
 MOST_HOSTS = 190
@@ -49,13 +49,12 @@ class HostSpec:
 @dataclass(frozen=True)
 class Specification:
     """The description of an environment. With `redfish`, it gets a management controller that switches the power of its hosts. With
-    `names`, its inventory contains the hosts' names instead of their addresses. With `warm`, Ansible's modules start faster (warm.py).
+    `names`, its inventory contains the hosts' names instead of their addresses.
     """
 
     hosts: tuple[HostSpec, ...]
     redfish: bool = False
     names: bool = False
-    warm: bool = False
 
 
 def check_environment_name(name: str) -> str:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import re
 import subprocess
 import sys
@@ -11,10 +10,9 @@ from pathlib import Path
 import pytest
 
 PROJECT = Path(__file__).parents[2]
-SHARED = PROJECT / "molecule" / "shared"
-sys.path[:0] = [str(SHARED), str(PROJECT / "molecule" / "monitoring")]
+sys.path.append(str(PROJECT / "molecule" / "shared"))
 
-import runbooks  # noqa: E402  of the scenarios
+from support import runbooks
 
 PAGES = sorted(path.stem for path in runbooks.DIRECTORY.glob("*.md") if path.stem != "README")
 # The programs that a command can begin with.
@@ -25,29 +23,15 @@ def commands(page: str) -> list[str]:
     return [command for block in runbooks.to_run(page) for command in block.commands]
 
 
-def test_every_runbook_has_a_scenario() -> None:
-    """No page is missing, no scenario runs a page that does not exist, and each page is in the list of all pages."""
-    assert sorted(runbooks.PAGES) == PAGES
+def test_every_runbook_is_in_the_list_of_all_pages() -> None:
     listed = set(re.findall(r"\]\(([a-z-]+)\.md\)", (runbooks.DIRECTORY / "README.md").read_text()))
     assert sorted(listed) == PAGES
 
 
-def test_scenarios_run_their_runbooks_completely() -> None:
-    """`Runbooks.end` fails if a block was not run, so each scenario must call it."""
-    for scenario in {scenario for scenario, _what in runbooks.PAGES.values()}:
-        told = "".join(path.read_text() for path in (PROJECT / "molecule" / scenario).glob("*.py"))
-        assert f'Runbooks({"story.env" if scenario == "cluster" else "env"}, "{scenario}")' in told, scenario
-        assert "book.end()" in told, scenario
-        pages = {page for page, (name, _what) in runbooks.PAGES.items() if name == scenario}
-        assert set(re.findall(r'book\.run\("([a-z-]+)"', told)) == pages, scenario
-
-
-def test_monitoring_scenario_causes_every_incident() -> None:
-    """The scenario `monitoring` has a method for each of its pages, and calls all of them."""
-    incidents = importlib.import_module("incidents")
-    written = {name for name in vars(incidents.Incidents) if name.replace("_", "-") in runbooks.PAGES}
-    told = set(re.findall(r"^        incidents\.(\w+),$", Path(incidents.__file__).read_text(), re.MULTILINE))
-    assert written == told == {page.replace("-", "_") for page, (name, _what) in runbooks.PAGES.items() if name == "monitoring"}
+def test_every_runbook_is_run_by_a_scenario() -> None:
+    """`with runbook(PAGE)` fails unless the test runs every block of the page."""
+    sources = "".join(path.read_text() for path in PROJECT.glob("molecule/*/tests/test_runbooks.py"))
+    assert sorted(set(re.findall(r'with runbook\("([a-z-]+)"', sources))) == PAGES
 
 
 @pytest.mark.parametrize("page", PAGES)

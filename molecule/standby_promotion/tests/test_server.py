@@ -1,1 +1,1 @@
-../../default/tests/test_server.py
+../../shared/tests/test_server.py

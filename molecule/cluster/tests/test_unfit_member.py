@@ -1,0 +1,35 @@
+"""A member whose certificate has expired is not promoted, until site.yml has renewed the certificate."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from support.cluster import Cluster
+from support.environment import Environment
+from support.faults import reissue_certificate
+from support.waiting import wait_for
+
+pytestmark = pytest.mark.incremental
+
+
+def test_member_with_an_expired_certificate_is_not_promoted(env: Environment, cluster: Cluster) -> None:
+    master, standby = cluster.master_and_standby()
+    reissue_certificate(env, standby, days=-1)
+    wait_for(lambda: "expired" in " ".join(env.server(standby)["unfit"]), "the member reports that its certificate has expired")
+    score = f"attrd_updater --query --name master-sso-master --node {standby}"
+    wait_for(lambda: 'value="-1"' in env.ssh(master, score), "the cluster does not promote it")
+    assert "certificate expired" in env.run_refused("promote_master", "-e", f"sso_new_master={standby}").text
+
+
+def test_site_renews_the_certificate_and_restarts_the_master_last(env: Environment, cluster: Cluster) -> None:
+    master = env.master()
+    epoch = env.server(master)["epoch"]
+    needs_restart = env.settings("s1")["master"]["refresh_interval"] - 1
+    site = env.run_playbook("site", "-e", f"sso_refresh_interval={needs_restart}")
+    restarted = re.findall(r"Restart ssod\] \*+\nchanged: \[(?:\S+ -> )?(\w+)", site.output)
+    cluster.wait_until_healthy()
+    assert sorted(restarted) == env.servers
+    assert restarted[-1] == master
+    assert (env.server(master)["mastership"], env.server(master)["epoch"]) == ("active", epoch)
+    assert env.server(cluster.others(master)[0])["unfit"] == []

@@ -1,0 +1,67 @@
+"""Faults of the host that runs both the master and the primary of PostgreSQL, in a cluster of three."""
+
+from __future__ import annotations
+
+import pytest
+from support import cluster_faults as faults
+from support.cluster import Cluster
+from support.cluster_faults import Fault, Incident, selected, survived
+from support.environment import Environment
+from support.probes import Probes
+from support.report import FAULT_RUNS, Report
+from support.waiting import wait_for
+
+SOURCE = "/etc/postgresql/17/main/conf.d/sso-database-source.conf"
+FAULTS = selected(
+    faults.postgresql_killed,
+    faults.master_moved,
+    faults.disk_full,
+    faults.network_cut,
+    faults.two_members_rebooted,
+    measured=(faults.ssod_killed, faults.ssod_frozen, faults.power_cut, faults.split_brain),
+)
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_cluster_recovers_and_loses_nothing(fault: Fault, cluster: Cluster, probes: Probes, report: Report) -> None:
+    with survived(fault.__name__, cluster, probes, report) as incident:
+        fault(incident)
+
+
+def best_standby(incident: Incident) -> str:
+    """The standby that Pacemaker would promote now."""
+    score = "crm_attribute --name master-sso-database --lifetime forever --query --quiet --node "
+    return max(incident.cluster.others(incident.master), key=lambda host: int(incident.cluster.env.ssh(host, score + host).strip()))
+
+
+def stop_replication(env: Environment, host: str) -> None:
+    """Give a standby an address where no primary answers."""
+    env.ssh(host, f"cat >{SOURCE}", stdin=f"primary_conninfo = 'host=127.0.0.1 port=1 application_name={host}'\n".encode())
+    env.sql(host, "SELECT pg_reload_conf()")
+    wait_for(lambda: env.sql(host, "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'") == "0", "the standby receives nothing")
+
+
+def lose_primary_while_the_best_standby_is_behind(incident: Incident) -> bool:
+    """Returns False if the primary lowered the standby's score just before the power cut, so that the other standby was promoted."""
+    cluster, env, behind = incident.cluster, incident.cluster.env, best_standby(incident)
+    stop_replication(env, behind)
+    env.sql(incident.master, "SELECT pg_logical_emit_message(true, 'test', 'acknowledged by the other')")
+    incident.power("off", incident.master)
+    wait_for(lambda: cluster.primary(behind) not in {None, incident.master}, "another member is the primary")
+    if "received from" in env.ssh(behind, f"journalctl --no-pager -t sso-database --since @{incident.began:.0f}"):
+        return True
+    assert cluster.primary(behind) != behind, "a standby was promoted without the data that the other one had"
+    env.ssh(behind, f"rm -f {SOURCE}")
+    env.sql(behind, "SELECT pg_reload_conf()")
+    return False
+
+
+@pytest.mark.parametrize("_run", range(FAULT_RUNS))
+def test_standby_that_is_behind_catches_up_before_its_promotion(_run: int, cluster: Cluster, probes: Probes, report: Report) -> None:
+    """The test cannot choose when the primary updates the scores. So it cuts the power again if it has missed the case. Every cut is checked."""
+    for _cut in range(4):
+        with survived("power_cut_with_a_standby_behind", cluster, probes, report) as incident:
+            has_caught_up = lose_primary_while_the_best_standby_is_behind(incident)
+        if has_caught_up:
+            break
+    assert has_caught_up

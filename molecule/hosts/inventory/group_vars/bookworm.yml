@@ -1,2 +1,0 @@
----
-release_expected: "12"

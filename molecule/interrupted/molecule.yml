@@ -1,0 +1,12 @@
+---
+# One host with every role. This run of site.yml is the reference for another host, on which the test kills site.yml again and again.
+platforms:
+  - {name: all1, release: bookworm, layers: [postgresql, monitoring, ssod], groups: [sso_servers, sso_master, sso_database, sso_monitoring]}
+scenario:
+  # The tests check the second run on the other host.
+  test_sequence:
+    - destroy
+    - create
+    - converge
+    - verify
+    - destroy

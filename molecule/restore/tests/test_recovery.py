@@ -1,0 +1,161 @@
+"""Saves an environment in two files: a dump of the database and a backup of the secret. The playbook `drill` checks the files. Then the
+environment is recovered from them to empty hosts with other names, another CA and other groups.
+"""
+
+from __future__ import annotations
+
+import json
+import shutil
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+from support.environment import Environment
+from support.report import Report
+
+pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
+OLD_SITE = ["m1", "m2", "db1"]
+NEW_SERVER, NEW_DATABASE = "elsewhere", "elsewhere-db"
+RENAMED = ["-e", json.dumps({"sso_recover_principals": {"group:old-team": "group:users"}})]
+
+
+class Disaster(NamedTuple):
+    """`files` has the two files and the passphrase. `environment` is the old site's last status of it."""
+
+    files: Path
+    environment: dict[str, Any]
+
+    def options(self, dump: str = "database.dump") -> list[str]:
+        given = {"sso_recover_dump": dump, "sso_recover_secret": "secret.age", "sso_backup_passphrase_file": "passphrase"}
+        return ["-vvv", *(word for name, file in given.items() for word in ("-e", f"{name}={self.files / file}"))]
+
+
+def newest_manifest(backups: Path) -> Path:
+    return max(backups.glob("environment/*/manifest.json"))
+
+
+def use_installed_ssod(env: Environment, host: str) -> None:
+    """Until now, playbooks have installed a temporary ssod on this database host for each proof. Let them use the ssod of the host's image."""
+    env.ssh(host, "ln -sfn /opt/ssod/[0-9]* /opt/ssod/current")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _data(env: Environment) -> None:
+    """Store what a recovery must bring back: a configuration, a group's account, and access rights."""
+    access = {"enabled": True, "users": ["group:sso-admins", "group:old-team"], "fields": [{"name": "password", "masked": True}]}
+    env.api("m1", "PUT", "/v1/applications/payroll", access)
+    env.api("m1", "PUT", "/v1/applications/payroll/config/in", {"properties": {"password": "of the old place"}})
+    env.api("m1", "PUT", "/v1/applications/teams", access | {"type": "group"})
+    env.api("m1", "PUT", "/v1/applications/teams/mappings/group:old-team", {"external_id": "T1", "credentials": {"password": "of the old team"}})
+
+
+@pytest.fixture(scope="module")
+def disaster(env: Environment, backups: Path) -> Iterator[Disaster]:
+    """The old site has no power. Playbooks use an inventory of the new hosts that contains nothing of it."""
+    directory = env.state / "elsewhere"
+    files = directory / "files"
+    files.mkdir(parents=True, exist_ok=True)
+    for source in (newest_manifest(backups).with_name("database.dump"), newest_manifest(backups).with_name("secret.age"), backups / "passphrase"):
+        shutil.copyfile(source, files / source.name)
+    hosts = {name: {key: value for key, value in env.variables[name].items() if key.startswith("ansible_")} for name in (NEW_SERVER, NEW_DATABASE)}
+    variables = {"sso_environment": "elsewhere", "sso_pki_dir": f"{directory}/pki", "sso_backup_dir": f"{directory}/backup"}
+    children = {"sso_database": {"hosts": {NEW_DATABASE: {}}}, "sso_servers": {"children": {"sso_master": {"hosts": {NEW_SERVER: {}}}}}}
+    (directory / "hosts.yml").write_text(json.dumps({"all": {"vars": variables, "hosts": hosts, "children": children}}), encoding="utf-8")
+    found = Disaster(files, env.status("m1")["environment"])
+    for host in OLD_SITE:
+        env.power("off", host)
+    with env.using(inventories=[directory / "hosts.yml"]):
+        yield found
+    for host in OLD_SITE:
+        env.power("on", host)
+
+
+def test_environment_is_saved_while_a_standby_is_off(env: Environment, backups: Path, report: Report) -> None:
+    standby = env.master_and_standby()[1]
+    env.power("off", standby)
+    report.seconds("backup_environment", env.run_playbook("backup_environment", "-vvv").seconds)
+    env.boot(standby)
+    manifest = json.loads(newest_manifest(backups).read_text(encoding="utf-8"))
+    assert {manifest["database"]["file"], manifest["secret"]["file"]} < {path.name for path in newest_manifest(backups).parent.iterdir()}
+
+
+def test_drill_opens_a_sample_of_every_application(env: Environment, backups: Path, report: Report) -> None:
+    use_installed_ssod(env, "db1")
+    drill = env.run_playbook("drill", "-vvv")
+    result = json.loads(max(backups.glob("environment/drills/*.json")).read_text(encoding="utf-8"))
+    report.seconds("drill", drill.seconds)
+    report.figures |= {f"drill_{step}_seconds": seconds for step, seconds in result["seconds"].items()}
+    assert result["ok"]
+    assert "GREEN" in drill.output
+    opened = {each["name"]: each["opened"] for each in result["proved"]["applications"]}
+    assert opened["payroll"] == opened["teams"] == 1
+
+
+@pytest.mark.parametrize("name", ["database.dump", "secret.age"])
+def test_drill_fails_for_one_changed_byte(name: str, env: Environment, backups: Path) -> None:
+    path = newest_manifest(backups).with_name(name)
+    good = path.read_bytes()
+    middle = len(good) // 2
+    path.write_bytes(good[:middle] + bytes([good[middle] ^ 1]) + good[middle + 1 :])
+    refusal = env.run_refused("drill")
+    path.write_bytes(good)
+    assert "RED" in refusal.output
+    assert f"{name} is not what was written there" in refusal.output
+
+
+def test_drills_leave_the_environment_as_it_was(env: Environment, backups: Path) -> None:
+    env.wait_until_healthy()
+    assert env.status("m1")["environment"]["id"] == json.loads(newest_manifest(backups).read_text(encoding="utf-8"))["environment_id"]
+
+
+def test_check_mode_predicts_the_recovery_and_changes_nothing(env: Environment, disaster: Disaster) -> None:
+    assert env.run_playbook("recover", *disaster.options(), "--check").changed > 0
+    assert [path for path in ("/etc/ssod", "/opt/ssod", "/var/lib/holdfast-recovery") if env.host(NEW_SERVER).file(path).exists] == []
+
+
+def test_recovery_to_a_cluster_is_refused(env: Environment, disaster: Disaster) -> None:
+    assert "recover to standby_promotion first" in env.run_refused("recover", *disaster.options(), "-e", "sso_topology=cluster").output
+
+
+def test_group_that_the_new_hosts_lack_is_refused_by_name(env: Environment, disaster: Disaster) -> None:
+    assert f"{NEW_SERVER} has no group old-team" in env.run_refused("recover", *disaster.options()).output
+
+
+def test_recovery_that_was_killed_twice_is_completed(env: Environment, disaster: Disaster, report: Report) -> None:
+    use_installed_ssod(env, NEW_DATABASE)
+    for task in ("Prepare it for the new servers", "Back up the master secret here"):
+        with env.start_playbook("recover", *disaster.options(), *RENAMED) as playbook:
+            playbook.wait_for_output(task)
+        env.wait_for_modules([NEW_SERVER, NEW_DATABASE])
+    run = env.run_playbook("recover", *disaster.options(), *RENAMED)
+    report.seconds("recover", run.seconds)
+    assert "is recovered, as elsewhere" in run.output
+
+
+def test_it_is_the_same_environment_with_only_the_new_server(env: Environment, disaster: Disaster) -> None:
+    status = env.status(NEW_SERVER)
+    assert [each["name"] for each in status["servers"]] == [NEW_SERVER]
+    assert (status["environment"]["id"], status["environment"]["master"]) == (disaster.environment["id"], NEW_SERVER)
+    assert status["environment"]["epoch"] > disaster.environment["epoch"] + 1000
+    assert f"{NEW_SERVER}:/var/backups" in status["environment"]["backup_place"]
+
+
+def test_old_values_can_be_decrypted(env: Environment, decrypts_old_value: Callable[[str], bool]) -> None:
+    assert env.api(NEW_SERVER, "GET", "/v1/applications/payroll/config/in?reveal=true")["properties"]["password"] == "of the old place"
+    assert decrypts_old_value(NEW_SERVER)
+
+
+def test_member_of_the_renamed_group_reads_its_account(env: Environment) -> None:
+    assert [each["principal"] for each in env.api(NEW_SERVER, "GET", "/v1/applications/teams/mappings")["mappings"]] == ["group:users"]
+    env.ssh(NEW_SERVER, "id teammate || useradd --system --no-create-home --groups users teammate")
+    assert env.api(NEW_SERVER, "GET", "/v1/applications/teams/credentials", user="teammate")["credentials"] == {"password": "of the old team"}
+
+
+def test_second_recovery_changes_nothing(env: Environment, disaster: Disaster) -> None:
+    assert env.run_playbook("recover", *disaster.options(), *RENAMED).changed == 0
+
+
+def test_hosts_that_hold_an_environment_are_refused(env: Environment, disaster: Disaster) -> None:
+    (disaster.files / "other.dump").write_bytes((disaster.files / "database.dump").read_bytes() + b"\0")
+    assert "holds an environment already" in env.run_refused("recover", *disaster.options("other.dump"), *RENAMED).output

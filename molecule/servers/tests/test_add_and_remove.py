@@ -1,0 +1,72 @@
+"""A server is added, and removed while it can be reached."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+from support.environment import Environment
+from support.report import Report
+
+pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("no_restart")]
+STOLEN = "/srv/stolen"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _with_s2(env: Environment) -> Iterator[None]:
+    with env.using(inventories=[*env.inventories, Path(__file__).parents[1] / "inventory" / "with_s2.yml"]):
+        yield
+
+
+def test_clone_of_the_master_is_added_with_a_key_of_its_own(env: Environment, report: Report) -> None:
+    env.ssh("s2", "tar -C /etc -x", stdin=env.ssh_bytes("m1", "tar -C /etc -c ssod/tls"))
+    report.seconds("add", env.run_playbook("add_server", "-e", "sso_new_server=s2").seconds)
+    assert env.server("s2")["can_encrypt"]
+    assert env.server("s2")["certificate"]["key"] != env.server("m1")["certificate"]["key"]
+
+
+def test_adding_it_again_changes_nothing(env: Environment) -> None:
+    assert env.run_playbook("add_server", "-e", "sso_new_server=s2").changed == 0
+
+
+def test_removal_must_say_whether_to_rotate_the_secret(env: Environment) -> None:
+    refusal = env.run_refused("remove_server", "-e", "sso_removed_server=s2")
+    assert "sso_rotate=yes" in refusal.text
+    assert refusal.changed == 0
+
+
+def test_removal_of_the_master_is_refused(env: Environment) -> None:
+    refusal = env.run_refused("remove_server", "-e", "sso_removed_server=m1", "-e", "sso_rotate=no")
+    assert "promote_master.yml" in refusal.text
+    assert refusal.changed == 0
+
+
+def test_removal_wipes_the_host_and_rotates_the_secret(env: Environment, report: Report) -> None:
+    env.ssh("s2", f"rm -rf {STOLEN} && cp -a /etc/ssod/tls {STOLEN}")
+    held = env.server("m1")["key_id"]
+    removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=yes")
+    report.seconds("remove_and_rotate", removal.seconds)
+    (current,) = {env.server(host)["key_id"] for host in env.servers}
+    assert current != held
+    assert "stopped and wiped" in removal.output
+    host = env.host("s2")
+    assert [path for path in ("/var/lib/ssod", "/etc/ssod", "/etc/systemd/system/ssod.service") if host.file(path).exists] == []
+    assert host.run("systemctl is-active ssod").stdout.strip() in {"inactive", "unknown", "failed"}
+
+
+def test_servers_refuse_the_certificate_of_the_removed_server(env: Environment, answer_to_certificate: Callable[..., str]) -> None:
+    assert {answer_to_certificate(host, "s2", STOLEN) for host in env.servers} == {"403 urn:holdfast:problem:certificate-revoked"}
+
+
+def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environment) -> None:
+    files = f"sslrootcert={STOLEN}/ca.pem sslcert={STOLEN}/server.pem sslkey={STOLEN}/server.key"
+    url = f"host={env.address('m1')} dbname=sso user=ssod sslmode=verify-full {files} connect_timeout=30"
+    done = env.host("s2").run(f"/opt/ssod/current/bin/python -c {shlex.quote(f'import psycopg; psycopg.connect({url!r})')}")
+    assert done.failed
+    assert "revoked" in done.stderr
+
+
+def test_removing_it_again_changes_nothing(env: Environment) -> None:
+    assert env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no").changed == 0

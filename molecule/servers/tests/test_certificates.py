@@ -1,0 +1,44 @@
+"""Renews the certificates of all servers."""
+
+from __future__ import annotations
+
+import secrets
+import shutil
+from pathlib import Path
+
+import pytest
+from support.environment import Environment
+
+pytestmark = pytest.mark.usefixtures("no_restart")
+
+
+def serials(env: Environment) -> set[str]:
+    return {env.server(host)["certificate"]["serial"] for host in env.servers}
+
+
+def test_control_node_without_the_environments_files_is_refused(env: Environment, tmp_path: Path) -> None:
+    before, nowhere = serials(env), tmp_path / "nowhere"
+    refusal = env.run_refused("renew_certificates", "-e", f"sso_pki_dir={nowhere}")
+    assert f"{nowhere}/ca.key" in refusal.text
+    assert refusal.changed == 0
+    assert serials(env) == before
+    assert not nowhere.exists()
+
+
+def test_second_control_node_renews_with_files_from_ansible_vault(env: Environment, tmp_path: Path) -> None:
+    folder, password = tmp_path / "shared", tmp_path / "vault-password"
+    shutil.copytree(env.state / "control", folder)
+    password.write_text(secrets.token_hex(16), encoding="utf-8")
+    vault = ["--vault-password-file", str(password)]
+    encrypt = ["ansible-vault", "encrypt", *vault, str(folder / "pki" / "ca.key"), str(folder / "backup" / "passphrase")]
+    with (tmp_path / "output").open("w", encoding="utf-8") as out, env.start_tool(*encrypt, out=out) as process:
+        assert process.wait() == 0
+    before = serials(env)
+    folders = ["-e", f"sso_pki_dir={folder}/pki", "-e", f"sso_backup_dir={folder}/backup"]
+    env.run_playbook("renew_certificates", "-e", "sso_certificate_renew_days=398", *folders, *vault)
+    assert serials(env) & before == set()
+    assert env.health_problem() == ""
+
+
+def test_certificates_that_are_valid_for_long_are_not_renewed(env: Environment) -> None:
+    assert env.run_playbook("renew_certificates").changed == 0

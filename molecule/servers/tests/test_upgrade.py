@@ -1,0 +1,120 @@
+"""Upgrades the environment to the next release and downgrades it again, server by server, while probes send requests. Then tries a
+release that would break the environment.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from itertools import pairwise
+from typing import Any
+
+import pytest
+from support import releases
+from support.environment import Environment
+from support.probes import CALM_PERIOD, Recording, acknowledged_lost, running_probes
+from support.releases import Release
+from support.report import Report
+
+pytestmark = [pytest.mark.incremental, pytest.mark.order(-1)]
+RESTART_ORDER = ["m2", "s1", "m1"]  # the standby, the plain server, the master
+MARGIN = 0.2  # seconds between systemd's report that a unit stops or runs, and the effect for callers
+
+Restarts = dict[str, list[tuple[float, float]]]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def recording(env: Environment) -> Iterator[Recording]:
+    with running_probes(env, env.servers, CALM_PERIOD) as probes:
+        yield probes.record()
+
+
+@pytest.fixture(scope="module")
+def restarts() -> Restarts:
+    """The periods in which ssod was down on each host, in the probes' clock."""
+    return {host: [] for host in RESTART_ORDER}
+
+
+@pytest.fixture(scope="module")
+def later(tmp_path_factory: pytest.TempPathFactory) -> Release:
+    """The next release, with one more migration."""
+    return releases.this().next(tmp_path_factory.mktemp("later"))
+
+
+def half_install(env: Environment, release: Release, hosts: list[str]) -> None:
+    """Leave an incomplete installation of a release: it has the dependencies, but another ssod. site.yml must complete it, which takes
+    much less time than a whole installation.
+    """
+    target = f"/opt/ssod/{release.version}"
+    for host in hosts:
+        env.ssh(host, f"rm -rf {target} && cp -aH /opt/ssod/current {target} && rm {target}/.wheelhouse")
+
+
+def last_restart(env: Environment, host: str) -> tuple[float, float]:
+    """When ssod was last stopped, and when it ran again. Test hosts share the clocks of this machine."""
+    unit = env.host(host).service("ssod").systemd_properties
+    offset = time.time() - time.monotonic()
+    return int(unit["ActiveExitTimestampMonotonic"]) / 1e6 + offset, int(unit["ActiveEnterTimestampMonotonic"]) / 1e6 + offset
+
+
+def schema(env: Environment) -> str:
+    return env.sql("m1", "SELECT version_num FROM alembic_version")
+
+
+def install(env: Environment, release: Release, restarts: Restarts) -> float:
+    """Run the release's site.yml. Every server must then run the release, and each must have run again before the next was stopped."""
+    with env.using(collections=release.collections):
+        run = env.run_playbook("site")
+    servers = [env.server(host) for host in RESTART_ORDER]
+    assert {(server["version"], server["can_encrypt"]) for server in servers} == {(release.version, True)}
+    periods = [last_restart(env, host) for host in RESTART_ORDER]
+    assert periods[0][0] > run.started
+    assert all(earlier[1] < later[0] for earlier, later in pairwise(periods)), periods
+    for host, period in zip(RESTART_ORDER, periods, strict=True):
+        restarts[host].append(period)
+    return run.seconds
+
+
+def test_upgrade_migrates_and_restarts_one_server_at_a_time(env: Environment, later: Release, restarts: Restarts, report: Report) -> None:
+    half_install(env, later, RESTART_ORDER[:1])
+    report.seconds("upgrade", install(env, later, restarts))
+    assert schema(env) == later.revision
+
+
+def test_downgrade_keeps_the_schema_and_the_newer_installation(env: Environment, later: Release, restarts: Restarts, report: Report) -> None:
+    report.seconds("step_back", install(env, releases.this(), restarts))
+    assert schema(env) == later.revision
+    for host in env.servers:
+        assert set(env.host(host).file("/opt/ssod").listdir()) == {releases.this().version, later.version, "current", "previous"}
+
+
+def test_release_whose_schema_would_break_the_servers_is_refused(env: Environment, later: Release, tmp_path_factory: pytest.TempPathFactory) -> None:
+    def state() -> list[str]:
+        shown = "readlink /opt/ssod/current; systemctl show ssod -p MainPID --value; cat /etc/ssod/ssod.toml /etc/systemd/system/ssod.service"
+        return [schema(env), *(env.ssh(host, shown) for host in env.servers)]
+
+    latest = later.next(tmp_path_factory.mktemp("latest"), tolerates_this=False)
+    half_install(env, latest, env.servers)
+    before = state()
+    with env.using(collections=latest.collections):
+        refusal = env.run_refused("site")
+    assert f"no host was switched to ssod {latest.version}" in refusal.text
+    assert "stop ssod everywhere and use --stopped" in refusal.text
+    assert state() == before
+
+
+def test_requests_fail_only_on_the_server_that_restarts(env: Environment, recording: Recording, restarts: Restarts, report: Report) -> None:
+    def failed_elsewhere(operation: str) -> list[dict[str, Any]]:
+        """A restart ends when systemd reports the unit as ready. Shortly before that, ssod already answers, but has no keyring."""
+        return [
+            line
+            for line in requests.failed(operation)
+            if not any(line["asked"] <= end + MARGIN and line["answered"] >= start - MARGIN for start, end in restarts[line["host"]])
+        ]
+
+    requests = recording.read()
+    report.figures |= {"upgrade_decrypts": requests.count("decrypt"), "upgrade_refused_encrypts_elsewhere": len(failed_elsewhere("encrypt"))}
+    report.seconds("upgrade_longest_restart", max(end - start for periods in restarts.values() for start, end in periods))
+    report.seconds("upgrade_longest_pause_of_encryption", max(requests.longest_pause(host, recording.began) for host in ("m2", "s1")))
+    assert failed_elsewhere("decrypt") == []
+    assert acknowledged_lost(env, requests, "s1") == 0

@@ -1,0 +1,147 @@
+"""Searches for secrets in places that must not contain any: outputs, journals, logs, arguments, environment variables, core files,
+and the database's files. The processes of test hosts are visible in this machine's /proc, so a single search sees all their arguments.
+"""
+
+from __future__ import annotations
+
+import base64
+import io
+import json
+import os
+import secrets
+import subprocess
+import sys
+import tarfile
+import threading
+import time
+from pathlib import Path
+
+from .environment import Environment
+from .waiting import wait_for
+
+# Open backups with the project's own dependency here. The restore scenario tests that Debian's `age` opens them too.
+OPEN_BACKUP = "import sys, pyrage; sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().strip()))"
+PLANTED = "/var/log/planted"
+FIND_FILES = (
+    "find /var/log /var/lib/ssod /etc/ssod /var/backups /var/lib/systemd/coredump /run/ssod /tmp /var/tmp -type f -size -20M"
+    " ! -name probe.jsonl ! -path '/var/log/journal/*' -print0; find / -xdev -name 'core*' -type f -size -20M -path '*/tmp/*' -print0"
+)
+
+
+def passphrase_backups(environment: Environment) -> list[Path]:
+    """The backups on the control node that are encrypted with a passphrase, the oldest first."""
+    found = [path for path in (environment.state / "control" / "backup").rglob("*.age") if b"\n-> scrypt " in path.read_bytes()[:100]]
+    return sorted(found, key=lambda path: path.stat().st_mtime)
+
+
+def _secrets_in_backups(environment: Environment) -> dict[str, bytes]:
+    """The backup's passphrase, and every key in the backups on the control node that the passphrase opens."""
+    directory = environment.state / "control" / "backup"
+    passphrase = directory / "passphrase"
+    found = {"the backup's passphrase": passphrase.read_text(encoding="utf-8").strip().encode()}
+    backups = passphrase_backups(environment)
+    assert backups, f"there is no backup below {directory}"
+    for backup in backups:
+        done = subprocess.run([sys.executable, "-c", OPEN_BACKUP, str(backup), str(passphrase)], check=True, capture_output=True)
+        for key in json.loads(done.stdout)["keys"]:
+            found[f"the master secret {key['id']}"] = base64.b64decode(key["secret"])
+    return found
+
+
+def spellings(secret: bytes) -> list[bytes]:
+    """The forms of a secret to search for: its original bytes, hex and base64."""
+    encoded = base64.b64encode(secret)
+    return [secret, secret.hex().encode(), secret.hex().upper().encode(), encoded.rstrip(b"="), base64.urlsafe_b64encode(secret).rstrip(b"=")]
+
+
+def _found(secret: bytes, places: list[tuple[str, bytes]]) -> list[str]:
+    return [place for place, text in places if any(spelling in text for spelling in spellings(secret))]
+
+
+def _content(path: str) -> bytes:
+    with open(path, "rb", buffering=0) as file:
+        return file.read()
+
+
+def _processes() -> list[int]:
+    return [int(name) for name in os.listdir("/proc") if name.isdigit()]
+
+
+def _newest_process() -> int:
+    return int(_content("/proc/loadavg").split()[-1])
+
+
+class LeakSearch:
+    """While open, collects the arguments and environments of all processes on this machine. Tests add their own `secrets` by name."""
+
+    def __init__(self, environment: Environment) -> None:
+        self._environment = environment
+        self.secrets: dict[str, bytes] = {}
+        self._seen: set[bytes] = set()
+        self._commands: set[tuple[int, bytes]] = set()
+        self._ended = threading.Event()
+        self._planted = f"planted-{secrets.token_hex(16)}"
+        self._thread = threading.Thread(target=self._watch, daemon=True)
+
+    def __enter__(self) -> LeakSearch:
+        self._thread.start()
+        # Plant a known text that the search must find. Otherwise a search that sees nothing would look like success.
+        with subprocess.Popen(["/bin/sh", "-c", "read _", self._planted], stdin=subprocess.PIPE) as process:
+            wait_for(lambda: any(self._planted.encode() in text for text in list(self._seen)), "the search sees an argv")
+            process.communicate(b"\n")
+        for host in self._environment.variables:
+            self._environment.ssh(host, f"logger planted {self._planted}; echo {self._planted} >{PLANTED}")
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._ended.set()
+        self._thread.join()
+
+    def _watch(self) -> None:
+        """Read the arguments of a new process every 25 ms for a second, because it has the arguments of its parent at first. Read the
+        arguments of older processes only once a second, to save CPU time.
+        """
+        young: dict[int, float] = {}
+        newest, all_read = _newest_process(), 0.0
+        while not self._ended.wait(0.025):
+            now = time.monotonic()
+            before, newest = newest, _newest_process()
+            # Linux gives each process the next free number, and starts again with low numbers when it has reached the highest.
+            young |= dict.fromkeys(range(before + 1, newest + 1) if newest >= before else _processes(), now)
+            young = {process: since for process, since in young.items() if self._read(process) and now - since < 1}
+            if now - all_read >= 1:
+                all_read = now
+                for process in _processes():
+                    self._read(process)
+
+    def _read(self, process: int) -> bool:
+        """Collect the arguments and the environment of a process. False if it has ended."""
+        try:
+            command = _content(f"/proc/{process}/cmdline")
+            if (process, command) not in self._commands:
+                self._commands.add((process, command))
+                self._seen.add(b"argv: " + command)
+                self._seen.add(b"environment: " + _content(f"/proc/{process}/environ"))
+        except OSError:
+            return False
+        return True
+
+    def leaks(self) -> list[str]:
+        """The name of every place that contains one of the secrets."""
+        wanted = self.secrets | _secrets_in_backups(self._environment)
+        places = [(text[:80].decode(errors="replace"), text) for text in list(self._seen)]
+        places += [(log.name, log.read_bytes()) for log in self._environment.state.glob("*.log")]
+        for host in self._environment.variables:
+            places += self._of_host(host)
+        planted = {place for host in self._environment.variables for place in (f"journal of {host}", f"{host}:{PLANTED}")}
+        blind = planted - set(_found(self._planted.encode(), places))
+        assert not blind, f"the search does not see what was planted: {', '.join(sorted(blind))}"
+        return sorted(f"{name} in {place}" for name, secret in wanted.items() for place in _found(secret, places))
+
+    def _of_host(self, host: str) -> list[tuple[str, bytes]]:
+        """Journal, logs, and every file to which a daemon may write plain text. Sealed and encrypted files are included."""
+        ssh = self._environment.ssh_bytes
+        places = [(f"journal of {host}", ssh(host, "journalctl --no-pager -o export"))]
+        # tar also ends with an error if a file changes while it is read.
+        with tarfile.open(fileobj=io.BytesIO(ssh(host, f"{{ {FIND_FILES}; }} | tar --create --null --files-from=- || true"))) as archive:
+            return places + [(f"{host}:/{member.name}", archive.extractfile(member).read()) for member in archive if member.isfile()]

@@ -1,0 +1,113 @@
+"""Runs the runbooks: a scenario executes the shell blocks of a page in docs/runbooks.
+
+Lines that begin with `ansible-playbook` run on the control node, all others on the host that the scenario names. Words in capitals are
+replaced by the scenario's values. The output is compared with the output that the page shows. The scenario decides when each block runs.
+"""
+
+from __future__ import annotations
+
+import logging
+import re
+import shlex
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from .environment import Environment
+from .hosts import PROJECT
+from .report import Report
+
+DIRECTORY = PROJECT / "docs" / "runbooks"
+HEADINGS = ("What you see", "What still works", "What to run", "What it prints", "How long it takes", "How to undo it")
+# The placeholders that a command may contain, besides INVENTORY.
+WORDS = {"HOST", "FILE"}
+FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+
+log = logging.getLogger(__name__)
+
+
+class Block(NamedTuple):
+    """A fenced block, and the second-level heading above it."""
+
+    heading: str
+    language: str
+    text: str
+
+    @property
+    def commands(self) -> list[str]:
+        return [line for line in self.text.splitlines() if line.strip()] if self.language == "sh" else []
+
+
+def text_of(page: str) -> str:
+    return (DIRECTORY / f"{page}.md").read_text(encoding="utf-8")
+
+
+def headings(page: str) -> list[str]:
+    return re.findall(r"^## (.*)$", text_of(page), re.MULTILINE)
+
+
+def blocks(page: str) -> list[Block]:
+    parts = re.split(r"^## (.*)$", text_of(page), flags=re.MULTILINE)
+    sections = zip(parts[1::2], parts[2::2], strict=True)
+    return [Block(heading, *found) for heading, section in sections for found in FENCE.findall(section)]
+
+
+def to_run(page: str) -> list[Block]:
+    """The blocks that contain commands, in order."""
+    return [block for block in blocks(page) if block.commands]
+
+
+def not_printed(page: str, printed: str) -> list[str]:
+    """The lines under "What it prints" that were not printed. In such a line, `...` matches any text, and blanks match any number of
+    blanks.
+    """
+    expected = [line for block in blocks(page) if block.heading == "What it prints" for line in block.text.splitlines() if line.strip()]
+    return [line for line in expected if not re.search(_pattern(line), printed)]
+
+
+def _pattern(line: str) -> str:
+    return r"\s+".join(".*".join(re.escape(part) for part in word.split("...")) for word in line.split())
+
+
+class Runbook:
+    """One page, whose blocks are run in order."""
+
+    def __init__(self, env: Environment, page: str) -> None:
+        self._env = env
+        self._page = page
+        self.remaining = to_run(page)
+        self.printed = ""
+        self.seconds = 0.0
+
+    def run(self, at: str, codes: dict[str, int] | None = None, **words: str) -> None:
+        """Run the next block on host `at`. Every command must end with exit code 0, or with the code given for it in `codes`."""
+        log.info("runbook %s, on %s", self._page, at)
+        began = time.monotonic()
+        for line in self.remaining.pop(0).commands:
+            code, printed = self._run_command(at, line, words)
+            assert code == (codes or {}).get(line.partition("  #")[0].strip(), 0), f"{line}\n{printed[-6000:]}"
+            self.printed += printed + "\n"
+        self.seconds += time.monotonic() - began
+
+    def _run_command(self, at: str, line: str, words: dict[str, str]) -> tuple[int, str]:
+        for word, meaning in words.items():
+            line = re.sub(rf"\b{word}\b", meaning, line)
+        argv = shlex.split(line, comments=True)
+        if argv[0] == "ansible-playbook":
+            inventory = argv.index("-i")
+            assert argv[1].startswith("holdfast.sso."), line
+            run = self._env.run_playbook(argv[1].removeprefix("holdfast.sso."), *argv[2:inventory], *argv[inventory + 2 :], check=False)
+            return run.code, run.output
+        printed, _newline, code = self._env.ssh(at, f"{{ {line}\n}} 2>&1; code=$?; echo; echo $code", check=False).rstrip("\n").rpartition("\n")
+        return int(code), printed
+
+
+@contextmanager
+def runbook(page: str, env: Environment, report: Report) -> Iterator[Runbook]:
+    """Inside this context, a test must run every block of the page. The commands must print what the page shows."""
+    book = Runbook(env, page)
+    yield book
+    assert book.remaining == [], f"{page}: these blocks were not run"
+    assert not_printed(page, book.printed) == [], book.printed
+    report.seconds(f"runbook_{page}", book.seconds)

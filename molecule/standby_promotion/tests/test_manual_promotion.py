@@ -1,0 +1,97 @@
+"""The master loses its power, and a person promotes a standby. Probes on every server decrypt and encrypt all the time."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+import pytest
+from support.environment import Environment
+from support.probes import Probes, Recording, acknowledged_lost
+from support.report import Report
+from support.waiting import wait_for
+
+pytestmark = pytest.mark.incremental
+REFRESH_INTERVAL = 60
+
+
+@dataclass
+class Outage:
+    """`epoch` is that of the old master. `promotion_started` is in seconds since 1970."""
+
+    old: str
+    new: str
+    survivors: list[str]
+    epoch: int
+    recording: Recording
+    promotion_started: float = 0.0
+
+
+@pytest.fixture(scope="module")
+def outage(env: Environment, probes: Probes, require_promotion: Callable[[str], None]) -> Iterator[Outage]:
+    """Cut the power of the master."""
+    require_promotion("manual")
+    old, new = env.master_and_standby()
+    found = Outage(old, new, [host for host in env.servers if host != old], env.server(old)["epoch"], probes.record())
+    env.power("off", old)
+    yield found
+    probes.boot(old)
+
+
+def test_promotion_of_a_plain_server_is_refused(env: Environment) -> None:
+    master = env.master_and_standby()[0]
+    epoch = env.server(master)["epoch"]
+    assert "may_become_master" in env.run_refused("promote_master", "-e", "sso_new_master=s1").output
+    assert env.server("s1")["epoch"] == epoch
+    assert env.server(master)["mastership"] == "active"
+
+
+def test_refusal_to_encrypt_names_the_lost_master_and_the_next_step(env: Environment, outage: Outage) -> None:
+    for host in outage.survivors:
+        problem = wait_for(lambda host=host: env.refuses_to_encrypt(host), f"{host} refuses to encrypt")
+        assert problem["type"] == "urn:holdfast:problem:master-lost"
+        assert outage.old in problem["detail"]
+        assert "promote" in problem["next"]
+
+
+def test_metrics_and_status_show_the_lost_master(env: Environment, outage: Outage) -> None:
+    metrics = env.api(outage.survivors[0], "GET", "/metrics")
+    assert "ssod_attached 0.0" in metrics
+    assert "ssod_can_decrypt 1.0" in metrics
+    assert env.server(outage.survivors[-1])["sentence"].startswith(f"detached: master {outage.old} not seen for")
+
+
+def test_promoted_standby_is_the_master_of_a_newer_epoch(env: Environment, outage: Outage) -> None:
+    outage.promotion_started = env.run_playbook("promote_master", "-e", f"sso_new_master={outage.new}").started
+    env.wait_until_healthy(outage.survivors)
+    assert env.server(outage.new)["mastership"] == "active"
+    assert env.server(outage.new)["epoch"] > outage.epoch
+
+
+def test_old_master_returns_as_a_standby(env: Environment, probes: Probes, outage: Outage) -> None:
+    probes.boot(outage.old)
+    env.wait_until_healthy()
+    old = env.server(outage.old)
+    assert (old["mastership"], old["master"]) == ("passive", outage.new)
+    assert old["sealed_key_id"] == env.server(outage.new)["key_id"]
+    assert f"has begun (master: {outage.new})" in env.host(outage.old).check_output("journalctl -u ssod -b --no-pager -o cat")
+
+
+def test_promotion_loses_no_value_and_no_decrypt(env: Environment, outage: Outage, report: Report) -> None:
+    requests, began, started = outage.recording.read(), outage.recording.began, outage.promotion_started
+    encrypted = requests.last_first("encrypt", True, started, outage.survivors)
+    report.seconds("refusal_seen_after", requests.last_first("encrypt", False, began, outage.survivors) - began, target=REFRESH_INTERVAL)
+    report.seconds("promote", encrypted - started)
+    report.seconds("activation_to_last_attached", encrypted - requests.first_claim(outage.new, started), target=10)
+    assert requests.failed("decrypt", outage.survivors) == []
+    assert acknowledged_lost(env, requests, outage.survivors[-1]) == 0
+
+
+def test_promoting_the_master_again_changes_nothing(env: Environment, outage: Outage) -> None:
+    again = env.run_playbook("promote_master", "-e", f"sso_new_master={outage.new}")
+    assert again.changed == 0
+    assert "there was nothing to do" in again.output
+
+
+def test_site_changes_nothing_after_a_promotion(env: Environment) -> None:
+    assert env.run_playbook("site").changed == 0

@@ -1,0 +1,135 @@
+"""With `sso_promotion: automatic`, a standby takes over from a lost master without a person."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+import pytest
+from support.environment import Environment
+from support.probes import Probes, Recording, acknowledged_lost
+from support.report import FAULT_RUNS, IS_MEASURING, Report
+from support.waiting import wait_for
+
+MAY_BECOME_MASTER = ["m1", "m2", "s2"]  # in the order in which they take over
+DATABASE_OUTAGE_SECONDS = 60 if IS_MEASURING else 15
+
+Action = Callable[[Probes, str], object]
+
+
+def power(verb: str) -> Action:
+    return lambda probes, host: probes.env.power(verb, host)
+
+
+def systemctl(verb: str) -> Action:
+    return lambda probes, host: probes.env.ssh(host, f"systemctl {verb} ssod")
+
+
+class Fault(NamedTuple):
+    """`pause` is the target for the longest pause in encryption, in seconds. Without `repair`, systemd ends the fault."""
+
+    name: str
+    cause: Action
+    pause: float
+    repair: Action | None = None
+
+
+LOSSES = [
+    Fault("power_cut", power("off"), 15, Probes.boot),
+    Fault("network_cut", power("cut"), 15, power("join")),
+    Fault("frozen", systemctl("kill --signal=STOP"), 15),
+    Fault("stopped", systemctl("stop"), 1, systemctl("start")),
+    Fault("shut_down", power("stop"), 1, Probes.boot),
+]
+RESTARTS = [Fault("killed", systemctl("kill --signal=KILL"), 3), Fault("restarted", systemctl("restart"), 1)]
+
+
+class Before(NamedTuple):
+    master: str
+    standbys: list[str]
+    epoch: int
+    recording: Recording
+
+
+@pytest.fixture
+def before(env: Environment, probes: Probes, require_promotion: Callable[[str], None]) -> Before:
+    """A healthy environment with automatic takeovers."""
+    require_promotion("automatic")
+    master = env.master_and_standby()[0]
+    env.api("s1", "POST", "/v1/master/resume", {})  # otherwise takeovers would stop after the third
+    return Before(master, [host for host in MAY_BECOME_MASTER if host != master], env.server(master)["epoch"], probes.record())
+
+
+def wait_for_master(env: Environment, hosts: list[str], master: str, epoch: int) -> None:
+    def follows(host: str) -> bool:
+        server = env.server(host)
+        return server["can_encrypt"] and (server["master"], server["epoch"]) == (master, epoch)
+
+    wait_for(lambda: all(follows(host) for host in hosts), f"{hosts} follow {master} in epoch {epoch}")
+
+
+def master_and_epoch(env: Environment) -> tuple[str, int]:
+    env.wait_until_healthy()
+    return env.master(), env.server("s1")["epoch"]
+
+
+def assert_nothing_lost(env: Environment, report: Report, name: str, recording: Recording, survivors: list[str], pause: float) -> None:
+    requests = recording.read()
+    failed, lost = requests.failed("decrypt", survivors), acknowledged_lost(env, requests, survivors[-1])
+    longest = max(requests.longest_pause(host, recording.began) for host in survivors)
+    again = max(requests.encrypts_again(host, recording.began) for host in survivors)
+    figures = {"encrypt_again_seconds": round(again, 2), "longest_pause_seconds": round(longest, 2)}
+    report.add_fault(name, figures | {"failed_decrypts": len(failed), "acknowledged_lost": lost})
+    assert failed == []
+    assert lost == 0
+    report.check_duration(f"{name}: the pause in encryption", longest, pause)
+
+
+def test_nobody_takes_over_while_site_restarts_the_master(env: Environment, require_promotion: Callable[[str], None]) -> None:
+    require_promotion("manual")
+    expected = master_and_epoch(env)
+    env.run_playbook("site", "-e", "sso_promotion=automatic")
+    assert master_and_epoch(env) == expected
+
+
+@pytest.mark.parametrize("fault", LOSSES * FAULT_RUNS, ids=lambda fault: fault.name)
+def test_first_standby_replaces_a_lost_master(fault: Fault, env: Environment, probes: Probes, before: Before, report: Report) -> None:
+    old, new, epoch = before.master, before.standbys[0], before.epoch + 1
+    survivors = [host for host in env.servers if host != old]
+    fault.cause(probes, old)
+    wait_for_master(env, survivors, new, epoch)
+    last = env.status(new)["takeovers"]["last"]
+    assert (last["earlier"], last["server"], last["epoch"]) == (old, new, epoch)
+    if fault.repair:
+        fault.repair(probes, old)
+    assert master_and_epoch(env) == (new, epoch)
+    assert_nothing_lost(env, report, fault.name, before.recording, survivors, fault.pause)
+
+
+@pytest.mark.parametrize("fault", RESTARTS * FAULT_RUNS, ids=lambda fault: fault.name)
+def test_master_that_is_back_at_once_keeps_its_role(fault: Fault, env: Environment, probes: Probes, before: Before, report: Report) -> None:
+    fault.cause(probes, before.master)
+    assert master_and_epoch(env) == (before.master, before.epoch)
+    assert_nothing_lost(env, report, fault.name, before.recording, [host for host in env.servers if host != before.master], fault.pause)
+
+
+def test_nobody_takes_over_when_the_database_is_lost(env: Environment, before: Before, report: Report) -> None:
+    env.power("off", "db1")
+    time.sleep(DATABASE_OUTAGE_SECONDS)  # the length of the fault
+    env.power("on", "db1")
+    returned = time.time()
+    assert master_and_epoch(env) == (before.master, before.epoch)
+    report.seconds("encryption_after_the_database", before.recording.read().last_first("encrypt", True, returned, env.servers) - returned, target=5)
+    assert_nothing_lost(env, report, "database_lost", before.recording, env.servers, DATABASE_OUTAGE_SECONDS + 30)
+
+
+def test_second_standby_takes_over_if_the_first_is_lost_too(env: Environment, probes: Probes, before: Before, report: Report) -> None:
+    first, second = before.standbys
+    for host in (before.master, first):
+        env.power("off", host)
+    wait_for_master(env, ["s1", second], second, before.epoch + 1)
+    for host in (before.master, first):
+        probes.boot(host)
+    assert master_and_epoch(env) == (second, before.epoch + 1)
+    assert_nothing_lost(env, report, "master_and_first_standby_lost", before.recording, ["s1", second], 20)

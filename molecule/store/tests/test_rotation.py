@@ -1,0 +1,170 @@
+"""Rotates the master secret twice under load. In the middle of each phase of a rotation, the master loses its power. The standby is
+promoted and continues the rotation. At the end, a database dump from before both rotations is restored and can be decrypted.
+"""
+
+from __future__ import annotations
+
+import shlex
+import signal
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+import pytest
+from support.environment import Environment
+from support.hosts import TOOLS
+from support.probes import APPLICATION, CALM_PERIOD, Probes, Recording, acknowledged_lost, running_probes
+from support.report import Report
+from support.waiting import wait_for
+
+pytestmark = pytest.mark.incremental
+MAPPINGS = 6000
+DUMP = "/var/tmp/before.dump"
+CONFIG = "/v1/applications/kept/config/in"
+# Evaluates a condition thirty times a second. `r` is the state of the rotation.
+POLL = f"""
+import sys, time
+sys.path.insert(0, '{TOOLS}')
+from probe import Asker
+asker = Asker()
+while not ((answer := asker.ask('GET', '/v1/secret/rotation'))[0] == 200 and eval(sys.argv[1], dict(r=answer[1]))):
+    time.sleep(0.03)
+print('now')
+"""
+# For each phase, a condition that becomes true in its middle.
+FIRST_ROTATION = {
+    "generate": "r['next']",
+    "distribute": "r['next'] and r['next']['backup']",
+    "switch": "r['current_key_id'] != {old!r}",
+    "re-encrypt": "r['current_key_id'] != {old!r} and 0 < r['left'] < {values} // 2",
+}
+
+
+@dataclass
+class Before:
+    """The state in the dump. `later_key_ids` collects the secrets of the rotations."""
+
+    key_id: str
+    values: int
+    recording: Recording
+    later_key_ids: list[str] = field(default_factory=list)
+
+
+def rotation(env: Environment) -> Any:
+    return env.api("s1", "GET", "/v1/secret/rotation")
+
+
+def passwords(env: Environment) -> set[str]:
+    return {env.api(host, "GET", f"{CONFIG}?reveal=true")["properties"]["password"] for host in env.servers}
+
+
+@pytest.fixture(scope="module")
+def probes(env: Environment) -> Iterator[Probes]:
+    with running_probes(env, env.servers, CALM_PERIOD) as running:
+        yield running
+
+
+@pytest.fixture(scope="module", autouse=True)
+def before(env: Environment, probes: Probes) -> Iterator[Before]:
+    """Store many values, and dump the database. Afterwards, m1 is the master again."""
+    recording = probes.record()
+    access = {"enabled": True, "administrators": ["group:probe"], "users": ["group:probe"]}
+    env.api("m1", "PUT", "/v1/applications/kept", access | {"fields": [{"name": "password", "masked": True}]})
+    env.api("s1", "PUT", CONFIG, {"properties": {"password": "from before"}})
+    env.api("m1", "PUT", "/v1/applications/people", access | {"type": "individual", "fields": [{"name": name, "masked": True} for name in ("password", "pin")]})
+    people = "principal,external_id,password,pin\n" + "".join(f"user:u{n},account{n},password{n},{n}\n" for n in range(MAPPINGS))
+    env.ssh("s1", "ssoctl mapping load people --format csv -", stdin=people.encode())
+    stored = f"/v1/applications/{APPLICATION}/config/probe-"
+    wait_for(lambda: all(env.request("s1", "GET", stored + host)[0] == 200 for host in env.servers), "every probe has stored its value")
+    env.ssh("db1", f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
+    state = rotation(env)
+    yield Before(state["current_key_id"], sum(state["values"].values()), recording)
+    env.run_playbook("promote_master", "-e", "sso_new_master=m1")
+    for name in ("kept", "people"):
+        env.api("m1", "DELETE", f"/v1/applications/{name}?with_data=true")
+
+
+def lose_master_when(condition: str, probes: Probes) -> dict[str, Any]:
+    """Start or continue the rotation, cut the master's power when the condition is true, and promote the standby. Returns how far it got."""
+    env = probes.env
+    old, new = env.master_and_standby()
+    poll = f"timeout 30 python3 -c {shlex.quote(POLL)} {shlex.quote(condition)}"
+    # The rate is low enough for an interruption in the middle. Without the master the playbook hangs, and a person would stop it.
+    with env.start_playbook("rotate_secret", "-e", f"sso_rotate_rate={MAPPINGS // 4}", stop=signal.SIGTERM) as playbook:
+        wait_for(lambda: "now" in env.ssh("s1", poll, check=False) or playbook.require_running(), condition, interval=0.01)
+        env.power("off", old)
+    state = rotation(env)
+    env.run_playbook("promote_master", "-e", f"sso_new_master={new}")
+    probes.boot(old)
+    assert env.master_and_standby() == (new, old)
+    return {"next": bool(state["next"]), "backed_up": bool(state["next"] and state["next"]["backup"]), "left": state["left"]}
+
+
+def test_check_mode_predicts_a_rotation_and_starts_none(env: Environment) -> None:
+    assert "would be rotated" in env.run_playbook("rotate_secret", "--check").output
+    assert rotation(env)["next"] is None
+
+
+@pytest.mark.parametrize("phase", FIRST_ROTATION)
+def test_standby_takes_over_in_the_middle_of_a_phase(phase: str, env: Environment, probes: Probes, before: Before, report: Report) -> None:
+    report.add_fault(phase, lose_master_when(FIRST_ROTATION[phase].format(old=before.key_id, values=before.values), probes))
+    assert passwords(env) == {"from before"}
+
+
+def test_next_run_finishes_the_rotation(env: Environment, before: Before) -> None:
+    if (state := rotation(env))["left"] or state["next"]:
+        assert "every value is encrypted with it" in env.run_playbook("rotate_secret").output
+    state = rotation(env)
+    assert state["current_key_id"] != before.key_id
+    assert not state["left"]
+    before.later_key_ids.append(state["current_key_id"])
+
+
+def test_second_rotation_survives_a_loss_before_it_retires_the_old_secret(env: Environment, probes: Probes, before: Before, report: Report) -> None:
+    report.add_fault("retire", lose_master_when(f"r['current_key_id'] != {before.later_key_ids[0]!r} and r['left'] == 0", probes))
+    state = rotation(env)
+    assert state["current_key_id"] not in {before.key_id, *before.later_key_ids}
+    assert not state["left"]
+    before.later_key_ids.append(state["current_key_id"])
+
+
+def test_secret_that_is_younger_than_the_limit_is_not_rotated(env: Environment) -> None:
+    assert env.run_playbook("rotate_secret", "-e", "sso_rotate_max_age=30").changed == 0
+
+
+def test_verified_backup_holds_the_newest_secret(env: Environment, before: Before) -> None:
+    env.run_playbook("backup_secret")
+    assert env.api(env.master(), "GET", "/v1/secret")["backup"]["key_id"] == before.later_key_ids[-1]
+
+
+def test_rotations_refuse_no_write_and_lose_no_value(env: Environment, before: Before) -> None:
+    requests = before.recording.read()
+    assert [line for line in requests.failed("encrypt") if "master-lost" not in str(line.get("problem"))] == []
+    assert acknowledged_lost(env, requests, "s1") == 0
+
+
+def test_dump_from_before_both_rotations_can_be_restored(env: Environment, before: Before) -> None:
+    env.api("s1", "PUT", CONFIG, {"properties": {"password": "from after"}})
+    # Follow the runbook database-lost: a server that reads the database's tables during the restore would cause a deadlock.
+    env.sql("db1", "ALTER ROLE ssod NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ssod'")
+    env.ssh("db1", f"runuser -u postgres -- pg_restore --clean --if-exists --single-transaction --dbname=sso {DUMP}")
+    env.sql("db1", "ALTER ROLE ssod LOGIN")
+    wait_for(lambda: not env.server("s1")["can_encrypt"], "the older copy of the database is noticed")
+    env.run_playbook("promote_master", "-e", "sso_new_master=m2")
+    env.wait_until_healthy()
+    assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == before.key_id
+    assert passwords(env) == {"from before"}
+    assert sum(rotation(env)["values"].values()) == before.values
+
+
+def test_prune_deletes_the_secrets_that_only_the_newer_database_needed(env: Environment, before: Before) -> None:
+    pruned = env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
+    assert [key_id for key_id in [before.key_id, *before.later_key_ids] if key_id in pruned] == before.later_key_ids
+    wait_for(lambda: all(len(env.server(host)["held_key_ids"]) == 1 for host in env.servers), "no server holds them any more")
+    assert passwords(env) == {"from before"}
+
+
+def test_no_decrypt_failed(before: Before, report: Report) -> None:
+    requests = before.recording.read()
+    report.figures |= {"rotated_values": before.values, "decrypts_during_rotations": requests.count("decrypt")}
+    assert requests.failed("decrypt") == []
