@@ -15,6 +15,8 @@ export UV_SYSTEM_CERTS=1
 say() { printf '\033[1m==> %s\033[0m\n' "$*" >&2; }
 die() { printf 'error: %s\n' "$*" >&2; exit 1; }
 
+[ -w "$PROJECT" ] || die "$(id -un) may not write to $PROJECT, where the tools are installed: use a clone of your own"
+
 # step TEXT COMMAND...: run a command, and print one line with its duration. Print the command's output only if it fails.
 step() {
   local text=$1 log status started=$SECONDS
@@ -39,6 +41,12 @@ step() {
 
 need_root() {
   [ "$(id -u)" = 0 ] || die "this starts systemd-nspawn machines, which needs root: run it with sudo"
+}
+
+# After a run with sudo, the owner of the clone must still be able to run the tests. Files with several links belong to a cache of root.
+give_files_to_owner() {
+  [ "$(id -u)" = 0 ] && [ ! -O "$PROJECT" ] || return 0
+  find "$PROJECT" -xdev -user 0 \( -type d -o -links 1 \) -exec chown --no-dereference --reference="$PROJECT" {} +
 }
 
 # packages NAME...: install the Debian packages that are missing.

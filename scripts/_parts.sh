@@ -1,0 +1,112 @@
+# What each part of scripts/test runs. scripts/test sources this file, and runs each part in a subshell.
+# shellcheck shell=bash
+
+QUICK_PACKAGES=(python3 python3-venv git postgresql age openssl curl util-linux procps softhsm2 logrotate zstd)
+OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client openssh-server e2fsprogs gcc libc6-dev nghttp2-client shellcheck
+  prometheus prometheus-alertmanager default-jre-headless)
+# Other distributions have this program under another package name.
+command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
+
+# use "VERSION PATH": create or update the virtual environment of a Python, and put it first in PATH.
+use() {
+  virtual_environment "${1%% *}" "${1#* }" requirements/run.txt requirements/dev.txt daemon/requirements.txt
+  PATH=$VENV/bin:$PATH
+}
+
+_install_ssod() { uv pip install -q --python "$VENV/bin/python" --no-deps -e daemon || pip install -q --no-deps -e daemon; }
+
+# part NAME: run it.
+part() {
+  case $1 in
+    quick-*) _pytest "$1" -m "not slow" ;;
+    slow-*) _pytest "$1" -m slow ;;
+    unit-*) _pytest "$1" ;;
+    molecule-*) _molecule "${1#molecule-}" ;;
+    *) "_$1" ;;
+  esac
+}
+
+# _pytest PART [OPTION...]
+_pytest() {
+  [ "${1#*-}" = collection ] || cd daemon
+  python -m pytest --numprocesses auto --maxprocesses 8 --junit-xml "$PROJECT/reports/junit/$1.xml" "${@:2}"
+}
+
+_ruff() {
+  (cd daemon && ruff check src tests benchmarks)
+  ruff check --config ruff.toml plugins tests scripts/_demo.py scripts/wheelhouse molecule \
+    roles/database_cluster/files/sso-database-{rejoin,pair,settings} roles/recovery/files/sso-{dump-kind,prove}
+}
+
+_mypy() { (cd daemon && mypy); }
+
+_lint() {
+  local python
+  command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"
+  shellcheck -x scripts/reference scripts/demo scripts/test .ci/run molecule/shared/on_host/*.sh
+  shellcheck -e SC1091 ocf/sso-master  # it sources a file that exists only on cluster hosts
+  shellcheck roles/database_cluster/files/sso-database roles/server/files/install-ssod
+  _ruff
+  for python in "${PYTHONS[@]}"; do (use "$python"; _mypy); done
+  yamllint -s .
+  # Lint through the link, so that holdfast.sso.* means this checkout.
+  (cd collections/ansible_collections/holdfast/sso && ansible-lint --offline --profile production -q &&
+    antsibull-docs lint-collection-docs --plugin-docs .)
+  scripts/reference --check
+  antsibull-changelog lint
+}
+
+# The first Python runs all checks. The others check that every module compiles and can be imported.
+_sanity() {
+  local work=$RUN/sanity/ansible_collections/holdfast/sso cache=$HOME/.ansible/test/cache name python only=()
+  rm -rf "$work"
+  mkdir -p "${work%/*}" "$cache"
+  git clone -q "$PROJECT" "$work"
+  # Check only what is published. Other parts check the daemon, which is an ordinary Python package, and the tests.
+  rm -rf "$work"/{daemon,molecule,tests/hosts,tests/unit}
+  git -C "$work" -c user.name=test -c user.email=test@example.com commit -q -a -m "keep only what is published"
+  # ansible-test downloads pip from the web unless its cache has get_pip.py. Our get_pip.py installs pip from the package index.
+  for name in 24_2 25_2; do
+    [ -e "$cache/get_pip_$name.py" ] || cp tests/sanity/get_pip.py "$cache/get_pip_$name.py"
+  done
+  for python in "${PYTHONS[@]}"; do
+    use "$python"
+    (cd "$work" && ansible-test sanity --venv --color no --python "${python%% *}" "${only[@]}")
+    only=(--test compile --test import)
+  done
+}
+
+# This part uses the newest Python, and with it the newest Ansible.
+_package() {
+  local work=$RUN/package
+  use "${PYTHONS[-1]}"
+  rm -rf "$work"
+  git clone -q "$PROJECT" "$work/source"
+  export HOLDFAST_COLLECTIONS=$work/collections ANSIBLE_COLLECTIONS_PATH=$work/collections
+  ansible-galaxy collection install -p "$work/collections" --offline "git+file://$work/source"
+  rm -rf "$work/source"
+  _molecule default
+}
+
+_molecule() {
+  # Molecule's borders would break the lines of pytest.
+  export MOLECULE_COMMAND_BORDERS=false
+  if [ -z "${SELECTION-}" ]; then
+    _with_new_hosts "$1" test
+  else
+    [ -d "${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/mol-$1" ] || _with_new_hosts "$1" destroy converge
+    say "the hosts stay after the tests. To remove them, run: scripts/testhosts down mol-$1"
+    MOLECULE_SCENARIO_NAME=$1 pytest "molecule/$1/tests" -k "$SELECTION" --junit-xml "reports/junit/$1.xml"
+  fi
+}
+
+# _with_new_hosts SCENARIO COMMAND...: run commands of Molecule. If one fails or is interrupted, scripts/test removes the hosts at its end.
+_with_new_hosts() {
+  local command
+  touch "$RUN/hosts/mol-$1"
+  for command in "${@:2}"; do molecule "$command" -s "$1"; done
+  rm "$RUN/hosts/mol-$1"
+}
+
+# Exit code 1 means that a figure missed its target, which is only reported. Other codes mean that the measurement failed.
+_benchmark() { python daemon/benchmarks/run.py --quick || [ $? = 1 ]; }
