@@ -36,9 +36,9 @@ def request(private: bytes | None = None) -> str:
     return signed.public_bytes(serialization.Encoding.PEM).decode()
 
 
-def issue(pki: pathlib.Path, found: str, **changes: str | None) -> dict[str, t.Any]:
+def issue(pki: pathlib.Path, found: str, *, check: bool = False, **changes: str | None) -> dict[str, t.Any]:
     action = ActionModule.__new__(ActionModule)
-    action._task = types.SimpleNamespace(check_mode=False)
+    action._task = types.SimpleNamespace(check_mode=check)
     options = {"request": request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": found}
     options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n"} | changes
     return action._issue(options, Files(), str(pki / "ca"))  # type: ignore[arg-type]
@@ -80,3 +80,11 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
     kind = other.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     assert not is_complete(private=kind, certificate=issue(tmp_path, "", request=request(kind))["certificate"])
     assert issue(tmp_path, "", request=None) == {"complete": False}
+
+
+def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
+    key = _authority.new_key()
+    (tmp_path / "ca.pem").write_bytes(_authority.new_certificate(key, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(key)
+    foretold = issue(tmp_path, "", check=True)
+    assert (foretold["changed"], foretold["certificate"]) == (True, "")

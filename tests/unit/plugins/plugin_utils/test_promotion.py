@@ -53,6 +53,10 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "another epoch, of which it is the master": (promote(look(master="m2", mastership="active"), expected_epoch=2), []),
     "a member of a cluster": (promote(look(), inventory=Inventory(CLUSTER, "cluster"), cluster=ONLINE), []),
     "a member without quorum": (promote(look(), inventory=Inventory(CLUSTER, "cluster"), cluster="m2"), ["not online in a cluster with quorum"]),
+    "an online member without quorum": (
+        promote(look(), inventory=Inventory(CLUSTER, "cluster"), cluster=ONLINE.replace('with_quorum="true"', 'with_quorum="false"')),
+        ["not online in a cluster with quorum"],
+    ),
     "an unfit member": (promote(look(unfit=["no disk"]), inventory=Inventory(CLUSTER, "cluster"), cluster=ONLINE), ["m2 is not fit to be the master: no disk"]),
     "no member": (promote(look(), "s1", Inventory(CLUSTER, "cluster"), cluster=ONLINE), ["s1 is not a member of the cluster"]),
     "a database cluster of somebody else's": (

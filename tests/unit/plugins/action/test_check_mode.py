@@ -1,0 +1,33 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""In check mode, the actions report their changes and write nothing on the control node."""
+
+from __future__ import annotations
+
+import datetime
+import json
+import pathlib
+import subprocess
+import sys
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
+
+
+def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathlib.Path) -> None:
+    pki, key = tmp_path / "pki", _authority.new_key()
+    pki.mkdir()
+    (pki / "ca.key").write_bytes(key)
+    (pki / "ca.pem").write_bytes(_authority.new_certificate(key, "e", 100, datetime.datetime.now(datetime.timezone.utc)))
+    tasks = [
+        {"holdfast.sso.passphrase": {"path": "pki/passphrase", "encrypted_like": "pki/ca.key"}},
+        {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},
+        {"holdfast.sso.ca": {"act": "revoke", "pki_dir": "pki", "revoked": [{"serial": "1f", "revoked_at": "2026-01-02T03:04:05Z"}]}},
+    ]
+    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
+    command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", "localhost,", "play.json"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "changed=3" in done.stdout
+    assert sorted(path.name for path in pki.iterdir()) == ["ca.key", "ca.pem"]
