@@ -140,3 +140,4 @@ def listening(ssod: FakeSsod, path: str) -> t.Iterator[None]:
         server.shutdown()
         thread.join()
         server.server_close()
+    ssod.check()

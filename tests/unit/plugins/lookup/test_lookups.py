@@ -47,7 +47,6 @@ def ansible(rig: Rig, directory: pathlib.Path, expression: str) -> subprocess.Co
     environment = {**kept, "ANSIBLE_COLLECTIONS_PATH": str(directory), "ANSIBLE_NOCOLOR": "1", "HOME": str(directory)}
     command = [sys.executable, "-m", "ansible", "playbook", "-vvvvv", "-i", "localhost,", str(directory / "play.yml")]
     done = subprocess.run(command, env=environment, cwd=directory, capture_output=True, text=True, check=False)
-    rig.ssod.check()
     assert CANARY.partition(" ")[0] not in done.stdout + done.stderr
     return done
 

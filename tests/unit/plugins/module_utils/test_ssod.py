@@ -15,7 +15,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils import _ssod
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.rig import Rig
 
 
@@ -35,17 +35,25 @@ def test_name_with_invalid_unicode_is_refused(api: _ssod.Ssod, ssod: FakeSsod) -
     assert ssod.calls == []
 
 
-@pytest.mark.parametrize("name", ["application-not-found", "config-not-found", "server-not-found"])
-def test_404_for_an_object_means_absent(api: _ssod.Ssod, ssod: FakeSsod, name: str) -> None:
+@pytest.mark.parametrize(
+    ("path", "answer"),
+    [
+        ("applications/a", Problem(404, "application-not-found")),
+        ("applications/a/config/b", Problem(404, "config-not-found")),
+        ("applications/a", Undescribed(Problem(404, "server-not-found"), "ssod has no route that reads one server")),
+    ],
+)
+def test_404_for_an_object_means_absent(api: _ssod.Ssod, ssod: FakeSsod, path: str, answer: Problem | Undescribed) -> None:
     """The problem in the answer must say that this object was not found."""
-    ssod.instead["GET /v1/applications/a"] = Problem(404, name)
-    assert api.find("applications", "a") is None
+    ssod.instead[f"GET /v1/{path}"] = answer
+    assert api.find(*path.split("/")) is None
 
 
 @pytest.mark.parametrize(("status", "name"), [(404, "no-such-path"), (403, "forbidden"), (503, "database-unavailable")])
 def test_other_errors_do_not_mean_absent(api: _ssod.Ssod, ssod: FakeSsod, status: int, name: str) -> None:
     """An unknown path, a refused caller or any other problem is an error. It never means "absent"."""
-    ssod.instead["GET /v1/applications/a"] = Problem(status, name)
+    problem = Problem(status, name)
+    ssod.instead["GET /v1/applications/a"] = Undescribed(problem, "an older ssod") if name == "no-such-path" else problem
     with pytest.raises(_ssod.SsodRefusal) as raised:
         api.find("applications", "a")
     assert raised.value.problem == name
@@ -54,8 +62,8 @@ def test_other_errors_do_not_mean_absent(api: _ssod.Ssod, ssod: FakeSsod, status
 def test_names_are_escaped_in_urls(api: _ssod.Ssod, ssod: FakeSsod) -> None:
     """A name cannot change the rest of the address."""
     with pytest.raises(_ssod.SsodRefusal):
-        api.delete("servers", "../secret?x=/ é", dry_run=True)
-    assert ssod.calls == [("DELETE", "/v1/servers/..%2Fsecret%3Fx%3D%2F%20%C3%A9?dry_run=true", None)]
+        api.delete("applications", "../secret?x=/ é", dry_run=True)
+    assert ssod.calls == [("DELETE", "/v1/applications/..%2Fsecret%3Fx%3D%2F%20%C3%A9?dry_run=true", None)]
 
 
 def test_error_message_includes_conditions_and_next_step(api: _ssod.Ssod, ssod: FakeSsod) -> None:
