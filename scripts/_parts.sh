@@ -1,9 +1,10 @@
 # What each part of scripts/test runs. scripts/test sources this file, and runs each part in a subshell.
 # shellcheck shell=bash
 
-QUICK_PACKAGES=(python3 python3-venv git postgresql age openssl curl util-linux procps softhsm2 logrotate zstd)
-OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client openssh-server e2fsprogs gcc libc6-dev nghttp2-client shellcheck
-  prometheus prometheus-alertmanager default-jre-headless)
+QUICK_PACKAGES=(python3 python3-venv git postgresql age openssl curl util-linux procps softhsm2 logrotate zstd gcc libc6-dev prometheus
+  prometheus-alertmanager)
+OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client openssh-server e2fsprogs nghttp2-client shellcheck
+  default-jre-headless)
 # Other distributions have this program under another package name.
 command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
 
