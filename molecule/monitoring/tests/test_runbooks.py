@@ -5,6 +5,7 @@ For alerts, Prometheus evaluates the alert's expression. tests/monitoring checks
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
@@ -177,6 +178,8 @@ def test_key_ids_differ(env: Environment, master: str, standby: str, alerts: Ale
         env.ssh(master, f"rm -f /var/backups/without.age; {rotate}", stdin=b"a passphrase of a test\n")
     with runbook("key-ids-differ") as book:
         book.run(standby)
+        # The playbook asks the first server of the inventory. If that is the master, it gets no answer from the standby.
+        assert re.search(rf"{standby} +(detached +passive|NO ANSWER)", book.printed)
         heal(env, standby, [master])
         alerts.wait_until_false("SsoKeyIdsDiffer")
         env.wait_until_healthy()
