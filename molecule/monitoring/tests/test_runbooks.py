@@ -217,6 +217,7 @@ def test_sealed_copy_missing(env: Environment, master: str, standby: str, alerts
 
 def test_disk_full(env: Environment, master: str, standby: str, runbook: OpenRunbook) -> None:
     fill_disk(env, master)
+    wait_for(lambda: env.server(master)["unfit"], f"{master} notices that its disk is full")
     # The audit log has reserved space.
     assert not env.refuses_to_encrypt(master)
     assert not env.refuses_to_encrypt(standby)

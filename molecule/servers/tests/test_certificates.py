@@ -37,7 +37,7 @@ def test_second_control_node_renews_with_files_from_ansible_vault(env: Environme
     folders = ["-e", f"sso_pki_dir={folder}/pki", "-e", f"sso_backup_dir={folder}/backup"]
     env.run_playbook("renew_certificates", "-e", "sso_certificate_renew_days=398", *folders, *vault)
     assert serials(env) & before == set()
-    assert env.health_problem() == ""
+    env.wait_until_healthy()
 
 
 def test_certificates_that_are_valid_for_long_are_not_renewed(env: Environment) -> None:

@@ -69,7 +69,7 @@ def test_old_host_comes_back_and_is_refused(env: Environment, answer_to_certific
     env.power("on", "m2")
     wait_for(lambda: says_it_was_removed(env, "m2"), "the old m2 reports that it was removed")
     assert {answer_to_certificate(host, "m2", "/etc/ssod/tls") for host in ("m1", "s1")} == {"403 urn:holdfast:problem:certificate-revoked"}
-    assert env.health_problem(["m1", "s1", "s2"]) == ""
+    env.wait_until_healthy(["m1", "s1", "s2"])
 
 
 def test_old_host_joins_again_under_another_name(env: Environment) -> None:
@@ -77,4 +77,4 @@ def test_old_host_joins_again_under_another_name(env: Environment) -> None:
     assert says_it_was_removed(env, "m2")
     add_server(env, "m3")
     assert env.server("m2")["name"] == "m3"
-    assert env.health_problem(["m1", "m2", "s1", "s2"]) == ""
+    env.wait_until_healthy(["m1", "m2", "s1", "s2"])
