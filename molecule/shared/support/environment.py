@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Any
@@ -81,6 +81,14 @@ class RunningPlaybook:
     def wait_for_output(self, text: str, times: int = 1) -> None:
         wait_for(lambda: self.output.count(text) >= times or self.require_running(), f"the playbook prints {text!r}", interval=0.01)
         self.require_running()
+
+    def log_tasks(self) -> None:
+        """Log the name of each task as it begins, until the playbook ends."""
+        with self.log.open(encoding="utf-8", errors="replace") as lines:
+            while self.process.poll() is None:
+                for task in re.findall(r"^TASK \[(?:.* : )?(.*)\]", lines.read(), re.MULTILINE):
+                    log.info("  %s", task)
+                time.sleep(0.2)  # between two checks of the output
 
 
 class Environment(Hosts):
@@ -164,12 +172,10 @@ class Environment(Hosts):
     def run_playbook(self, playbook: str | Path, *arguments: str, check: bool = True) -> Run:
         """Run a playbook to its end. With `check`, it must succeed."""
         started, began = time.time(), time.monotonic()
-        with self.start_playbook(playbook, *arguments, stop=signal.SIGTERM) as running, running.log.open(encoding="utf-8", errors="replace") as lines:
-            while running.process.poll() is None:
-                with suppress(subprocess.TimeoutExpired):
-                    running.process.wait(0.2 if self._log_tasks else None)
-                for task in re.findall(r"^TASK \[(?:.* : )?(.*)\]", lines.read(), re.MULTILINE) if self._log_tasks else ():
-                    log.info("  %s", task)
+        with self.start_playbook(playbook, *arguments, stop=signal.SIGTERM) as running:
+            if self._log_tasks:
+                running.log_tasks()
+            running.process.wait()
         run = Run(running.process.returncode, running.output, started, time.monotonic() - began)
         log.info("  took %.1f s, exit code %d, changed=%d", run.seconds, run.code, run.changed)
         if check and run.code != 0:
