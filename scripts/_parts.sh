@@ -8,6 +8,12 @@ OTHER_PACKAGES=(systemd-container mmdebstrap iproute2 iptables openssh-client e2
 # Other distributions have this program under another package name.
 command -v chromium >/dev/null || OTHER_PACKAGES+=(chromium)
 
+# install_packages STEP...: install the Debian packages that these steps need.
+install_packages() {
+  packages "${QUICK_PACKAGES[@]}"
+  [ "$*" = quick ] || packages "${OTHER_PACKAGES[@]}"
+}
+
 # use "VERSION PATH": create or update the virtual environment of a Python, and put it first in PATH.
 use() {
   virtual_environment "${1%% *}" "${1#* }" requirements/run.txt requirements/dev.txt daemon/requirements.txt
@@ -29,7 +35,7 @@ part() {
 
 # _pytest PART [OPTION...]
 _pytest() {
-  [ "${1#*-}" = collection ] || cd daemon
+  [ "${1#*-}" = collection ] || cd daemon || return
   python -m pytest --numprocesses auto --maxprocesses 8 --junit-xml "$PROJECT/reports/junit/$1.xml" "${@:2}"
 }
 
@@ -44,7 +50,7 @@ _mypy() { (cd daemon && mypy); }
 _lint() {
   local python
   command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"
-  shellcheck -x scripts/reference scripts/demo scripts/test .ci/run molecule/shared/on_host/*.sh
+  shellcheck -x scripts/reference scripts/demo scripts/test scripts/_*.sh .ci/run molecule/shared/on_host/*.sh
   shellcheck -e SC1091 ocf/sso-master  # it sources a file that exists only on cluster hosts
   shellcheck roles/database_cluster/files/sso-database roles/server/files/install-ssod
   _ruff
