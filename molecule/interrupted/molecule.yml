@@ -3,10 +3,5 @@
 platforms:
   - {name: all1, release: bookworm, layers: [postgresql, monitoring, ssod], groups: [sso_servers, sso_master, sso_database, sso_monitoring]}
 scenario:
-  # The tests check the second run on the other host.
-  test_sequence:
-    - destroy
-    - create
-    - converge
-    - verify
-    - destroy
+  # No idempotence: the tests check a second run on the other host.
+  test_sequence: [destroy, create, converge, verify, destroy]

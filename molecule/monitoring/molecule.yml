@@ -6,3 +6,6 @@ platforms:
   - {name: m1, release: trixie, layers: [ssod], groups: [sso_servers, sso_master], disk: 2048}
   - {name: m2, release: bookworm, layers: [ssod], groups: [sso_servers, sso_standbys], disk: 2048}
   - {name: s1, release: bookworm, layers: [ssod], groups: [sso_servers]}
+scenario:
+  # No idempotence: the scenario interrupted checks a second run with the role monitoring.
+  test_sequence: [destroy, create, converge, verify, destroy]

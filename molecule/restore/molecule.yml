@@ -10,3 +10,6 @@ platforms:
   # The next two hosts are empty until the environment is recovered to them.
   - {name: elsewhere, release: trixie, groups: [spare], user: admin}
   - {name: elsewhere-db, release: trixie, layers: [postgresql, ssod], groups: [spare], user: admin}
+scenario:
+  # No idempotence: standby_promotion proves it for this topology.
+  test_sequence: [destroy, create, converge, verify, destroy]

@@ -5,3 +5,6 @@ platforms:
   - {name: m2, release: trixie, layers: [ssod], groups: [sso_servers, sso_standbys]}
   - {name: s1, release: bookworm, layers: [ssod], groups: [sso_servers]}
   - {name: s2, release: trixie, groups: [spare]}
+scenario:
+  # No idempotence: standby_promotion proves it for this topology.
+  test_sequence: [destroy, create, prepare, converge, verify, destroy]

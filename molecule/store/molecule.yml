@@ -14,3 +14,6 @@ ansible:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/tests/hosts/inventory/hosts.yml
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/inventory/hosts.yml
         - --inventory=${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/mol-${MOLECULE_SCENARIO_NAME}/inventory.yml
+scenario:
+  # No idempotence: test_sealing.py checks a second run.
+  test_sequence: [destroy, create, prepare, converge, verify, destroy]
