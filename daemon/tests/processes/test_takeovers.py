@@ -110,8 +110,8 @@ def test_first_standby_takes_over_from_a_killed_master(ready: Fleet) -> None:
     assert "m1 had not confirmed its mastership for" in last["reason"]
     assert last["seconds"] >= AFTER
     report_seconds("the takeover", last["seconds"], target=AFTER + SLACK)
-    assert '"act":"took over from master"' in m2.audit.read_text()
-    assert "m2 took over from m1" in m2.log.read_text()
+    wait_for(lambda: '"act":"took over from master"' in m2.audit.read_text(), "the audit log has the takeover")
+    wait_for(lambda: "m2 took over from m1" in m2.log.read_text(), "the journal has the takeover")
     m1.start()
     wait_for(lambda: m1.status()["can_encrypt"], "m1 follows m2")
     assert (m1.status()["mastership"], m1.status()["master"]) == ("passive", "m2")
@@ -141,10 +141,12 @@ def test_a_master_that_is_restarted_stays_the_master(ready: Fleet) -> None:
     assert master_seen_by(m2) == before
 
 
-def check_that_nobody_takes_over(ready: Fleet, said: str) -> None:
-    """When it would be its turn, each standby reports the reason."""
+@contextmanager
+def nobody_takes_over(ready: Fleet, said: str) -> Iterator[None]:
+    """After the fault in the `with` block, each standby logs the reason. It does so only once, and may do so at once."""
     _, m2, m3, _ = ready.servers
     offsets = {each.name: each.log.stat().st_size for each in (m2, m3)}
+    yield
     for standby in (m2, m3):
         wait_for(
             lambda standby=standby: said in standby.log.read_text()[offsets[standby.name] :],
@@ -158,8 +160,8 @@ def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
     """The takeover begins as soon as the pause ends."""
     m1, m2, m3, _ = ready.servers
     m3.ok("POST", "/v1/master/pause", {"reason": "new switches", "seconds": 3600})
-    m1.stop(signal.SIGKILL)
-    check_that_nobody_takes_over(ready, "m1: takeovers are paused until")
+    with nobody_takes_over(ready, "m1: takeovers are paused until"):
+        m1.stop(signal.SIGKILL)
     (why,) = m2.ok("GET", "/v1/status")["takeovers"]["prevented"]
     assert "new switches" in why
     (ended,) = m2.ok("POST", "/v1/master/resume", {})["ended"]
@@ -169,8 +171,8 @@ def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
 
 def test_nobody_takes_over_from_a_master_that_was_deactivated(ready: Fleet) -> None:
     m1, m2, _, _ = ready.servers
-    m1.ok("POST", "/v1/master/deactivate", {})
-    check_that_nobody_takes_over(ready, "no server is the master")
+    with nobody_takes_over(ready, "no server is the master"):
+        m1.ok("POST", "/v1/master/deactivate", {})
     assert master_seen_by(m2)[0] is None
 
 
