@@ -49,4 +49,4 @@ def wait_for(condition: Callable[[], T], what: str, seconds: float = LIMIT, *, t
         if checked - began > seconds:
             raise AssertionError(f"not within {seconds} s: {what}")
         # Pause for longer than a check takes, to leave CPU time for the work that the test waits for.
-        time.sleep(min(max(0.02, 3 * (time.monotonic() - checked)), 0.2))
+        time.sleep(min(max(0.02, 3 * (time.monotonic() - checked)), 0.2))  # between two checks of the condition

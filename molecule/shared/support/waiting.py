@@ -27,7 +27,7 @@ def wait_for(condition: Callable[[], T | None], what: str, *, interval: float | 
         if ended > deadline:
             raise WaitTimeout(f"not within {TIMEOUT:.0f} s: {what}")
         # Most conditions start programs on hosts, which costs CPU time. So pause for longer than a check takes.
-        time.sleep(interval or min(max(0.25, 5 * (ended - began)), 1.0))
+        time.sleep(interval or min(max(0.25, 5 * (ended - began)), 1.0))  # between two checks of the condition
 
 
 def wait_for_no_problem(problem: Callable[[], str], what: str) -> None:

@@ -28,7 +28,7 @@ sys.path.insert(0, '{TOOLS}')
 from probe import Asker
 asker = Asker()
 while not ((answer := asker.ask('GET', '/v1/secret/rotation'))[0] == 200 and eval(sys.argv[1], dict(r=answer[1]))):
-    time.sleep(0.03)
+    time.sleep(0.03)  # between two checks of the condition
 print('now')
 """
 # For each phase, a condition that becomes true in its middle.
