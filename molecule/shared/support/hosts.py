@@ -101,9 +101,9 @@ class Hosts:
             raise HostError(f"on {host}: {command}: {done.stderr.decode()}{done.stdout.decode()}")
         return done.stdout
 
-    def sql(self, host: str, statement: str, *, database: str = "sso", check: bool = True) -> str:
-        """Run SQL as the user postgres. Returns the rows."""
-        return self.ssh(host, f"runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1 -d {database}", stdin=statement.encode(), check=check).strip()
+    def sql(self, host: str, statement: str, *, check: bool = True) -> str:
+        """Run SQL in the SSO database as the user postgres. Returns the rows."""
+        return self.ssh(host, "runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1 -d sso", stdin=statement.encode(), check=check).strip()
 
     def install_tools(self) -> None:
         """Copy the programs of ON_HOST to every host."""
