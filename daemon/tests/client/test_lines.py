@@ -8,6 +8,7 @@ import asyncio
 import json
 import re
 import socket
+import ssl
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -196,11 +197,11 @@ def test_request_times_out_without_an_answer(tmp_path: Path) -> None:
     with socket.socket(socket.AF_UNIX) as silent:
         silent.bind(str(tmp_path / "silent"))
         silent.listen()
-        with pytest.raises(c.Unreachable):
+        with pytest.raises(c.Unreachable, match=r": no answer within 0\.1 s$"):
             c.Client(str(tmp_path / "silent"), timeout=0.1).encrypt("a", "c", b"")
 
         async def story() -> None:
-            with pytest.raises(c.Unreachable):
+            with pytest.raises(c.Unreachable, match=r": no answer within 0\.1 s$"):
                 await c.AsyncClient(str(tmp_path / "silent"), timeout=0.1).encrypt("a", "c", b"")
 
         asyncio.run(story())
@@ -245,3 +246,13 @@ def test_client_needs_only_the_standard_library() -> None:
             if isinstance(node, ast.ImportFrom) and node.level == 0:
                 names = [node.module or ""]
             assert all(name.split(".")[0] in sys.stdlib_module_names for name in names), path
+
+
+def test_both_clients_name_the_time_limit_if_the_handshake_gets_no_answer() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        options = {"address": silent.getsockname(), "tls": ssl.create_default_context(), "timeout": 0.1}
+        reason = "^ssod cannot be reached: no answer within 0.1 s$"
+        with pytest.raises(c.Unreachable, match=reason):
+            c.Client(**options).encrypt("a", "c", b"")
+        with pytest.raises(c.Unreachable, match=reason):
+            asyncio.run(c.AsyncClient(**options).encrypt("a", "c", b""))

@@ -118,7 +118,7 @@ def run(path: str, command: Command) -> ExitCode:
         print(f"\nssoctl: interrupted\n  next: {command.next_step}", file=sys.stderr)
         return ExitCode.INTERRUPTED
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
-        print(f"ssoctl: ssod cannot be asked on {path}: {error or type(error).__name__}", file=sys.stderr)
+        print(f"ssoctl: ssod cannot be asked on {path}: {str(error) or type(error).__name__}", file=sys.stderr)
         print(f"  next: {command.next_step}", file=sys.stderr)
         return ExitCode.UNREACHABLE
     if status != 200:

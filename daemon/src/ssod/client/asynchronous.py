@@ -11,7 +11,7 @@ from typing import TypeVar
 from . import exchange
 from .answers import Config, Credentials, Ticket
 from .blocking import DEFAULT_SOCKET, DEFAULT_TIMEOUT, RETRY_PAUSE
-from .errors import NotUnderstood, Unavailable, Unreachable
+from .errors import NotUnderstood, Unavailable, Unreachable, unreachable
 from .exchange import Question, Response, Watch
 
 T = TypeVar("T")
@@ -45,7 +45,7 @@ class _Line:
             async with asyncio.timeout(self._client.timeout):
                 self._streams = await self._client.connect()
         except OSError as error:
-            raise Unreachable(f"ssod cannot be reached: {error.strerror or error}", perhaps_done=False) from None
+            raise unreachable(error, self._client.timeout, perhaps_done=False) from None
         try:
             return await self._exchange(question, limit)
         except _Closed:
@@ -69,7 +69,7 @@ class _Line:
                 raise _Closed from None
             raise Unreachable("the connection to ssod was lost within an answer", perhaps_done=True) from None
         except OSError as error:  # this includes TimeoutError
-            raise Unreachable(f"the connection to ssod was lost: {error or 'no answer'}", perhaps_done=True) from None
+            raise unreachable(error, limit, perhaps_done=True) from None
         except (ValueError, asyncio.LimitOverrunError):
             raise NotUnderstood("an answer that is not HTTP") from None
         finally:

@@ -15,7 +15,7 @@ from typing import TypeVar
 
 from . import exchange
 from .answers import Config, Credentials, Ticket
-from .errors import Unavailable, Unreachable
+from .errors import Unavailable, Unreachable, unreachable
 from .exchange import Question, Response, Watch
 
 T = TypeVar("T")
@@ -74,12 +74,12 @@ class _Line:
         try:
             connection.connect()
         except OSError as error:
-            raise Unreachable(f"ssod cannot be reached: {error.strerror or error}", perhaps_done=False) from None
+            raise unreachable(error, self._client.timeout, perhaps_done=False) from None
         self._connection, self._process = connection, os.getpid()
         try:
             return self._exchange(connection, question, patience)
         except (ConnectionError, http.client.BadStatusLine) as error:
-            raise self._lost(type(error).__name__) from None
+            raise Unreachable(f"the connection to ssod was lost: {type(error).__name__}", perhaps_done=True) from None
 
     def _exchange(self, connection: _Connection, question: Question[T], patience: float) -> Response:
         try:
@@ -97,11 +97,7 @@ class _Line:
                 error, OSError | http.client.HTTPException
             ):
                 raise
-            raise self._lost(str(error) or type(error).__name__) from None
-
-    @staticmethod
-    def _lost(why: str) -> Unreachable:
-        return Unreachable(f"the connection to ssod was lost: {why}", perhaps_done=True)
+            raise unreachable(error, self._client.timeout + patience, perhaps_done=True) from None
 
     def close(self) -> None:
         if self._connection is not None:

@@ -33,6 +33,17 @@ class Unreachable(HoldfastError):
         self.perhaps_done = perhaps_done
 
 
+def unreachable(error: Exception, seconds: float, *, perhaps_done: bool) -> Unreachable:
+    """The exception for a connection that has failed. `seconds` is the time limit. `perhaps_done`: the request was sent."""
+    # A TimeoutError with an errno comes from the kernel, and not from the time limit.
+    if isinstance(error, TimeoutError) and error.errno is None:
+        reason = f"no answer within {seconds:g} s"
+    else:
+        reason = getattr(error, "strerror", None) or str(error) or type(error).__name__
+    what = "the connection to ssod was lost" if perhaps_done else "ssod cannot be reached"
+    return Unreachable(f"{what}: {reason}", perhaps_done=perhaps_done)
+
+
 class NotUnderstood(HoldfastError):
     pass
 
