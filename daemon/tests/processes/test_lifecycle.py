@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import ssl
 import subprocess
@@ -129,12 +130,40 @@ def test_reload_applies_changed_permissions(lasting: Server) -> None:
     wait_for(lambda: lasting.call("GET", "/v1/secret")[0] == 200, "the grant is back")
 
 
-def test_reload_names_the_sections_that_need_a_restart(lasting: Server) -> None:
+def reload(server: Server) -> str:
+    """Reload the server, and return what it has logged about that."""
+    began = len(server.log.read_text())
+    server.send(signal.SIGHUP)
+    wait_for(lambda: re.search("event='(reloaded|the reload is refused)", server.log.read_text()[began:]), "the reload has ended")
+    return server.log.read_text()[began:]
+
+
+def test_each_reload_names_the_sections_that_differ_from_those_in_use(lasting: Server) -> None:
     text = lasting.config.read_text()
     lasting.config.write_text(text + '[local_api]\nlisten = "127.0.0.1:8200"\n')
-    lasting.send(signal.SIGHUP)
-    wait_for(lambda: "need a restart' parts=['local_api']" in lasting.log.read_text(), "the warning")
+    for _ in range(2):
+        assert "need a restart' parts=['local_api']" in reload(lasting)
     lasting.config.write_text(text)
+    assert "need a restart" not in reload(lasting)
+
+
+@pytest.mark.parametrize("broken", ["ssod.toml", "ca.pem"])
+def test_refused_reload_still_opens_the_audit_log_again(server: Server, broken: str) -> None:
+    rotated = server.audit.rename(server.root / "audit.log.1")
+    (server.root / broken).write_text("a mistake")
+    assert "the reload is refused" in reload(server)
+    server.encrypt(b"value")
+    assert '"encrypt"' in server.audit.read_text()
+    assert '"encrypt"' not in rotated.read_text()
+
+
+def test_reload_applies_a_new_certificate_although_the_audit_log_cannot_be_opened(server: Server) -> None:
+    before = served_certificate(server)
+    server.authority.issue(server.root, server.name)
+    server.audit.rename(server.root / "audit.log.1")
+    server.audit.mkdir()
+    assert "the audit log cannot be opened again" in reload(server)
+    assert served_certificate(server) != before
 
 
 def test_mistakes_that_an_earlier_version_accepted_are_only_warnings(lasting: Server) -> None:

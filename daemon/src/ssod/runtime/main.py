@@ -88,7 +88,7 @@ class Daemon:
     """The whole process of ssod. `run` returns after SIGTERM."""
 
     def __init__(self, config: Config, config_path: str) -> None:
-        self._config = config
+        self._config = config  # as it was at the start: a reload does not replace it
         self._config_path = config_path
         self._notifier = SystemdNotifier()
         clock = SystemClock()
@@ -311,16 +311,23 @@ class Daemon:
                 sent = sentence
             await asyncio.sleep(interval)  # systemd expects a message at this interval
 
+    async def _reopen_audit_log(self) -> None:
+        """logrotate moves the log and then asks for a reload. So this must not depend on whether the configuration is valid."""
+        try:
+            await self._audit.reopen()
+        except OSError as error:
+            journal.error("the audit log cannot be opened again, so its lines still go to the old file", reason=str(error))
+
     async def _reload(self) -> None:
-        """On SIGHUP, apply changes of the certificates, the access rights and the settings of the master, and open the audit log
-        again. If there is an error, keep the old settings.
+        """On SIGHUP, open the audit log again, and apply changes of the certificates, the access rights and the settings of the
+        master. If a file has a mistake, keep the old settings.
         """
         async with self._reloading:
             self._notifier.reloading()
+            await self._reopen_audit_log()
             try:
                 config = await self._disk(load, self._config_path)
                 loaded = await self._disk(tls.read, config.tls)
-                await self._audit.reopen()
             except (SsodError, OSError, ValueError) as error:
                 reasons = getattr(error, "conditions", ()) or (str(error),)
                 journal.error("the reload is refused and nothing was changed", reasons=list(reasons))
@@ -331,7 +338,6 @@ class Daemon:
             if fixed:
                 journal.warning("these parts of the configuration need a restart", parts=fixed)
             _warn_of_mistakes(config)
-            self._config = config
             self._certificate.use(config.tls, loaded)
             self._refuse_revoked()
             self._authority.configure(config.grants)
