@@ -29,7 +29,7 @@ def nspawn(release: str) -> tuple[list[str], list[str]]:
     """The options of systemd-nspawn, and the command, that install ssod in an image of this release."""
     house = _wheelhouse(release)
     variables = {
-        "TARGET": f"/opt/ssod/{house['version']}",
+        "TARGET": f"/opt/ssod/{house['directory']}",
         "CHECKSUM": house["sha256"],
         "PYTHON": PYTHONS[release],
         "ANSIBLE_PYTHON": "python3",

@@ -41,12 +41,16 @@ def later(tmp_path_factory: pytest.TempPathFactory) -> Release:
     return releases.this().next(tmp_path_factory.mktemp("later"))
 
 
+def directory(env: Environment, host: str, release: Release) -> str:
+    return release.directory(env.ssh(host, "python3 -c 'import sysconfig; print(sysconfig.get_python_version())'").strip())
+
+
 def half_install(env: Environment, release: Release, hosts: list[str]) -> None:
     """Leave an incomplete installation of a release: it has the dependencies, but another ssod. site.yml must complete it, which takes
     much less time than a whole installation.
     """
-    target = f"/opt/ssod/{release.version}"
     for host in hosts:
+        target = f"/opt/ssod/{directory(env, host, release)}"
         env.ssh(host, f"rm -rf {target} && cp -aH /opt/ssod/current {target} && rm {target}/.wheelhouse")
 
 
@@ -85,7 +89,8 @@ def test_downgrade_keeps_the_schema_and_the_newer_installation(env: Environment,
     report.seconds("step_back", install(env, releases.this(), restarts))
     assert schema(env) == later.revision
     for host in env.servers:
-        assert set(env.host(host).file("/opt/ssod").listdir()) == {releases.this().version, later.version, "current", "previous"}
+        kept = {directory(env, host, release) for release in (releases.this(), later)}
+        assert set(env.host(host).file("/opt/ssod").listdir()) == {*kept, "current", "previous"}
 
 
 def test_release_whose_schema_would_break_the_servers_is_refused(env: Environment, later: Release, tmp_path_factory: pytest.TempPathFactory) -> None:

@@ -1,9 +1,13 @@
-"""Creates another release of the collection from this checkout: a later version, with one more migration."""
+"""Creates other releases of the collection: earlier ones from git, and later ones from this checkout."""
 
 from __future__ import annotations
 
+import json
 import re
 import shutil
+import subprocess
+import sys
+from functools import cache
 from pathlib import Path
 
 from .hosts import PROJECT
@@ -26,12 +30,12 @@ def upgrade() -> None:
 
 
 class Release:
-    """A collection on disk. `version` is the version of its ssod, `revision` the schema that it creates."""
+    """A collection on disk. `number` is its version without the id of the build, `revision` the schema that it creates."""
 
     def __init__(self, collection: Path) -> None:
         self.collection = collection
         self._source = collection / "daemon" / "src" / "ssod"
-        self.version = self._constant("__init__.py", "__version__")
+        self.number = self._constant("__init__.py", "__version__")
         self.revision = self._constant("storage/schema.py", "REVISION")
 
     @property
@@ -39,14 +43,22 @@ class Release:
         """The folder in which Ansible looks for collections."""
         return self.collection.parents[2]
 
+    @property
+    def version(self) -> str:
+        """What its ssod reports."""
+        return _wheelhouse(self.collection, "3.13")["version"]
+
+    def directory(self, python: str) -> str:
+        """The name of its directory in /opt/ssod, on a host with this version of Python."""
+        return _wheelhouse(self.collection, python)["directory"]
+
     def _constant(self, file: str, name: str) -> str:
         found = re.search(rf'^{name} = "(.*)"$', (self._source / file).read_text(encoding="utf-8"), re.MULTILINE)
         if found is None:
             raise LookupError(f"{name} is not in {file}")
         return found[1]
 
-    def next(self, directory: Path, *, tolerates_this: bool = True) -> Release:
-        """The release after this one, created in an empty directory."""
+    def _copy(self, directory: Path) -> Path:
         made = directory / "ansible_collections" / "holdfast" / "sso"
         for part in PARTS:
             source, target = self.collection / part, made / part
@@ -55,10 +67,21 @@ class Release:
                 shutil.copytree(source, target, ignore=shutil.ignore_patterns("__pycache__", "*.egg-info", ".*_cache", "tests", "benchmarks"))
             else:
                 shutil.copyfile(source, target)
-        major, minor = self.version.split(".")[:2]
+        return made
+
+    def rebuilt(self, directory: Path) -> Release:
+        """Another build with the same number, created in an empty directory."""
+        made = self._copy(directory)
+        (made / "daemon" / "src" / "ssod" / "another_build.py").touch()
+        return Release(made)
+
+    def next(self, directory: Path, *, tolerates_this: bool = True) -> Release:
+        """The release after this one, with one more migration, created in an empty directory."""
+        made = self._copy(directory)
+        major, minor = self.number.split(".")[:2]
         version, revision = f"{major}.{int(minor) + 1}.0", f"{int(self.revision) + 1:04}"
         for file in ("galaxy.yml", "daemon/pyproject.toml", "daemon/src/ssod/__init__.py"):
-            _replace(made / file, self.version, version)
+            _replace(made / file, self.number, version)
         source = made / "daemon" / "src" / "ssod" / "storage"
         _replace(source / "schema.py", f'REVISION = "{self.revision}"', f'REVISION = "{revision}"')
         migration = MIGRATION.format(revision=revision, before=self.revision)
@@ -71,6 +94,20 @@ class Release:
 
 def this() -> Release:
     return Release(PROJECT / "collections" / "ansible_collections" / "holdfast" / "sso")
+
+
+def from_git(commit: str, directory: Path) -> Release:
+    """An earlier release, created in an empty directory."""
+    made = directory / "ansible_collections" / "holdfast" / "sso"
+    made.mkdir(parents=True)
+    subprocess.run(["tar", "-x"], cwd=made, input=subprocess.check_output(["git", "archive", commit, *PARTS], cwd=PROJECT), check=True)
+    return Release(made)
+
+
+@cache
+def _wheelhouse(collection: Path, python: str) -> dict[str, str]:
+    found: dict[str, str] = json.loads(subprocess.check_output([sys.executable, collection / "scripts" / "wheelhouse", "--python", python]))
+    return found
 
 
 def _replace(file: Path, old: str, new: str) -> None:

@@ -31,7 +31,8 @@
 
 - name: Record what is installed, and whether the host can be configured yet
   ansible.builtin.set_fact:
-    _sso_version_before: "{{ _sso_before }}"
+    _sso_version_before: "{{ _sso_before | regex_replace('-py[0-9.]+$', '') }}"
+    _sso_installed_in: "{{ _sso_home }}"
     # If this is the first version on the host, a later task makes it the current one.
     _sso_is_current: "{{ _sso_before == '' or __sso_versions.stdout_lines[1] == 'current ' ~ _sso_home }}"
     # All servers refuse a removed server until it has a new key. Check mode makes no key, so it only predicts what would change.

@@ -8,6 +8,4 @@
   ansible.builtin.command:
     argv: [sh, -c, "{{ lookup('ansible.builtin.template', 'switch.sh.j2') }}"]
   changed_when: true
-  vars:
-    _sso_switched_from: ''
   when: _sso_version_before == ''

@@ -27,7 +27,8 @@
     argv: [sh, -c, "{{ lookup('ansible.builtin.template', 'switch.sh.j2') }}"]
   changed_when: true
   vars:
-    _sso_switched_from: "{{ hostvars[_sso_restarting]._sso_version_before }}"
+    # The task has the variables of the first host, whose Python may be another one.
+    _sso_home: "{{ hostvars[_sso_restarting]._sso_installed_in }}"
   delegate_to: "{{ _sso_restarting }}"
   run_once: true
   when: not hostvars[_sso_restarting]._sso_is_current

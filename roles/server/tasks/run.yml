@@ -39,4 +39,4 @@
   changed_when: __sso_pruned.stdout != ''
   check_mode: false
   # Skip this if the host has only this version and the previous one.
-  when: __sso_versions.stdout_lines[2:] | difference(['current', 'previous', _sso_wheels.version]) | length > 1
+  when: __sso_versions.stdout_lines[2:] | difference(['current', 'previous', _sso_wheels.directory]) | length > 1

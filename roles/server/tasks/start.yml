@@ -3,8 +3,6 @@
   ansible.builtin.command:
     argv: [sh, -c, "{{ lookup('ansible.builtin.template', 'switch.sh.j2') }}"]
   changed_when: true
-  vars:
-    _sso_switched_from: "{{ _sso_version_before }}"
   when: "'stopped' in __sso_running.stdout_lines and not _sso_is_current"
 
 - name: Start ssod, now and at boot

@@ -14,7 +14,7 @@
     that: __sso_suits.rc == 0
     fail_msg: >-
       no host was switched to ssod {{ _sso_wheels.version }}, and every server runs the same version as before.
-      {{ inventory_hostname }} has ssod {{ _sso_version_before }}. There, ssod {{ _sso_wheels.version }} says:
+      {{ inventory_hostname }} has ssod {{ _sso_version_before }}. There, {{ _sso_home }}/bin/ssoctl says:
       {{ __sso_suits.stderr | trim }}
     quiet: true
   any_errors_fatal: true

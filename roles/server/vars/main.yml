@@ -164,8 +164,8 @@ _sso_platforms: >-
   {%- endfor -%}
   {{ found | unique | sort }}
 _sso_wheels: "{{ (__sso_wheelhouses.results | selectattr('item', 'equalto', _sso_platform) | first).stdout | from_json }}"
-_sso_home: "{{ _sso_root }}/{{ _sso_wheels.version }}"
-# This file contains the checksum of the wheelhouse, because different builds of a development version have the same version number.
+_sso_home: "{{ _sso_root }}/{{ _sso_wheels.directory }}"
+# This file marks a complete installation.
 _sso_marker: "{{ _sso_home }}/.wheelhouse"
 _sso_is_installed: "{{ __sso_versions.stdout_lines[0] == 'from ' ~ _sso_wheels.sha256 }}"
 

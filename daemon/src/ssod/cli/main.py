@@ -12,11 +12,12 @@ from typing import Annotated, cast
 import typer
 from typer.core import TyperGroup
 
+from ssod import __version__
 from ssod.cli import lean, original_verbs
 from ssod.cli.errors import CliError
 from ssod.cli.exit_codes import MEANINGS, ExitCode
 from ssod.cli.journal import Journal
-from ssod.cli.output import explain, one_line
+from ssod.cli.output import explain, one_line, say
 from ssod.cli.plugin import as_plugin, is_asked_for
 from ssod.cli.session import DEFAULT_SOCKET, Session
 
@@ -54,11 +55,20 @@ COMMANDS = {
 }
 
 
+def _show_version(is_asked: bool) -> None:
+    if is_asked:
+        say(__version__)
+        raise typer.Exit
+
+
 def ssoctl(
     context: typer.Context,
     socket: Annotated[
         Path, typer.Option("--socket", envvar="SSOD_SOCKET", metavar="PATH", readable=False, help="The unix socket of ssod.")
     ] = DEFAULT_SOCKET,
+    _version: Annotated[
+        bool, typer.Option("--version", callback=_show_version, is_eager=True, help="Show the version and build of ssoctl.")
+    ] = False,
 ) -> None:
     """Holdfast's command-line tool. It talks to the ssod of this host over its unix socket."""
     journal: Journal = context.obj
