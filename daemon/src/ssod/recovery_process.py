@@ -61,7 +61,7 @@ class RecoveryAnswer(msgspec.Struct, omit_defaults=True):
 
 def _answer(request: RecoveryRequest) -> RecoveryAnswer:
     keyring = asyncio.run(open_backup(request.backup, request.opener))
-    database = Database(connect(request.url, patient=True))
+    database = Database(connect(request.url, patient=True, restored=True))
     try:
         found = database.schema()
         refused = refusal(found)

@@ -116,6 +116,23 @@ _sso_postgresql_url: "postgresql+psycopg://postgres@/sso_recovery?host=/run/post
 _sso_psql: "runuser -u postgres -- psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --port={{ _sso_cluster[3] | default('') }}"
 _sso_recovery_locale: >-
   {{ "LOCALE '" ~ _sso_database_new_locale ~ "'" if _sso_database_new_locale | default('') else '' }}
+# The dump of an external database can have its tables in any schema. The servers look for them in `public`.
+_sso_move_to_public: |
+  DO $$
+  DECLARE
+    schemas name[] := ARRAY(SELECT schemaname FROM pg_tables WHERE tablename = 'master_key');
+  BEGIN
+    IF cardinality(schemas) > 1 THEN
+      RAISE 'the dump has several environments, in the schemas %: dump one of them with pg_dump --schema', schemas;
+    END IF;
+    IF schemas[1] <> 'public' THEN
+      DROP SCHEMA IF EXISTS public CASCADE;
+      EXECUTE format('ALTER SCHEMA %I RENAME TO public', schemas[1]);
+      IF to_regproc('public.ssod_note_roster') IS NOT NULL THEN
+        ALTER FUNCTION public.ssod_note_roster() SET search_path = public;
+      END IF;
+    END IF;
+  END $$
 _sso_engines:
   postgresql:
     user: postgres
@@ -135,6 +152,7 @@ _sso_engines:
       {% else %}
       runuser -u postgres -- pg_restore --port={{ _sso_cluster[3] | default('') }} --dbname=sso_recovery --role=ssod --no-owner \
         --no-privileges --exit-on-error --single-transaction <{{ _sso_scratch }}/dump
+      {{ _sso_psql }} --dbname=sso_recovery --command={{ _sso_move_to_public | quote }}
       {% endif %}
     # If this is interrupted between the two commands, there is no SSO database, and the next run starts the recovery again.
     publish: |

@@ -47,13 +47,13 @@ def migrate(
     """
     where = load(config).database if database is None else _copy(database)
     # --database names a restored copy, which no server uses.
-    stopped = stopped or database is not None
+    restored = database is not None
     if only_check:
-        changed = _run(where, only_check=True, stopped=stopped)
+        changed = _run(where, only_check=True, stopped=stopped, restored=restored)
         say(f"the schema {'would be changed' if changed else 'is one for this version and would stay unchanged'}")
         return
     with session_of(context).journal.step(Act("the schema was changed", "ssoctl database migrate --check")):
-        changed = _run(where, only_check=False, stopped=stopped)
+        changed = _run(where, only_check=False, stopped=stopped, restored=restored)
     say(f"the schema {'was changed' if changed else 'is one for this version already: unchanged'}")
 
 
@@ -88,13 +88,13 @@ def _copy(url: str) -> DatabaseConfig:
     return DatabaseConfig(copy_url(url))
 
 
-def _run(where: DatabaseConfig, *, only_check: bool, stopped: bool) -> bool:
+def _run(where: DatabaseConfig, *, only_check: bool, stopped: bool, restored: bool) -> bool:
     # Import these only here: Alembic and SQLAlchemy take longer to load than any other command takes to run.
     from ssod.storage.migrations import migrate as bring_up
     from ssod.storage.migrations import pending
 
     with _explained():
-        return (pending if only_check else bring_up)(where.url, where.password_file, stopped=stopped)
+        return (pending if only_check else bring_up)(where.url, where.password_file, stopped=stopped or restored, restored=restored)
 
 
 @contextmanager

@@ -14,7 +14,13 @@ from typing import Literal, NamedTuple
 import msgspec
 from sqlalchemy import ARRAY, Connection, Text, bindparam, text
 
+from ssod.storage.search_path import SCHEMA
+
 CHANNEL = "ssod"
+# All environments in a database share its channels. Version 0.1.0 must still understand CHANNEL, so the schema cannot be in its
+# name or its payload. Instead, a notification on this channel names the schema of the notification that follows it. PostgreSQL
+# delivers the notifications of a transaction together and in order.
+ORIGIN = "ssod_origin"
 # If a transaction has more changes than this, for example a bulk import, announce only which kinds of data have changed in each
 # application, because many announcements could fill PostgreSQL's queue.
 MOST = 100
@@ -23,8 +29,8 @@ MOST = 100
 NUMBERS = 1 << 31
 
 _PENDING = "ssod changes"
-_NOTIFY = text("SELECT pg_notify(:channel, payload) FROM unnest(:payloads) AS payload").bindparams(
-    bindparam("channel", CHANNEL), bindparam("payloads", type_=ARRAY(Text))
+_NOTIFY = text("SELECT pg_notify(channel, payload) FROM unnest(:channels, :payloads) AS sent (channel, payload)").bindparams(
+    bindparam("channels", type_=ARRAY(Text)), bindparam("payloads", type_=ARRAY(Text))
 )
 
 Kind = Literal["application", "config", "mapping", "unit-credential", "role", "sso", "certificate", "environment"]
@@ -63,7 +69,8 @@ def announce(connection: Connection, *changes: Change) -> None:
     announced: Announced = connection.info.setdefault(_PENDING, Announced())
     announced.changes += distinct
     if connection.dialect.name == "postgresql":
-        connection.execute(_NOTIFY, {"payloads": list(map(payload, distinct))})
+        payloads = [each for sent in map(payload, distinct) for each in (origin(connection.info[SCHEMA], sent), sent)]
+        connection.execute(_NOTIFY, {"channels": [ORIGIN, CHANNEL] * len(distinct), "payloads": payloads})
         return
     before = int(connection.exec_driver_sql("PRAGMA user_version").scalar_one())
     after = (before + 1) % NUMBERS
@@ -79,6 +86,11 @@ def collect(connection: Connection) -> Announced:
 
 def payload(change: Change) -> str:
     return msgspec.json.encode(change).decode()
+
+
+def origin(schema: str, sent: str) -> str:
+    """The payload for ORIGIN. It repeats the announcement, because PostgreSQL drops equal notifications of a transaction."""
+    return f"{schema}\n{sent}"
 
 
 def from_payloads(payloads: Iterable[str]) -> list[Change]:

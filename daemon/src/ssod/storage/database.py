@@ -35,6 +35,7 @@ def describe(error: Exception) -> str:
 _ADVICE = {
     "42501": "make the role that the URL names the owner of the database, or grant it the missing rights",
     "3F000": "create a schema for the tables, and name it in the search_path of the role or of the database",
+    "search_path": "create the schema, or correct the search_path (docs/configuration.md)",
     "25006": "if this is the primary, set default_transaction_read_only = off for the database and the role",
     "53100": "free space on the disk of the database",
     "pooler shares its sessions": "correct pgbouncer.ini",

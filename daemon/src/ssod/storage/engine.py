@@ -23,6 +23,7 @@ from sqlalchemy.pool import ConnectionPoolEntry
 from ssod.core.text import NotText, line_of, text_of
 from ssod.errors import ConfigurationRefused
 from ssod.names import names
+from ssod.storage.search_path import SCHEMA, SchemaUnclear, select_schema
 
 # Matches the part of a URL before its parameters, if it has no password.
 _WITHOUT_PASSWORD = re.compile(r"[^:/]+://([^:/@]*@)?(\[[^]@]*\]|[^:/@]*)(:\d*)?/[^@]*")
@@ -52,20 +53,14 @@ UNLIMITED: dict[str, Any] = {
 }
 
 # Runs at the beginning of each session, because administrators may have set other options for the role or the database. It removes
-# the time limit for idle sessions, because one session only listens for notifications. It finds the schema with the tables of ssod,
-# and selects UTC and the format of times that the driver can read.
+# the time limit for idle sessions, because one session only listens for notifications. It also selects UTC and the format of times
+# that the driver can read.
 #
 # The option `holdfast.session` marks the session as used. If a new connection already has this mark, it comes from a connection
 # pooler that shares sessions between its clients. ssod refuses such a connection, because ssod would miss notifications on it, for
 # example that somebody has lost access.
 _SETTLE = """
 SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN set_config('idle_session_timeout', '0', false) END,
-  CASE WHEN to_regclass('tolerance') IS NULL THEN set_config('search_path', coalesce(
-    (SELECT quote_ident(schema.nspname) FROM pg_namespace schema
-      JOIN pg_class one ON one.relnamespace = schema.oid AND one.relname = 'tolerance' AND one.relkind = 'r'
-      JOIN pg_class other ON other.relnamespace = schema.oid AND other.relname = 'master_key' AND other.relkind = 'r'
-      WHERE has_schema_privilege(schema.oid, 'USAGE') LIMIT 1),
-    current_setting('search_path')), false) END,
   set_config('TimeZone', 'UTC', false), set_config('DateStyle', 'ISO', false),
   coalesce(current_setting('holdfast.session', true), '') <> '', set_config('holdfast.session', 'used', false),
   pg_postmaster_start_time()::text
@@ -77,13 +72,18 @@ SERVER = "holdfast server"
 _SHARED = "a connection pooler shares its sessions: set pool_mode = session and server_reset_query = DISCARD ALL in pgbouncer.ini"
 
 
-def _settle(dialect: Dialect, connection: Any, record: ConnectionPoolEntry) -> None:
+def _settle(dialect: Dialect, options: str, restored: bool, connection: Any, record: ConnectionPoolEntry) -> None:
     before, connection.autocommit = connection.autocommit, True
     *_, is_shared, _, record.info[SERVER] = connection.execute(_SETTLE).fetchone()
-    connection.autocommit = before
     if is_shared:
         connection.close()
         raise dialect.loaded_dbapi.OperationalError(_SHARED)
+    try:
+        record.info[SCHEMA] = select_schema(connection, options, restored=restored)
+    except SchemaUnclear as error:
+        connection.close()
+        raise dialect.loaded_dbapi.ProgrammingError(str(error)) from None
+    connection.autocommit = before
 
 
 # If the database's address moves to another host during an attempt to connect, the kernel tries again only after 1, 3 and 7 s. So
@@ -243,20 +243,21 @@ def _parsed(url: str) -> URL:
     return make_url(address + mark + parameters)
 
 
-def connect(url: str, password_file: str | None = None, *, patient: bool = False) -> Engine:
+def connect(url: str, password_file: str | None = None, *, patient: bool = False, restored: bool = False) -> Engine:
     """Return an SQLAlchemy engine for a URL that begins with `postgresql+psycopg://` or `sqlite:///`. The engine connects at its
     first use.
 
-    With `patient`, statements have no time limit. Use this for a database that no server uses yet. Raises ConfigurationRefused if
-    the password cannot be read.
+    With `patient`, statements have no time limit. Use this for a database that no server uses yet. With `restored`, the URL of a
+    copy need not name its schema. Raises ConfigurationRefused if the password cannot be read.
     """
     parsed = _parsed(url)
     if password_file is not None:
         parsed = parsed.set(password=_password(Path(password_file)))
     if parsed.get_backend_name() == "postgresql":
         limits = UNLIMITED if patient else POSTGRESQL_LIMITS
-        if "options" in parsed.query:
-            limits = limits | {"options": f"{parsed.query['options']} {limits['options']}"}
+        options = " ".join(parsed.normalized_query.get("options", ()))
+        if options:
+            limits = limits | {"options": f"{options} {limits['options']}"}
         engine = create_engine(
             parsed,
             pool_size=2,
@@ -266,7 +267,7 @@ def connect(url: str, password_file: str | None = None, *, patient: bool = False
             connect_args=limits,
             isolation_level="READ COMMITTED",  # the transactions of ssod need this, so do not use the database's default
         )
-        event.listen(engine, "connect", partial(_settle, engine.dialect))
+        event.listen(engine, "connect", partial(_settle, engine.dialect, options, restored))
         # Let SQLAlchemy insert many rows with one statement.
         engine.dialect.use_insertmanyvalues_wo_returning = True
         event.listen(engine, "do_connect", _knock)

@@ -15,9 +15,10 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 from sqlalchemy.exc import SQLAlchemyError
 
 from ssod.errors import UNREADABLE, DatabaseUnavailable
-from ssod.storage.changes import CHANNEL, Announced, Change, from_payloads
+from ssod.storage.changes import CHANNEL, ORIGIN, Announced, Change, from_payloads, origin
 from ssod.storage.database import describe
 from ssod.storage.repository import Database
+from ssod.storage.search_path import SCHEMA
 
 if TYPE_CHECKING:  # do not load PostgreSQL's driver if SQLite is used
     import psycopg
@@ -65,10 +66,12 @@ class PostgresLine:
     def __init__(self, database: Database) -> None:
         pooled = database.engine.raw_connection()
         connection: psycopg.Connection[Any] = cast("psycopg.Connection[Any]", pooled.dbapi_connection)
+        self._schema: str = pooled.info[SCHEMA]
+        self._origin: str | None = None
         pooled.detach()
         try:
             connection.autocommit = True
-            connection.execute(f"LISTEN {CHANNEL}")
+            connection.execute(f"LISTEN {CHANNEL}; LISTEN {ORIGIN}")
         except BaseException:
             connection.close()
             raise
@@ -95,7 +98,14 @@ class PostgresLine:
             while self._waiting.poll(0):
                 wire.consume_input()
             while (notify := wire.notifies()) is not None:
-                payloads.append(notify.extra.decode())
+                sent = notify.extra.decode()
+                if notify.relname.decode() == ORIGIN:
+                    self._origin = sent
+                    continue
+                # Version 0.1.0 sends no origin, so its changes may be those of this environment.
+                if self._origin in (None, origin(self._schema, sent)):
+                    payloads.append(sent)
+                self._origin = None
             changes = from_payloads(payloads)
         except self._error as error:
             raise LineLost(str(error).strip().partition("\n")[0]) from None

@@ -8,12 +8,12 @@ from __future__ import annotations
 from importlib.resources import files
 from typing import TYPE_CHECKING
 
-from sqlalchemy import Connection, Engine, delete, insert, text
+from sqlalchemy import Connection, Engine, delete, insert, inspect, text
 
 from ssod import __version__
 from ssod.errors import SchemaRefused
 from ssod.storage.engine import connect
-from ssod.storage.schema import REVISION, tolerance
+from ssod.storage.schema import REVISION, master_key, tolerance
 from ssod.storage.tolerance import Found, look, refusal
 
 if TYPE_CHECKING:
@@ -21,6 +21,11 @@ if TYPE_CHECKING:
 
 # The number of a lock in PostgreSQL, so that two servers do not update the schema at the same time. Any number would do.
 _ADVISORY_LOCK = 0x686F6C64
+# Each environment in the database has its own lock. Version 0.1.0 locks the whole database, so also share that lock.
+_LOCK = text(
+    "SELECT pg_advisory_xact_lock_shared(:key), pg_advisory_xact_lock(:key, oid::int) FROM pg_namespace"
+    " WHERE nspname = current_schema()"
+)
 
 # An older ssod can use the present schema if its own schema.REVISION is at least this revision. `migrate` stores this revision in
 # the database, so that an older ssod can read it. Later migrations only add to the schema (CONTRIBUTING.md). An ssod with "0001" is
@@ -43,9 +48,9 @@ def _head() -> str | None:
     return ScriptDirectory.from_config(_config()).get_current_head()
 
 
-def pending(url: str, password_file: str | None = None, *, stopped: bool = False) -> bool:
+def pending(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
     """Whether `migrate` would change the schema. Raises the same errors as `migrate`."""
-    engine = connect(url, password_file)
+    engine = connect(url, password_file, restored=restored)
     try:
         with engine.connect() as connection:
             return _must_change(connection, look(connection), stopped)
@@ -53,13 +58,13 @@ def pending(url: str, password_file: str | None = None, *, stopped: bool = False
         engine.dispose()
 
 
-def migrate(url: str, password_file: str | None = None, *, stopped: bool = False) -> bool:
+def migrate(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
     """Update the schema for this version of ssod, in one transaction. Returns whether anything changed.
 
     If the schema is newer than this version of ssod, change nothing. Raises SchemaRefused if this version cannot use the newer
     schema. Also raises it if older servers could not use the updated schema, unless the caller says that all of them are `stopped`.
     """
-    engine = connect(url, password_file)
+    engine = connect(url, password_file, restored=restored)
     try:
         return upgrade(engine, stopped=stopped)
     finally:
@@ -74,7 +79,7 @@ def upgrade(engine: Engine, target: str = "head", *, stopped: bool = False) -> b
 def bring_up(connection: Connection, target: str = "head", *, stopped: bool = False) -> bool:
     """Like `migrate`, but in a transaction of the caller."""
     if connection.dialect.name == "postgresql":
-        connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _ADVISORY_LOCK})
+        connection.execute(_LOCK, {"key": _ADVISORY_LOCK})
         # Remove the time limit for statements, because a change of a large table may take minutes. Keep the limit for locks,
         # because the SSO servers may have to wait while this transaction waits for a lock.
         connection.execute(text("SET LOCAL statement_timeout = 0"))
@@ -91,6 +96,12 @@ def bring_up(connection: Connection, target: str = "head", *, stopped: bool = Fa
 
 
 def _must_change(connection: Connection, found: Found, stopped: bool) -> bool:
+    inspector = inspect(connection)
+    if inspector.has_table("alembic_version") and not inspector.has_table(master_key.name):
+        raise SchemaRefused(
+            "the database has a table alembic_version, but no SSO database: another program seems to use it",
+            next_step="give Holdfast its own database or schema (docs/configuration.md)",
+        )
     if not found.is_behind:
         refused = refusal(found)
         if refused is not None:
