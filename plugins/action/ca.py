@@ -60,12 +60,15 @@ class ActionModule(LocalAction):
         certificate, key, crl = f"{stem}.pem", f"{stem}.key", f"{stem}.crl"
         if os.path.exists(certificate) and not (options["replace_expired"] and _authority.is_expired(files.read(certificate), _now())):
             return {}
+        is_replaced, like = os.path.exists(certificate), f"{options['pki_dir']}/ca.key"
+        needs_key = is_replaced or not os.path.exists(key)
+        if needs_key:
+            files.check_secret(key, like)  # before the old certificate is moved away
         if not self._task.check_mode:
-            is_replaced = os.path.exists(certificate)
             if is_replaced:
                 _retire(files, certificate, f"{options['pki_dir']}/former.pem")
-            if is_replaced or not os.path.exists(key):
-                files.write_secret(key, _authority.new_key(), like=f"{options['pki_dir']}/ca.key")
+            if needs_key:
+                files.write_secret(key, _authority.new_key(), like)
             made = _authority.new_certificate(files.read(key), options["environment"], options["days"], _now())
             if os.path.exists(crl):  # if PostgreSQL has a list for one CA, it needs a list for every CA
                 files.write_public(crl, _authority.revocation_list(_authority.load(made, files.read(key)), None, [], _now()) or b"")

@@ -26,7 +26,9 @@ class ActionModule(LocalAction):
     def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         if os.path.exists(options["path"]):
             return {"encrypted": files.is_encrypted(options["path"])}
-        if not self._task.check_mode:
+        if self._task.check_mode:
+            files.check_secret(options["path"], like=options["encrypted_like"])
+        else:
             passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(LENGTH))
             files.write_secret(options["path"], f"{passphrase}\n".encode(), like=options["encrypted_like"])
         return {"changed": True, "encrypted": files.has_password}

@@ -80,6 +80,8 @@ class ActionModule(LocalAction):
                 files.write_secret(key_file, new_key, like=f"{stem}.key")
             for path, content in changed.items():
                 files.write_public(path, content)
+        elif new_key:
+            files.check_secret(key_file, like=f"{stem}.key")
         warning = _authority.warning_of(authority.certificate, options["days"], now)
         return {
             "changed": bool(new_key or changed),

@@ -25,6 +25,7 @@ options:
   encrypted_like:
     description:
       - A file that ansible-vault may have encrypted. If it is encrypted, the new file is encrypted with the same vault password.
+      - If it is not encrypted and the run has several vault passwords, the task fails, unless E(ANSIBLE_VAULT_ENCRYPT_IDENTITY) chooses one.
       - A relative path begins at the directory in which the playbook was started.
     type: path
     required: true

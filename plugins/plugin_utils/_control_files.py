@@ -22,7 +22,7 @@ class ControlFileError(Exception):
 
 
 class NoFittingPassword(Exception):
-    """None of this run's vault passwords fits."""
+    """None of this run's vault passwords fits, or it is not clear which one to use."""
 
 
 class Vault(t.Protocol):
@@ -66,13 +66,20 @@ class ControlFiles:
 
     def write_secret(self, path: str, content: bytes, like: str) -> None:
         """Write a private file. If this run has a vault password, the file is encrypted with the same one as `like`."""
-        if self.has_password:
-            other = _content(like) if os.path.exists(like) else b""
-            try:
-                content = self._vault.encrypt(content, other if other.startswith(ENCRYPTED) else None)
-            except NoFittingPassword as error:
-                raise ControlFileError(f"{path} cannot be encrypted with ansible-vault: {error}") from None
-        _write(path, content, 0o600)
+        _write(path, self._protected(path, content, like), 0o600)
+
+    def check_secret(self, path: str, like: str) -> None:
+        """Refuse, as `write_secret` would, if no vault password can be chosen. Writes nothing."""
+        self._protected(path, b"", like)
+
+    def _protected(self, path: str, content: bytes, like: str) -> bytes:
+        if not self.has_password:
+            return content
+        other = _content(like) if os.path.exists(like) else b""
+        try:
+            return self._vault.encrypt(content, other if other.startswith(ENCRYPTED) else None)
+        except NoFittingPassword as error:
+            raise ControlFileError(f"{path} cannot be encrypted with ansible-vault: {error}") from None
 
     def write_public(self, path: str, content: bytes) -> None:
         """Writes a file that everybody may read."""

@@ -36,11 +36,23 @@ class RunVault:
         if like is not None:
             _unused, vault_id, secret = self._opened(like)
         else:
-            try:
-                vault_id, secret = match_encrypt_secret(self._vault.secrets, encrypt_vault_id=C.DEFAULT_VAULT_ENCRYPT_IDENTITY)
-            except AnsibleError as error:
-                raise NoFittingPassword(str(error)) from None
+            vault_id, secret = self._chosen()
         return self._vault.encrypt(content, secret, vault_id=None if vault_id == C.DEFAULT_VAULT_IDENTITY else vault_id)
+
+    def _chosen(self) -> tuple[str, t.Any]:
+        """The only password, or the one that the user has chosen. Never guess, because people who know one may not know the other."""
+        available = {(vault_id, secret.bytes) for vault_id, secret in self._vault.secrets}
+        if len(available) > 1 and not C.DEFAULT_VAULT_ENCRYPT_IDENTITY:
+            names = ", ".join(sorted(vault_id for vault_id, _unused in available))
+            raise NoFittingPassword(
+                f"this run has several vault passwords, with the ids {names}. Choose one with ANSIBLE_VAULT_ENCRYPT_IDENTITY=ID or with"
+                " vault_encrypt_identity in ansible.cfg, or run this with only one password"
+            )
+        try:
+            vault_id, secret = match_encrypt_secret(self._vault.secrets, encrypt_vault_id=C.DEFAULT_VAULT_ENCRYPT_IDENTITY)
+        except AnsibleError as error:
+            raise NoFittingPassword(str(error)) from None
+        return vault_id, secret
 
     def _opened(self, content: bytes) -> tuple[bytes, str, t.Any]:
         try:
