@@ -20,6 +20,9 @@ try:
 except ImportError:  # LocalAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
+# How the note begins that the role pki (tasks/moved.yml) writes in place of a CA's certificate. The path of the CA follows.
+NOTE = b"This is no certificate. The CA of this environment is in "
+
 
 class ActionModule(LocalAction):
     PATHS = ("control_dir", "pki_dir", "passphrase_file")
@@ -46,6 +49,7 @@ class ActionModule(LocalAction):
                 f"Ansible reads {directory} as a part of the inventory, with the passphrase in it: move it to a hidden folder, such as"
                 f" {os.path.join(os.path.dirname(directory), '.holdfast')}, and set sso_control_dir to that"
             )
+        _refuse_note(files, f"{options['pki_dir']}/ca.pem", options["environment"])
         node = self._control_node(options, files)
         found = {name: self._task_vars["hostvars"][name].get("__sso_found") for name in options["hosts"]}
         found.update({each["item"]: each for each in options["left_out"] if "item" in each})
@@ -74,6 +78,16 @@ class ActionModule(LocalAction):
             unusable=unusable,
             others=_others(files, options["control_dir"], known),
             is_new=options["is_new"],
+        )
+
+
+def _refuse_note(files: ControlFiles, path: str, environment: str) -> None:
+    content = files.read(path) if os.path.exists(path) else b""
+    if content.startswith(NOTE):
+        folder = os.path.dirname(os.fsdecode(content.splitlines()[0][len(NOTE) :]))
+        raise ControlFileError(
+            f"refused, and nothing was changed: the files of environment {environment} were moved to {folder}. Next: set sso_control_dir to that"
+            f" folder. If these hosts are another environment, give it another name in sso_environment. If the old one is gone, delete {path}"
         )
 
 

@@ -104,7 +104,7 @@ argument_specs:
     options: *options
   control_node:
     short_description: Refuse a control node without the files of the environment
-    description: Changes nothing. C(site.yml) and other playbooks run it first, on all hosts of the environment.
+    description: Changes no host. C(site.yml) and other playbooks run it first, on all hosts of the environment.
     options:
       <<: *options
       sso_makes_backup:

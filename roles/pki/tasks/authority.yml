@@ -22,3 +22,7 @@
 
 - name: Make the environment's CA on the control node
   ansible.builtin.import_tasks: ca.yml
+
+- name: Stop playbooks that would look for the CA in its default folder
+  ansible.builtin.include_tasks: moved.yml
+  when: _sso_needs_note

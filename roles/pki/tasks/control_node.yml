@@ -92,3 +92,7 @@
   run_once: true
   register: __sso_control_node
   when: sso_certificate_source == 'environment_ca'
+
+- name: Stop playbooks that would look for the CA in its default folder
+  ansible.builtin.include_tasks: moved.yml
+  when: sso_certificate_source == 'environment_ca' and _sso_needs_note

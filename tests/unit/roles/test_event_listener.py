@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import getpass
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -25,7 +26,7 @@ def test_the_certificate_of_the_listener_has_its_address(tmp_path: pathlib.Path)
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "vars": local, "tasks": [include]}]))
     variables = {"sso_control_dir": str(tmp_path), "sso_event_directory": f"{tmp_path}/events", "sso_event_user": getpass.getuser()}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", json.dumps(variables)]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=tmp_path, env=os.environ | {"HOME": str(tmp_path)}, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout
     certificate = x509.load_pem_x509_certificate((tmp_path / "events/tls/server.pem").read_bytes())
     names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
