@@ -11,7 +11,7 @@ name: addition_faults
 short_description: List the reasons against the addition of a server
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Compares the new server with the inventory and with what the servers say. Each reason includes a solution.
 positional: _input

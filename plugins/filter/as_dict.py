@@ -11,7 +11,7 @@ name: as_dict
 short_description: Read a variable as a dictionary, even if it was written as text
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Argument specifications accept text for a dictionary, and leave it as text. This filter converts the text in the same way as they do.
   - The text is JSON, or C(KEY=VALUE) pairs with commas between them.

@@ -11,7 +11,7 @@ name: as_list
 short_description: Read a variable as a list, even if it was written as text
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Argument specifications accept text for a list, and leave it as text. This filter converts the text in the same way as they do.
   - The text is split at its commas. Text that begins with C([) is read as JSON, as in C(-e 'sso_auditors=["user:a"]'). Python's quotes, as in

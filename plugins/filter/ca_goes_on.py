@@ -11,7 +11,7 @@ name: ca_goes_on
 short_description: Say whether the replacement of the CA moves to a step
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Compares the next step with the current one, and with what the operator wants. C(docs/servers.md) describes the steps.
 positional: _input

@@ -11,7 +11,7 @@ name: ca_step_faults
 short_description: List the reasons against a step of the replacement of the CA
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Checks that every server has completed the previous step. Each reason includes a solution. C(docs/servers.md) describes the steps.
 positional: _input

@@ -12,7 +12,7 @@ name: client_addresses
 short_description: Write addresses in the form of PostgreSQL's pg_hba.conf
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - PostgreSQL needs a prefix after an address, and none after a name. With one wrong address, it cannot read the file at all.
 options:

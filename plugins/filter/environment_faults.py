@@ -11,7 +11,7 @@ name: environment_faults
 short_description: List the reasons why a run of site.yml must not start
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Checks whether the groups of the inventory fit together, and whether they fit the hosts and the SSO database. Each fault includes a
     solution.

@@ -11,7 +11,7 @@ name: environment_summary
 short_description: Summarize what the servers of an environment say
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Lists the servers that answer and those that are enrolled, and chooses the server to which changes are sent.
 positional: _input

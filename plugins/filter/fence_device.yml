@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: fence_device
-  author: Holdfast maintainers (@holdfast)
+  author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
   short_description: Complete the parameters of a member's fence device
   description:

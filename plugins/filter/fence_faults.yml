@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: fence_faults
-  author: Holdfast maintainers (@holdfast)
+  author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
   short_description: List the fence devices that cannot fence their members
   description:

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: fence_packages
-  author: Holdfast maintainers (@holdfast)
+  author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
   short_description: List the Debian packages of fence agents
   description:

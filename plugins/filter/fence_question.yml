@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: fence_question
-  author: Holdfast maintainers (@holdfast)
+  author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
   short_description: Write the input with which a fence agent reports a member's state
   description:

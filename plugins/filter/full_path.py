@@ -11,7 +11,7 @@ name: full_path
 short_description: Write a path of the control node in full
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - A relative path begins at the directory in which the playbook was started, as in a shell. Ansible's lookups and P(ansible.builtin.copy#module)
     would search for it beside the playbook, which is in the collection.

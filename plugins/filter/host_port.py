@@ -11,7 +11,7 @@ name: host_port
 short_description: Join a host and a port
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Writes C(HOST:PORT) as in URLs and C(ssod.toml), with an IPv6 address in brackets.
 positional: _input, port

@@ -11,7 +11,7 @@ name: lost_master
 short_description: Choose the standby that replaces a lost master
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Lists the standbys that could become the master now, in the order of the inventory, and the reasons against a promotion.
 positional: _input

@@ -11,7 +11,7 @@ name: master_acts
 short_description: Say whether the master of an environment acts
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - A master acts if it confirmed its role in the SSO database in the last 6 seconds.
 positional: _input

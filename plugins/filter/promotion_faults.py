@@ -11,7 +11,7 @@ name: promotion_faults
 short_description: List the reasons against a promotion
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Compares what the new master says with the inventory, the cluster and the backups on the control node.
 positional: _input

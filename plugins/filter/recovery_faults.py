@@ -11,7 +11,7 @@ name: recovery_faults
 short_description: List the reasons against the recovery of an environment
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Checks the files on the control node, the inventory, and whether the hosts are empty. Each reason includes a solution.
 positional: _input

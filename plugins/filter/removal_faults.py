@@ -11,7 +11,7 @@ name: removal_faults
 short_description: List the reasons against the removal of a server
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Compares what the operator asks for with the inventory and with what the servers say. Each reason includes a solution.
 positional: _input

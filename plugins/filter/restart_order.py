@@ -11,7 +11,7 @@ name: restart_order
 short_description: List the servers that need a restart, in order
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Lists the servers that run another version or configuration than the one on their disks. Standbys come first, and the master last.
 positional: _input

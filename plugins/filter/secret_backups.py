@@ -11,7 +11,7 @@ name: secret_backups
 short_description: List backups of the master secret
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads what M(holdfast.sso.master_secret_backup) has written beside each backup. The newest backup comes last.
 positional: _input

@@ -11,7 +11,7 @@ name: server_states
 short_description: Summarize the states of all servers
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Lists which servers answer, and which of them encrypt and decrypt. One call of this filter replaces several loops in Jinja, which take
     seconds with hundreds of servers.

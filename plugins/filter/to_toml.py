@@ -11,7 +11,7 @@ name: to_toml
 short_description: Write a value in TOML
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Writes text, a number, a truth value or a list of these.
   - JSON is almost the same. But P(ansible.builtin.to_json#filter) writes an emoji as two escape sequences, which TOML refuses.

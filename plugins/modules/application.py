@@ -14,7 +14,7 @@ module: application
 short_description: Manage an affiliate application
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Creates, changes or deletes an affiliate application. This includes who may administer and use it, and which fields its configurations
     or credentials have.

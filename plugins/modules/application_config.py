@@ -14,7 +14,7 @@ module: application_config
 short_description: Manage a configuration of an application
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Creates, replaces or deletes one configuration of an affiliate application. Its values are encrypted under the master secret.
   - The server compares the values and returns the names of the changed fields. It never returns a value, not even in check mode.

@@ -14,7 +14,7 @@ module: application_config_info
 short_description: Read the configurations of an application
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads one configuration of an affiliate application, or all of them. For masked fields, it returns only the names.
   - This module cannot reveal masked values, because logs and fact caches keep what a module returns.

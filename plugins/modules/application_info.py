@@ -14,7 +14,7 @@ module: application_info
 short_description: Read affiliate applications
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads one affiliate application, or all that the caller may see.
 extends_documentation_fragment:

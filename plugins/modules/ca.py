@@ -14,7 +14,7 @@ module: ca
 short_description: Make an environment's CA on the control node, and issue and revoke certificates with it
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - The role P(holdfast.sso.pki#role) uses this module.
   - Only Ansible's own process uses the CA's private key. The key is in no variable, argument, result or diff.

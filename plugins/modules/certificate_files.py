@@ -14,7 +14,7 @@ module: certificate_files
 short_description: Refuse a certificate that a host cannot use
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads a certificate with its chain, its private key and its CA, on the host or on the control node. If something is wrong, the task
     fails and lists every fault.

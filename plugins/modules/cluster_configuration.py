@@ -14,7 +14,7 @@ module: cluster_configuration
 short_description: Add elements to the configuration of a Pacemaker cluster, or remove them
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads the cluster's configuration (its CIB), and adds the given elements in one step. An element is identified by its id. If the cluster
     has a different element with this id, the module replaces it as a whole. Everything else in the cluster stays as it is.

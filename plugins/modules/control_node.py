@@ -14,7 +14,7 @@ module: control_node
 short_description: Refuse a control node that lacks the files of an environment
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Compares the CAs that the hosts trust with the CA on this control node. The task fails if a host belongs to another environment, or if
     this control node lacks a file that the environment needs.

@@ -14,7 +14,7 @@ module: credential_mapping
 short_description: Manage a credential mapping of an application
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Creates, changes or deletes a mapping. A mapping contains the account that a principal (a user, a group or a program) has in an external
     system. The credentials of the account are encrypted under the master secret.

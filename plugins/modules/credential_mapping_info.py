@@ -14,7 +14,7 @@ module: credential_mapping_info
 short_description: Read the credential mappings of an application
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads one mapping of an application, those of one external account, or all of them. It returns the names of credentials, but not their
     values.

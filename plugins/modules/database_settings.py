@@ -16,7 +16,7 @@ module: database_settings
 short_description: Make PostgreSQL use the settings of the SSO database
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Compares the settings that a running PostgreSQL uses with those in its files. It does not matter who changed the files, or when, so the
     next run completes an interrupted one.

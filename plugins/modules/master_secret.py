@@ -14,7 +14,7 @@ module: master_secret
 short_description: Generate or rotate the master secret
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Generates the environment's master secret, if the environment has none, or rotates the secret. Run the module on the active master.
   - The master makes the secret, which never reaches Ansible. The module returns only key ids, which are public.

@@ -14,7 +14,7 @@ module: master_secret_backup
 short_description: Keep a verified backup of the master secret in a file on the managed host
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Makes a backup of the keyring, which contains the master secret and earlier ones. The backup is a standard C(age) file, encrypted with a
     passphrase or for recipients.

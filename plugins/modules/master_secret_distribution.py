@@ -14,7 +14,7 @@ module: master_secret_distribution
 short_description: Make sure that servers have the current master secret
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Makes each named server fetch the master secret from the master, waits, and compares the key ids. Run it on the active master.
   - The task fails if a named server does not have the current secret, and gives the reason for each. While a rotation is being prepared,

@@ -14,7 +14,7 @@ module: master_secret_info
 short_description: Read the key ids of the master secret and its backup
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads which master secret the environment has, which keys this server has, and which backup was last verified.
   - Key ids are public. Nothing in this collection returns keys.

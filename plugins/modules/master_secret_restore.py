@@ -14,7 +14,7 @@ module: master_secret_restore
 short_description: Restore the master secret from a backup file
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Gives the server on the managed host the keyring of a backup, so that it can become the master.
   - The server first checks the keys against the database. It refuses a backup that is damaged, too old or of another environment, and gives

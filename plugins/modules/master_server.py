@@ -14,7 +14,7 @@ module: master_server
 short_description: Make a server the master secret server, or step it down
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Makes the server on the managed host the master, or makes it step down.
   - Each new master raises the epoch, a number in the database. When a former master returns, it finds the higher epoch and steps down.

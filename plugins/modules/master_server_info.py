@@ -14,7 +14,7 @@ module: master_server_info
 short_description: Read which server is the master secret server
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads which server is the master, the epoch, and the state of the server on the managed host. Every caller may use it.
 extends_documentation_fragment:

@@ -14,7 +14,7 @@ module: original_import
 short_description: Import files of Enterprise Single Sign-On
 version_added: 0.2.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Runs C(ssoctl original import) on an SSO server. Imports applications, configurations and mappings from files of Microsoft's Enterprise
     Single Sign-On. The values in these files are neither in the result nor in a log.

@@ -14,7 +14,7 @@ module: passphrase
 short_description: Make the passphrase of backups on the control node
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Makes a file with a random passphrase, if there is none. The passphrase is in no variable, argument, result or diff.
 options:

@@ -14,7 +14,7 @@ module: program_certificate
 short_description: Issue a certificate for a program on another host
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Writes a private key, a certificate for it and the trusted CAs to a directory on the control node, as C(client.key), C(client.pem) and
     C(ca.pem). The certificate identifies the program to C(ssod).

@@ -14,7 +14,7 @@ module: role_variables
 short_description: Refuse role variables that cannot be what was meant
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Without quotes, YAML reads C(0470) as the number 312, C(on) as true, and C(12:30:45) as 45045. The task fails if a variable of this
     collection's roles has such a value and should have text. The message names the variable and its place, but not the value.

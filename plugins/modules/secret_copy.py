@@ -14,7 +14,7 @@ module: secret_copy
 short_description: Copy a secret file from the control node to a host
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Copies a file like M(ansible.builtin.copy). If ansible-vault has encrypted the file, the module decrypts it only in memory, never on a
     disk of the control node.

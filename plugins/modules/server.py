@@ -14,7 +14,7 @@ module: server
 short_description: Enrol or remove an SSO server
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Enrols a server in the SSO database, or removes it. Only enrolled servers get the keyring.
   - When a server is removed, all other servers refuse its certificates within a second. The removed server keeps what it already has until

@@ -14,7 +14,7 @@ module: server_info
 short_description: Read the state of the SSO servers
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads the state of the server on the managed host, of the SSO database, of the environment and of every enrolled server. Every caller
     may use it.

@@ -14,7 +14,7 @@ module: sso_role
 short_description: Manage the members of an environment-wide role
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Sets who administers the whole environment, who administers its applications, and who audits it. This applies to every server.
   - The configuration file of a server may name more members. This module does not remove them on that server, so nobody can lock everybody

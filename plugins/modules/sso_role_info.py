@@ -14,7 +14,7 @@ module: sso_role_info
 short_description: Read the members of the environment-wide roles
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads the members of one environment-wide role, or of all of them.
 extends_documentation_fragment:

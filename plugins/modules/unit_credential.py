@@ -14,7 +14,7 @@ module: unit_credential
 short_description: Give a systemd unit a stored value as a credential
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Allows a systemd unit to read one value of an application's configuration when it starts, on every SSO server. The unit needs the line
     C(LoadCredential=NAME:/run/ssod/credentials.sock).

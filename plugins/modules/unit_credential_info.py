@@ -14,7 +14,7 @@ module: unit_credential_info
 short_description: Read which values systemd units may read
 version_added: 0.1.0
 author:
-  - Holdfast maintainers (@holdfast)
+  - Holdfast maintainers (!UNKNOWN)
 description:
   - Reads which values of an application's configurations systemd units get as credentials. It returns names, but no values.
 extends_documentation_fragment:

@@ -32,11 +32,14 @@ ALLOWED = (
     "daemon/src",
     "docs",
     "extensions",
+    # Only the examples, because people add their own files beside them.
+    *(f"inventories/{example}/{file}" for example in ("cluster", "embedded", "standby") for file in ("hosts.y*", "groups.y*", "group_vars/all.y*")),
     "meta",
     "ocf",
     "playbooks",
     "plugins",
     "roles",
+    "samples",
     "scripts/wheel*",
 )
 # Files that people and tools create in these folders.
@@ -49,7 +52,7 @@ def all_but(allowed: t.Iterable[str]) -> t.Iterator[str]:
 
     Ansible compares a pattern with the path from the top of the collection. `*` and `[!...]` also match a `/`.
     """
-    whole = {folder for path in allowed for folder in (path, path.rpartition("/")[0])}
+    whole = {str(folder) for path in allowed for folder in (path, *pathlib.PurePosixPath(path).parents)}
     following: dict[str, set[str]] = {}
     for path in allowed:
         for length, letter in enumerate(path + "/"):

@@ -5,6 +5,7 @@ person's files.
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -42,6 +43,10 @@ LEFT = (
     "inventories/production/group_vars/all.yml",
     "inventories/production/hosts.yml",
     "inventories/standby/group_vars/all/vault.yml",
+    "inventories/standby/group_vars/all/passwords.yml",
+    "inventories/standby/group_vars/sso_servers.yml",
+    "inventories/standby/host_vars/m1.yml",
+    "inventories/standby-2/hosts.yml",
     "my-environment/group_vars/all.yml",
     "my-environment/hosts.yml",
     "passphrase",
@@ -87,12 +92,17 @@ def clone(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return made
 
 
-def galaxy(clone: Path, home: Path, *words: str | Path) -> None:
-    """Run ansible-galaxy as a person would in a shell inside the clone."""
+def run(clone: Path, home: Path, *command: str | Path) -> str:
+    """Run a command as a person would in a shell inside the clone."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
-    command = [Path(sys.executable).parent / "ansible-galaxy", "collection", *words]
-    done = subprocess.run(command, cwd=clone, env={**environment, "HOME": str(home)}, capture_output=True, text=True, check=False)
+    environment |= {"HOME": str(home), "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+    done = subprocess.run(command, cwd=clone, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def galaxy(clone: Path, home: Path, *words: str | Path) -> None:
+    run(clone, home, "ansible-galaxy", "collection", *words)
 
 
 def test_galaxy_yml_has_the_current_build_ignore_list() -> None:
@@ -119,3 +129,16 @@ def test_install_from_a_clone_puts_the_collection_into_the_home_directory(clone:
     found = {str(path.relative_to(installed)) for path in installed.rglob("*") if path.is_file()}
     assert found == {"MANIFEST.json", "FILES.json", *filter(belongs, tracked())}
     assert (clone / "collections/ansible_collections/holdfast/sso").is_symlink()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("page", ["README.md", "docs/tutorial.md", "docs/upgrade.md"])
+def test_first_commands_of_a_page_work_in_a_clone_of_the_last_commit(page: str, tmp_path: Path) -> None:
+    clone, installed = tmp_path / "my clone", tmp_path / ".ansible/collections/ansible_collections/holdfast/sso"
+    subprocess.run(["git", "clone", "--quiet", PROJECT, clone], check=True)
+    commands = re.findall(r"^(?:ansible-galaxy|cp -r \S*inventories).*", (clone / page).read_text(), re.MULTILINE)
+    run(clone, tmp_path, "sh", "-ec", "\n".join(commands).replace("COMMIT", run(clone, tmp_path, "git", "rev-parse", "HEAD").strip()))
+    shutil.rmtree(clone)
+    for example in ("cluster", "embedded", "standby"):
+        assert "play #" in run(tmp_path, tmp_path, "ansible-playbook", "holdfast.sso.site", "--list-hosts", "-i", installed / "inventories" / example)
+        assert f"sso_environment = {example}" in run(tmp_path, tmp_path, "ansible-inventory", "--graph", "--vars", "-i", installed / "inventories" / example)
