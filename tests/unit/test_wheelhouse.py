@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -89,6 +90,20 @@ def test_collection_package_and_daemon_have_the_same_release(tmp_path: Path) -> 
     collection = yaml.safe_load((PROJECT / "galaxy.yml").read_text())["version"]
     package = tomllib.loads((PROJECT / "daemon/pyproject.toml").read_text())["project"]["version"]
     assert collection == package == build(tmp_path)["version"].partition("+")[0]
+
+
+def test_only_its_own_unused_directories_are_removed(tmp_path: Path) -> None:
+    cache = tmp_path / "cache"
+    build(tmp_path, "--python", "3.11")
+    for name in ("last-release", "ssod-backup", "wheelhouse-2025", "0123456789abcdef01234567", ".building-site"):
+        (cache / name).mkdir()
+    (cache / "broken-link").symlink_to("nowhere")
+    before = {path.name for path in cache.iterdir()}
+    for name in before:
+        os.utime(cache / name, (0, 0), follow_symlinks=False)
+    build(tmp_path, "--python", "3.13")
+    removed = before - {path.name for path in cache.iterdir()}
+    assert sorted(name.rpartition("-")[0] for name in removed) == ["requirements-3.11-x86_64", "requirements-pip-3.11-x86_64", "wheelhouse"]
 
 
 def test_a_python_without_pip_is_explained(tmp_path: Path) -> None:
