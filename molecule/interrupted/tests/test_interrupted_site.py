@@ -7,15 +7,14 @@ The next run must complete these changes, although it did not make them.
 from __future__ import annotations
 
 import json
-import signal
 import subprocess
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 from support.environment import Environment
 from support.hosts import ON_HOST, TESTHOSTS
+from support.interrupts import kill_site_until_it_finishes
 from support.report import Report
 from support.scenario import Scenario
 
@@ -25,18 +24,13 @@ HOST = "all1"
 
 @pytest.fixture(scope="module")
 def killed(env: Environment, scenario: Scenario) -> Iterator[Environment]:
-    """A second environment with an empty host. Its playbooks kill themselves, each time at a new point."""
+    """A second environment with an empty host."""
     name = f"{env.name}-killed"
     subprocess.run([TESTHOSTS, "down", name], check=True)
     try:
         subprocess.run([TESTHOSTS, "up", name, "--spec", "/dev/stdin"], input=json.dumps({"hosts": scenario.platforms}), text=True, check=True)
         second = Environment(name, *scenario.inventories)
         second.install_tools()
-        second.environ |= {
-            "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parents[1] / "callback"),
-            "ANSIBLE_CALLBACKS_ENABLED": "interrupt",
-            "HOLDFAST_INTERRUPTED": str(second.state / "interrupted"),
-        }
         yield second
     finally:
         subprocess.run([TESTHOSTS, "down", name], check=True)
@@ -49,12 +43,9 @@ def effective_config(env: Environment) -> Any:
 
 
 def test_site_finishes_after_it_was_killed_at_every_point(killed: Environment, report: Report) -> None:
-    while (run := killed.run_playbook("site", check=False)).code == -signal.SIGKILL:
-        pass
-    points = (killed.state / "interrupted").read_text(encoding="utf-8").splitlines()
+    points = list(kill_site_until_it_finishes(killed))
     report.figures["killed_at"] = points
     assert points
-    assert run.code == 0, run.output[-4000:]
 
 
 def test_another_run_changes_nothing(killed: Environment) -> None:

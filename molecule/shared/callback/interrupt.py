@@ -43,7 +43,8 @@ class CallbackModule(CallbackBase):
         # A task that only checks something reports "changed" if there is work to do, but changes nothing itself.
         is_question = task.get_name().rpartition(" : ")[2].startswith(("Check ", "Find ", "Read ", "See "))
         if result._result.get("changed") and not is_question and (self._everywhere or not _acts_on_unit(task)):
-            self._changed_by = task.get_name()
+            # A task that is delegated to one host after the other has a point for each of them.
+            self._changed_by = task.get_name() + (f" on {task.delegate_to}" if task.delegate_to else "")
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self._boundary(task, puts_into_force=_acts_on_unit(task))
