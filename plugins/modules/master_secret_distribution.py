@@ -90,7 +90,7 @@ def last_reported(status: t.Mapping[str, t.Any], names: t.Sequence[str] | None) 
         raise SsodError(
             "database-unavailable",
             f"the SSO database cannot be reached from here: {status['database'].get('detail') or 'no detail'}",
-            "bring the database back; servers can still decrypt meanwhile",
+            status["server"].get("next") or "see `ssoctl status` on this host",
         )
     if status["environment"]["current_key_id"] is None:
         # Without a current key id, every server would seem to have the current secret.

@@ -88,6 +88,9 @@ master:
     managed_by:
       description: Who decides which server is the master, V(operator) or V(cluster).
       type: str
+    promotion:
+      description: V(automatic) if a standby takes over from a lost master by itself, or else V(manual).
+      type: str
     may_become_master:
       description: Whether this server is a standby or the master.
       type: bool

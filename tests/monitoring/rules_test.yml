@@ -20,7 +20,7 @@ tests:
           - exp_labels: {environment: prod, severity: critical}
             exp_annotations:
               summary: "prod has no master: nothing new can be encrypted"
-              description: All running servers can still decrypt. Bring the master back, or promote a standby.
+              description: Servers that have the keyring can still decrypt. Run ssoctl status on any server. It says why, and what to do.
               runbook_url: https://example.com/runbooks/master-lost.md
       - eval_time: 75s
         alertname: SsoServerDown

@@ -82,6 +82,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "address": address,
             "may_become_master": may_become_master,
             **last_seen,
+            "standing": "attached",
             "version": "0.1.0",
             "last_seen": "2026-11-23T12:00:00Z",
             "audit_sequence": None,
@@ -187,6 +188,8 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
                 "backup_place": backup.get("place"),
             },
             "servers": list(self.state["servers"].values()),
+            "servers_read_at": None,
+            "standbys": None,
             "takeovers": None,
         }
 
@@ -206,6 +209,8 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "master": self.state["master"],
             "mastership": self.mastership,
             "managed_by": "operator",
+            "promotion": "manual",
+            "next": None,
             "mandate": True,
             "may_become_master": True,
             "unfit": [],
@@ -316,6 +321,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "epoch": self.state["epoch"],
             "mastership": self.mastership,
             "managed_by": "operator",
+            "promotion": "manual",
             "may_become_master": True,
             "sentence": f"{self.mastership}: a fake",
         }

@@ -57,6 +57,12 @@ def stranger() -> list[dict[str, Any]]:
         (status_document() | {"environment": {"id": "x", "epoch": 3, "current_key_id": KEY}}, 2, "has no verified backup"),
         (of_environment(servers=silent_standby()), 1, "not heard of: s2; no standby could be promoted"),
         (of_environment(servers=stranger()), 1, "another key id on s2"),
+        (of_environment(standbys=[{"name": "s2", "fit": True}]), 0, "SSO OK"),
+        (of_environment(standbys=[{"name": "s2", "fit": False}]), 1, "no standby could be promoted"),
+        (of_environment(standbys=[{"name": "s2", "fit": True}], takeovers={"after": 10}), 1, "would take over by itself"),
+        (of_environment(takeovers={"after": 10, "prevented": ["takeovers are paused"]}), 1, "takeovers are paused"),
+        (of_environment(servers=silent_standby(), servers_read_at="2026-01-01T00:00:00Z"), 1, "SSO database is locked |"),
+        (backed_up() | {"environment": {"id": "x", "epoch": 3, "disabled_at": NOW}}, 1, "SSO is disabled everywhere"),
     ],
 )
 def test_check_health_uses_the_exit_codes_of_monitoring_plugins(

@@ -94,6 +94,7 @@ def ago(seconds: float) -> datetime:
     [
         ({"servers": (M1, M2._replace(last_seen=ago(SILENT_SECONDS + 1)), S1)}, {(SERVER_DOWN, "m2"), (NO_STANDBY, "")}),
         ({"servers": (M1, M2._replace(last_seen=ago(SILENT_SECONDS)), S1)}, set()),
+        ({"servers": (M1, M2._replace(epoch=2), S1)}, {(NO_STANDBY, "")}),
         ({"servers": (M1._replace(last_seen=ago(10_000)), M2, S1)}, set()),
         ({"servers": (M1, M2, S1._replace(last_seen=None, key_id=None))}, set()),
         ({"servers": (M1, M2._replace(sealed_key_id=OTHER), S1)}, {(NO_STANDBY, "")}),

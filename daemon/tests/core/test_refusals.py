@@ -8,22 +8,13 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from keys import keyring_of, secret
 
+from ssod.core import advice
+from ssod.core.advice import PROMOTE, Context
 from ssod.core.keyring import Keyring
-from ssod.core.refusals import (
-    CONFIRM,
-    FIND_MASTER,
-    PROMOTE,
-    PROMOTE_RESTORED,
-    SEPARATE,
-    certificate_warning,
-    encrypt_refusal,
-    next_step,
-    no_keyring,
-    refused_by_database,
-    sentence,
-)
+from ssod.core.refusals import certificate_warning, encrypt_refusal, no_keyring, refused_by_database, sentence, since
 from ssod.core.state_events import EnvironmentRead
 from ssod.core.states import Attachment, Elsewhere, Instant, Mastership, State
+from ssod.core.takeover import Promotion
 from ssod.core.transitions import step
 from ssod.errors import MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, Unavailable
 
@@ -165,7 +156,7 @@ ROWS = [
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.says)
 def test_situation_gives_the_expected_error_and_health_message(row: Row) -> None:
     """Encryption is refused with this error, or allowed. The health endpoint returns this message."""
-    refusal = encrypt_refusal(row.state, row.keyring, NOW, while_detached=row.while_detached)
+    refusal = encrypt_refusal(row.state, row.keyring, NOW, Context(), while_detached=row.while_detached)
     assert type(refusal) is (row.refusal or type(None))
     assert sentence(row.state, row.keyring, NOW, refusal) == row.sentence
     if refusal is not None:
@@ -175,7 +166,7 @@ def test_situation_gives_the_expected_error_and_health_message(row: Row) -> None
 
 def test_error_about_a_lost_master_says_what_to_do() -> None:
     """The error contains the server, the time, the reason, and the playbook."""
-    refusal = encrypt_refusal(DETACHED, GOOD, NOW, while_detached=False)
+    refusal = encrypt_refusal(DETACHED, GOOD, NOW, Context(), while_detached=False)
     assert isinstance(refusal, MasterLost)
     assert refusal.detail.startswith("master m1 not seen for 74 s, since 2026-01-02T03:05:45Z (no answer from m1)")
     assert refusal.next_step == PROMOTE
@@ -184,13 +175,13 @@ def test_error_about_a_lost_master_says_what_to_do() -> None:
 
 def test_duration_is_zero_if_the_clock_was_set_back() -> None:
     """If the time of the last contact seems to be in the future, the duration is 0 s."""
-    assert "not seen for 0 s" in encrypt_refusal(DETACHED, GOOD, at(0), while_detached=False).detail  # type: ignore[union-attr]
+    assert "not seen for 0 s" in str(encrypt_refusal(DETACHED, GOOD, at(0), Context(), while_detached=False))
 
 
 def test_server_without_a_keyring_reports_the_matching_next_step() -> None:
     """Either there is no secret yet, or the server cannot get it. The next steps are different."""
-    assert "generate" in (no_keyring(ATTACHED, NOW).next_step or "")
-    assert no_keyring(DETACHED, NOW).next_step == PROMOTE
+    assert "generate" in (no_keyring(ATTACHED, NOW, Context()).next_step or "")
+    assert no_keyring(DETACHED, NOW, Context()).next_step == PROMOTE
 
 
 @pytest.mark.parametrize(
@@ -218,36 +209,74 @@ def test_server_reports_its_removal_if_its_certificate_was_revoked() -> None:
         assert refused_by_database(replace(DETACHED, database_lost=other)) is None
 
 
+AUTOMATIC = Context(promotion=Promotion(is_automatic=True))
+CLUSTER = Context(is_cluster=True)
+NO_DATABASE = replace(DETACHED, database_lost="no route")
+NAMED = replace(DETACHED, server="m1")
+STEPS = {
+    "the master is lost": (DETACHED, Context(), PROMOTE),
+    "a standby takes over": (DETACHED, AUTOMATIC._replace(lost_seconds=15), advice.TAKEOVER),
+    "the takeover is overdue": (DETACHED, AUTOMATIC._replace(lost_seconds=31), advice.NO_TAKEOVER),
+    "takeovers are paused": (DETACHED, AUTOMATIC._replace(is_paused=True), advice.PAUSED),
+    "nobody takes over from a deactivated master": (NOBODY, AUTOMATIC, advice.ACTIVATE),
+    "a cluster replaces the master": (DETACHED, CLUSTER, advice.CLUSTER),
+    "a cluster has withdrawn the mandate": (NAMED, CLUSTER, advice.CLUSTER),
+    "there is no standby": (DETACHED, AUTOMATIC._replace(has_standby=False), advice.NO_STANDBY),
+    "only this server has lost the master": (DETACHED, CLUSTER._replace(master_runs=True), advice.REACH_MASTER),
+    "no promotion works without the database": (NO_DATABASE, Context(), advice.DATABASE_BACK),
+    "the database refuses the password": (NO_DATABASE, Context(database_step="correct it"), "correct it"),
+    "the error of the database is over": (DETACHED, Context(database_step="correct it"), PROMOTE),
+    "a master lacks the database": (DOUBTED, Context(database_step="correct it"), "correct it"),
+    "a master's confirmation is late": (replace(PAUSED, database_lost=None), Context(), advice.DATABASE_BACK),
+    "its own certificate has expired": (NO_DATABASE, Context(renewal=advice.RENEW), advice.RENEW),
+    "the master's certificate has expired": (
+        replace(DETACHED, reason="certificate verify failed: certificate has expired"),
+        Context(master_runs=True),
+        advice.RENEW_MASTER,
+    ),
+    "it was removed": (NO_DATABASE, Context(is_removed=True), advice.RETURN),
+    "it is not enrolled": (DETACHED, Context(is_enrolled=False, master_runs=True), advice.SET_UP),
+    "there has never been a master": (replace(NOBODY, epoch=0), Context(), advice.SET_UP),
+    "it has not asked the database yet": (STARTING, Context(), advice.STARTS),
+    "the master has lost its secret": (NAMED, Context(lacks_secret=True), advice.RESTORE),
+    "the master has rebooted": (replace(NAMED, elsewhere=Elsewhere(None, is_copy=False)), Context(), advice.BEGINS),
+    "this machine is a clone": (replace(NAMED, elsewhere=Elsewhere(None, is_copy=True)), Context(), advice.SEPARATE),
+    "an older database was restored": (replace(DETACHED, older_epoch=1), Context(), advice.PROMOTE_RESTORED),
+    "a master's database was restored": (
+        replace(DOUBTED, older_epoch=1, database_lost=None),
+        Context(),
+        advice.PROMOTE_RESTORED,
+    ),
+}
+
+
+@pytest.mark.parametrize(("state", "context", "step"), STEPS.values(), ids=STEPS)
+def test_next_step_depends_on_the_cause_and_on_who_replaces_the_master(state: State, context: Context, step: str) -> None:
+    """Promoting a server is recommended only where that helps."""
+    for keyring in (GOOD, None):
+        refusal = encrypt_refusal(state, keyring, NOW, context, while_detached=False)
+        assert refusal is not None
+        assert refusal.next_step == step
+
+
 @pytest.mark.parametrize(
-    ("state", "advice"),
+    ("state", "silent_since", "expected"),
     [
-        pytest.param(DETACHED, PROMOTE, id="the master is lost"),
-        pytest.param(replace(STARTING, database_lost="no route"), FIND_MASTER, id="nobody can say who is the master"),
-        pytest.param(replace(DETACHED, older_epoch=1), PROMOTE_RESTORED, id="an older copy of the database was restored"),
-        pytest.param(replace(DETACHED, elsewhere=Elsewhere(None, is_copy=True)), SEPARATE, id="this machine is a clone"),
+        pytest.param(ATTACHED, 160, 100, id="attached"),
+        pytest.param(DETACHED, None, 100, id="the open request failed"),
+        pytest.param(DETACHED, 60, 60, id="the master froze before the request timed out"),
+        pytest.param(DETACHED, 150, 100, id="the master died after this server had lost it"),
+        pytest.param(replace(STALE, since=at(-500)), None, 0, id="the last answer has become too old"),
     ],
 )
-def test_next_step_depends_on_the_cause(state: State, advice: str) -> None:
-    """Promoting a server is recommended only where that helps."""
-    assert next_step(state) == advice
-    assert no_keyring(state, NOW).next_step == advice
-    refusal = encrypt_refusal(state, GOOD, NOW, while_detached=False)
-    assert refusal is not None
-    assert refusal.next_step == advice
+def test_time_of_a_loss_is_the_best_one_that_is_known(state: State, silent_since: float | None, expected: float) -> None:
+    assert since(state, NOW, silent_since) == at(expected)
 
 
 def test_server_reports_why_the_master_is_unknown() -> None:
     """An example is a reboot while the database is still unavailable."""
-    refusal = no_keyring(replace(STARTING, database_lost="no route"), NOW)
+    refusal = no_keyring(replace(STARTING, database_lost="no route"), NOW, Context())
     assert "the master is unknown, as the SSO database cannot be reached (no route)" in refusal.detail
-
-
-def test_next_step_after_restoring_the_database_is_to_activate_a_master() -> None:
-    """The usual advice is to bring the database back. That would not help here, because it is already available."""
-    for state, advice in ((DOUBTED, CONFIRM), (replace(DOUBTED, older_epoch=1), PROMOTE_RESTORED)):
-        refusal = encrypt_refusal(state, GOOD, NOW, while_detached=False)
-        assert isinstance(refusal, MastershipUnconfirmed)
-        assert refusal.next_step == advice
 
 
 @pytest.mark.parametrize("state", [ATTACHED, MASTER], ids=["attached", "master"])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -11,6 +12,7 @@ import pytest
 from hosts import ADMIN, APP, World
 from keys import keyring_of, secret
 from sqlalchemy import event, text
+from waiting import LIMIT
 
 from ssod.core.keyring import Keyring
 from ssod.core.silence import REPORT_SECONDS
@@ -332,6 +334,30 @@ def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
         assert "cannot act as one: this host holds no keyring" in again.warnings[0]
 
     run(scenario)
+
+
+def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run: Run) -> None:
+    """The later read leaves out the reports, because the roster has not changed."""
+
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        m1.servers.report("s1", REPORT)
+        is_held, may_go_on = threading.Event(), threading.Event()
+
+        @event.listens_for(m1.database.engine, "engine_connect")
+        def hold_the_first(_connection: object) -> None:
+            if not is_held.is_set():
+                is_held.set()
+                may_go_on.wait(LIMIT)
+
+        slow = asyncio.create_task(m1.membership.observe(reports=True))
+        await asyncio.to_thread(is_held.wait, LIMIT)
+        await m1.membership.observe()
+        may_go_on.set()
+        await slow
+        assert m1.membership.enrolled["s1"].version == REPORT.version
+
+    run(story)
 
 
 def test_every_server_reports_once_a_minute(run: Run) -> None:

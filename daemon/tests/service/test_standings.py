@@ -11,8 +11,9 @@ import pytest
 from hosts import ADMIN, Host, World
 
 from ssod.core.access import Caller
-from ssod.core.silence import SILENT_SECONDS
-from ssod.service.page import CLUSTER, Page
+from ssod.core.advice import CLUSTER
+from ssod.core.silence import AWAY_SECONDS, SILENT_SECONDS
+from ssod.service.page import Page
 from ssod.service.pauses import Pauses
 from ssod.storage.records import ServerReport
 
@@ -40,7 +41,7 @@ def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) ->
         for host in (m1, s1):
             page = await looked(host)
             assert states(page) == {"m1": ("master", "attached"), "m2": ("standby", "attached"), "s1": ("server", "attached")}
-            assert (page.level([]), page.concerns(), page.next_step(), page.candidates()) == ("well", [], None, [])
+            assert (page.level([]), page.concerns(), host.node.next_step, page.candidates()) == ("well", [], None, [])
             assert page.remembered() is None
         assert (await looked(m1)).level(["the disk is full"]) == "warning"
 
@@ -65,7 +66,7 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         lost = next(each for each in page.standings() if each.name == "m1")
         assert lost.reason == "this server does not reach it: no answer from m1"
         assert page.level([]) == "alarm"
-        assert "promote_master.yml" in str(page.next_step())
+        assert "promote_master.yml" in str(s1.node.next_step)
         assert page.candidates() == ["m2", "a2"]
         m2.certificate_problem = "its certificate has expired"
         for host in (m2, a2):
@@ -89,7 +90,7 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
         m2.mandate.managed_by = "cluster"
         await m2.membership.noticed()
         page = await looked(m2)
-        assert (page.next_step(), page.candidates()) == (CLUSTER, [])
+        assert (m2.node.next_step, page.candidates()) == (CLUSTER, [])
 
     run(story)
 
@@ -132,6 +133,32 @@ def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
     run(story)
 
 
+def test_master_shows_a_server_that_has_stopped_asking_as_silent(run: Run) -> None:
+    """A server whose request is open is attached, however long the request lasts."""
+
+    async def story(world: World) -> None:
+        m1, *_ = await world.servers("m1", "m2", "s1")
+        with m1.membership.followers.asking("s1"):
+            world.clock.seconds += AWAY_SECONDS + 1
+            found = states(await looked(m1))
+        assert (found["m2"], found["s1"]) == (("standby", "silent"), ("server", "attached"))
+
+    run(story)
+
+
+def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
+    """Later reads of the database that leave out the reports do not make them look old."""
+
+    async def story(world: World) -> None:
+        _, _, s1 = await world.servers("m1", "m2", "s1")
+        page = await looked(s1)
+        world.clock.seconds += SILENT_SECONDS + 1
+        await s1.membership.observe()
+        assert states(page)["m2"] == ("standby", "attached")
+
+    run(story)
+
+
 def test_a_server_that_never_reported_is_unknown(run: Run) -> None:
     """The server was only enrolled."""
 
@@ -158,7 +185,7 @@ def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -
         remembered = page.remembered()
         assert remembered is not None
         assert (remembered.at, remembered.environment.master) == (seen, "m1")
-        assert {each.name for each in remembered.servers} == {"m1", "s1"} == states(page).keys()
+        assert states(page).keys() == {"m1", "s1"}
         assert page.concerns() == ["the SSO database cannot be reached: the cable is pulled"]
         new = world.host("s2")
         new.database.lost = True

@@ -13,8 +13,7 @@ from ssod.cli.errors import CliError, NotUnderstood, Unreachable
 from ssod.cli.output import say
 from ssod.cli.plugin import one_line
 from ssod.cli.session import session_of
-from ssod.cli.tables import is_silent
-from ssod.wire.servers import Server
+from ssod.cli.tables import is_silent, nobody_takes_over, outdated_reports
 from ssod.wire.status import Status
 
 # How many servers one finding names at most.
@@ -88,25 +87,37 @@ def findings(status: Status, certificate_days: int, now: datetime) -> list[Findi
         note(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
     if server.unfit and server.mastership != "active":
         note(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")
-    if server.mastership == "active" and status.servers is not None:
-        found.extend(
-            Finding(Health.WARNING, text) for text in _of_others(status.servers, server.name, environment.current_key_id, now)
-        )
+    if environment.disabled_at is not None:
+        note(Health.WARNING, f"SSO is disabled everywhere since {environment.disabled_at}: nobody is given a value")
+    if server.state == "attached" and any(each.standing == "lost" for each in status.servers or []):
+        note(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
+    if server.mastership == "active":
+        outdated = outdated_reports(status, now)
+        texts = [outdated] if outdated else _of_others(status, environment.current_key_id, now)
+        found.extend(Finding(Health.WARNING, text) for text in texts)
     return found
 
 
-def _of_others(servers: list[Server], master: str, key_id: str | None, now: datetime) -> list[str]:
+def _of_others(status: Status, key_id: str | None, now: datetime) -> list[str]:
     """The problems that the master sees on other servers. Each server reports its own problems, unless it is down."""
-    texts = []
-    silent = [each.name for each in servers if is_silent(each, now)]
+    texts, servers = [], status.servers or []
+    silent = [each.name for each in servers if is_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch]
     if silent:
         texts.append(f"not heard of: {_names(silent)}")
     strangers = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
     if strangers:
         texts.append(f"another key id on {_names(strangers)}")
-    standbys = [each for each in servers if each.may_become_master and each.name != master]
-    if standbys and not [each for each in standbys if each.name not in silent and each.sealed_key_id == key_id]:
-        texts.append("no standby could be promoted: none is there with a current sealed copy")
+    standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
+    if status.standbys is not None:
+        is_promotable = any(each.fit for each in status.standbys)
+    else:  # an older ssod does not judge its standbys
+        is_promotable = any(each.name not in silent and each.sealed_key_id == key_id for each in standbys)
+    if standbys and not is_promotable:
+        texts.append("no standby could be promoted: `ssoctl master candidates` says why")
+    elif status.takeovers is not None and status.takeovers.prevented:
+        texts.extend(status.takeovers.prevented)
+    elif status.takeovers is not None and nobody_takes_over(status):
+        texts.append("no standby would take over by itself: `ssoctl master candidates` says why")
     return texts
 
 

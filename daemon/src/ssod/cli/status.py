@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime
+
 import typer
 
 from ssod.cli.client import path_of
@@ -9,7 +11,7 @@ from ssod.cli.errors import CliError
 from ssod.cli.exit_codes import ExitCode
 from ssod.cli.output import say, show, show_document
 from ssod.cli.session import AsJson, session_of
-from ssod.cli.tables import servers_table, status_facts
+from ssod.cli.tables import outdated_reports, servers_table, status_facts
 from ssod.wire.status import SelfTest, Status
 
 
@@ -26,11 +28,15 @@ def status(context: typer.Context, as_json: AsJson = False) -> None:
 
 def _show(status: Status) -> None:
     say(status.server.sentence)
+    if status.server.next is not None:
+        say(f"next: {status.server.next}")
     say("")
     show(status_facts(status))
     if status.servers is not None:
         environment = status.environment
         say("")
+        if outdated := outdated_reports(status, datetime.now(UTC)):
+            say(outdated)
         show(
             servers_table(
                 status.servers,

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
+from ssod.cli.client import READ_SECONDS
 from ssod.cli.documents import Application
 from ssod.cli.output import one_line
 from ssod.core import silence
@@ -15,7 +16,7 @@ from ssod.wire.mappings import Credentials, Mapping
 from ssod.wire.master import Master
 from ssod.wire.secret import Key, Rotation, Secret
 from ssod.wire.servers import Noticed, Revocation, Server
-from ssod.wire.status import Environment, Sealing, Status, Takeovers, ThisServer
+from ssod.wire.status import Environment, Sealing, Status, ThisServer
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -84,14 +85,24 @@ def status_facts(status: Status) -> Table:
         ("database", ", ".join(part for part in (database.kind, reach, database.detail) if part)),
     ]
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
-    return facts(rows + _environment_rows(environment) + _takeover_rows(status.takeovers))
+    rows += _environment_rows(environment) + _takeover_rows(status)
+    rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
+    return facts(rows)
 
 
-def _takeover_rows(takeovers: Takeovers | None) -> list[tuple[str, str | None]]:
+def nobody_takes_over(status: Status) -> bool:
+    """Whether there are standbys, but none would take over by itself. Only the master knows this."""
+    return bool(status.standbys) and all(each.after is None for each in status.standbys or [])
+
+
+def _takeover_rows(status: Status) -> list[tuple[str, str | None]]:
+    takeovers = status.takeovers
     if takeovers is None:
         return []
     last = takeovers.last
     rows: list[tuple[str, str | None]] = [("NO TAKEOVER", reason) for reason in takeovers.prevented]
+    if not rows and nobody_takes_over(status):
+        rows = [("NO TAKEOVER", "no standby is ready to take over")]
     if not rows:
         rows = [("takeover", f"by a standby, {takeovers.after:g} s after the master was last heard of")]
     if last is not None:
@@ -124,7 +135,9 @@ def _certificate(server: ThisServer) -> str:
 
 
 def _managed(server: ThisServer) -> str:
-    if server.managed_by != "cluster":
+    if server.promotion == "automatic":
+        return "automatic: a standby takes over from a lost master"
+    if server.managed_by != "cluster" or not server.may_become_master:
         return f"managed by the {server.managed_by}"
     return f"managed by the cluster, which has {'given' if server.mandate else 'not given'} it to this server"
 
@@ -179,13 +192,25 @@ def servers_table(servers: Iterable[Server], *, master: str | None, current_key_
 
 
 def is_silent(server: Server, now: datetime) -> bool:
-    """Whether the last report of a server is too old to count."""
+    """Whether the last report of a server is too old to count. `now` is for an older ssod, which does not say this itself."""
+    if server.standing is not None:
+        return server.standing == "silent"
     return silence.is_silent(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
 
 
 def _attached(server: Server) -> str | None:
-    """Whether a server is attached. SILENT if its last report is too old, because it may have died since then."""
-    return "SILENT" if server.attached and is_silent(server, datetime.now(UTC)) else yes_no(server.attached)
+    """Whether a server is attached. If its last report cannot be trusted, one word that says why."""
+    if (server.attached or server.standing) and is_silent(server, datetime.now(UTC)):
+        return "SILENT"
+    return server.standing.upper() if server.standing in {"behind", "lost"} else yes_no(server.attached)
+
+
+def outdated_reports(status: Status, now: datetime) -> str | None:
+    """A warning if ssod could not read the reports of the servers for this status."""
+    read_at = status.servers_read_at
+    if read_at is None or (now - datetime.fromisoformat(read_at)).total_seconds() <= READ_SECONDS:
+        return None
+    return f"the reports of the servers are from {read_at}, because their table in the SSO database is locked"
 
 
 def _role(server: Server, master: str | None) -> str:
@@ -219,7 +244,7 @@ def master_facts(master: Master) -> Table:
             ("epoch", number(master.epoch)),
             ("this server", f"{master.this_server}, {master.mastership}"),
             ("may become master", yes_no(master.may_become_master)),
-            ("managed by", master.managed_by),
+            ("managed by", "automatic takeover" if master.promotion == "automatic" else master.managed_by),
         ]
     )
 

@@ -39,13 +39,7 @@ def candidates(situation: Situation, servers: Iterable[Reported], said: Iterable
     found = []
     for name, server in standbys.items():
         own = recent.get(name)
-        if name in silent:
-            reasons: tuple[str, ...] = (SILENT,)
-        elif server.epoch is not None and server.epoch < situation.epoch:
-            # A working server would have reported the present epoch. This one has not, so it is probably the lost master.
-            reasons = (f"it has said nothing since epoch {situation.epoch} began",)
-        else:
-            reasons = against(server, own, situation.key_id)
+        reasons = (SILENT,) if name in silent else against(server, own, situation.key_id, situation.epoch)
         after, limit = None, own.after if own is not None else None  # None: the server does not take over automatically
         if limit is not None and not reasons and not nobody:
             # Show how long the server waits if the master vanishes. It takes over sooner if the master stops in good order.

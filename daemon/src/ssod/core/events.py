@@ -53,7 +53,7 @@ KINDS = {
         Severity.CRITICAL,
         15,
         "{environment} has no master: nothing new can be encrypted",
-        "All running servers can still decrypt. Bring the master back, or promote a standby.",
+        "Servers that have the keyring can still decrypt. Run ssoctl status on any server. It says why, and what to do.",
         "master-lost",
     ),
     SERVER_DOWN: Kind(
@@ -67,7 +67,7 @@ KINDS = {
         Severity.WARNING,
         120,
         "{server} of {environment} does not reach the master",
-        "It decrypts from its cache, and encrypts nothing.",
+        "If it has the keyring, it still decrypts. By default, it refuses to encrypt. Run ssoctl status there.",
         "server-detached",
     ),
     NO_KEYRING: Kind(
@@ -88,7 +88,7 @@ KINDS = {
         Severity.CRITICAL,
         60,
         "{server} of {environment} does not reach the SSO database",
-        "Cached values are still available. Everything else fails.",
+        "Unless it was restarted since, it still decrypts and serves cached values. Run ssoctl status there.",
         "database-unreachable",
     ),
     NO_STANDBY: Kind(
@@ -130,7 +130,7 @@ KINDS = {
         Severity.WARNING,
         10,
         "{server} of {environment} has taken over from a master that was lost",
-        "Everything works. Find out what happened to the old master. It returns as a standby.",
+        "Find out what happened to the old master. Until it is back as a standby, there is one standby less.",
         "old-master-returns",
     ),
     TAKEOVERS_PAUSED: Kind(

@@ -86,10 +86,13 @@ class Seen(NamedTuple):
     said: tuple[Said, ...] = ()
 
 
-def against(standby: Reported, said: Said | None, key_id: str | None) -> tuple[str, ...]:
+def against(standby: Reported, said: Said | None, key_id: str | None, epoch: int) -> tuple[str, ...]:
     """Why this standby cannot become the master. `said` is its own report of the reasons. Without this report, only the standby's
     sealed copy of the keyring is checked.
     """
+    if standby.epoch is not None and standby.epoch < epoch:
+        # A working server would have reported the present epoch. This one has not, so it is probably the lost master.
+        return (f"it has said nothing since epoch {epoch} began",)
     if said is not None:
         return said.unfit
     return (NO_COPY,) if key_id is not None and standby.sealed_key_id != key_id else ()
@@ -157,7 +160,8 @@ def _by_the_master(name: str, seen: Seen, servers: tuple[Reported, ...], thresho
         yield Finding(KEY_IDS_DIFFER, "", any(each.key_id not in {None, seen.key_id} for each in heard))
         standbys = [each for each in servers if each.may_become_master and each.name != name]
         said = {each.server: each for each in seen.said if seen.now - each.at <= SILENT_SECONDS}
-        ready = [each for each in standbys if each.name not in silent and not against(each, said.get(each.name), seen.key_id)]
+        ready = [each for each in standbys if each.name not in silent]
+        ready = [each for each in ready if not against(each, said.get(each.name), seen.key_id, seen.epoch)]
         yield Finding(NO_STANDBY, "", bool(standbys) and not ready)
     if seen.created_at is not None:
         old = (now - seen.created_at).total_seconds() > thresholds.secret_days * 86400

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import datetime, timedelta
 
+from ssod.core.advice import RENEW, RENEW_CA, RETURN, SEPARATE, Context, next_step
 from ssod.core.audit import Trouble
 from ssod.core.keyring import Keyring
 from ssod.core.states import NO_MASTER, Attachment, Instant, Mastership, State, awaits_successor, is_attached, mastership_at
@@ -16,23 +17,10 @@ EXPIRES_SOON_DAYS = 21
 # A master secret counts as old after this many days: eleven months.
 OLD_DAYS = 335
 ROTATE = "run rotate_secret.yml"
-RENEW = "run site.yml, or renew_certificates.yml"
-RENEW_CA = "run rotate_ca.yml; a CA of your own you renew yourself (docs/servers.md)"
-RETURN = "stop it, or add it again with add_server.yml -e sso_new_server=HOST"
 # If PostgreSQL refuses a revoked certificate, OpenSSL's error message contains this text.
 REVOKED_ALERT = "certificate revoked"
 
 MEND_LOG = "free space for the audit log, or repair its disk; no restart is necessary"
-
-SEPARATE = "stop ssod on the machine that is the copy, or give it its own name and certificate (docs/servers.md)"
-
-CONFIRM = "bring the SSO database back; encryption returns by itself within seconds"
-# The next step after somebody has restored an older copy of the database. Servers ignore the master in this copy, because they know
-# of a later change of the master (a higher epoch). The promotion sets an epoch that is higher than all earlier ones.
-PROMOTE_RESTORED = "make one server the master of the restored database: run promote_master.yml -e sso_new_master=HOST"
-FIND_MASTER = "bring the SSO database back: it says which server is the master, and this one then finds it by itself"
-
-PROMOTE = "bring the master back, or run promote_master.yml -e sso_new_master=HOST"
 
 
 def _seconds(state: State, now: Instant) -> int:
@@ -46,15 +34,34 @@ def lost(state: State, now: Instant) -> str:
         return f"the master is unknown, as the SSO database cannot be reached ({state.database_lost})"
     if state.master is None:
         return NO_MASTER if state.reason == NO_MASTER else f"{NO_MASTER} ({state.reason})"
+    if state.master == state.server:
+        return f"the master is this server, but it does not act ({state.database_lost or state.reason})"
     return (
         f"master {state.master} not seen for {_seconds(state, now)} s, since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
     )
 
 
-def encrypt_refusal(state: State, keyring: Keyring | None, now: Instant, *, while_detached: bool) -> Unavailable | None:
-    """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master."""
+def since(state: State, now: Instant, silent_since: float | None = None) -> Instant:
+    """When this server became attached or detached. `silent_since` is the last confirmation of a master that the database shows as
+    lost (monotonic seconds). That is more exact, because this server notices a frozen master only after up to a minute.
+    """
+    if is_attached(state, now.monotonic):
+        return state.since
+    has_lapsed = state.attachment is Attachment.ATTACHED
+    began = state.last_seen if has_lapsed and state.last_seen is not None else state.since
+    if silent_since is None or (silent_since >= began.monotonic and not has_lapsed):
+        return began
+    return Instant(silent_since, now.utc - timedelta(seconds=now.monotonic - silent_since))
+
+
+def encrypt_refusal(
+    state: State, keyring: Keyring | None, now: Instant, context: Context, *, while_detached: bool, decrypts: bool = True
+) -> Unavailable | None:
+    """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master.
+    `decrypts`: nothing prevents decryption with the keyring.
+    """
     if keyring is None:
-        return no_keyring(state, now)
+        return no_keyring(state, now, context)
     if not keyring.backed_up:
         return not_backed_up(keyring)
     if is_attached(state, now.monotonic) or while_detached or awaits_successor(state, now.monotonic):
@@ -62,9 +69,10 @@ def encrypt_refusal(state: State, keyring: Keyring | None, now: Instant, *, whil
     if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
         return MastershipUnconfirmed(
             f"this server is the master and cannot confirm it: {state.database_lost or state.reason}",
-            next_step=PROMOTE_RESTORED if state.older_epoch is not None else CONFIRM,
+            next_step=next_step(state, context),
         )
-    return MasterLost(f"{lost(state, now)}; decryption goes on from the cache", next_step=next_step(state))
+    decryption = "decryption goes on from the cache" if decrypts else "this server cannot decrypt either"
+    return MasterLost(f"{lost(state, now)}; {decryption}", next_step=next_step(state, context))
 
 
 def not_backed_up(keyring: Keyring) -> NotBackedUp:
@@ -74,20 +82,12 @@ def not_backed_up(keyring: Keyring) -> NotBackedUp:
     )
 
 
-def no_keyring(state: State, now: Instant, cache: str | None = None) -> NoKeyring:
+def no_keyring(state: State, now: Instant, context: Context, cache: str | None = None) -> NoKeyring:
     """The error of a server without a keyring. `cache` says why its sealed cache is not used."""
-    if state.attachment is Attachment.ATTACHED:
+    if is_attached(state, now.monotonic):
         return NoKeyring("the environment has no master secret yet", next_step="run site.yml, or `ssoctl secret generate`")
     why = f"; {cache}" if cache is not None else ""
-    return NoKeyring(f"this server holds no keyring: {lost(state, now)}{why}", next_step=next_step(state))
-
-
-def next_step(state: State) -> str:
-    if state.elsewhere is not None:
-        return SEPARATE
-    if state.older_epoch is not None:
-        return PROMOTE_RESTORED
-    return FIND_MASTER if state.master is None and state.database_lost is not None else PROMOTE
+    return NoKeyring(f"this server holds no keyring: {lost(state, now)}{why}", next_step=next_step(state, context))
 
 
 def rival_warning(rival: Rival | None, server: str) -> str | None:

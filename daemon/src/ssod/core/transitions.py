@@ -39,7 +39,9 @@ class UnexpectedEvent(Exception):
 def _detach(state: State, reason: str, at: Instant) -> State:
     if state.attachment is Attachment.DETACHED:
         return replace(state, reason=reason)
-    since = state.last_seen if state.attachment is Attachment.ATTACHED and state.last_seen else at
+    # While a request is open at the master, its last answer can be a minute old. So the loss begins when the request fails.
+    was_waiting = state.mastership is Mastership.PASSIVE and is_attached(state, at.monotonic)
+    since = state.last_seen if state.attachment is Attachment.ATTACHED and state.last_seen and not was_waiting else at
     return replace(state, attachment=Attachment.DETACHED, since=since, reason=reason)
 
 

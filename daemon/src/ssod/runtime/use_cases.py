@@ -132,10 +132,10 @@ def use_cases(held: Held) -> UseCases:
     store = StoreRepository(database)
     export = StoreExport(StorePages(database), environment, authority, audit, offload)
     load = StoreImport(node, store, authority, encryption, audit, offload, chance)
-    status = StatusRoutes(
-        node, membership, encryption, fitness, audit, authority, database.kind, identity, metrics.render, takeovers.see
-    )
     pauses = Pauses(node, over, authority, audit, offload)
+    status = StatusRoutes(
+        node, membership, encryption, fitness, audit, authority, database.kind, identity, metrics.render, takeovers.see, pauses
+    )
     page = PageRoutes(node, Page(node, membership, authority, audit), status, pauses).routes()
     routes = [
         *status.routes(),

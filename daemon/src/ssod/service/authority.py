@@ -185,7 +185,7 @@ class Authority:
         if self._known is None and caller.name.startswith("certificate:"):
             raise DatabaseUnavailable(
                 f"whether the certificate of {caller.name.partition(':')[2]} is revoked cannot be known yet",
-                next_step="bring the database back, or ask at the unix socket of this server",
+                next_step="this server has not reached the SSO database yet: `ssoctl status` on its host says what to do",
             )
         return roles(caller, self._grants)
 

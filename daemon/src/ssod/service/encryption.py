@@ -111,6 +111,7 @@ class Encryption:
     async def selftest(self, call: Call) -> tuple[str, float]:
         """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
         keyring = await self.keyring_for_encryption()
+        await self._authority.ensure_revocations()  # until it has read the database once, this server refuses every program
         self._audit.record(call, "selftest", "", keyring.current.id.hex())
         started = self._node.clock.monotonic()
         place, value = Place("", "selftest", "", ""), self._random(32)

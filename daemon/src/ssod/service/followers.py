@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
@@ -18,6 +18,8 @@ class Followers:
         self._returned = asyncio.Event()
         self._attached: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
         self._latest = float("-inf")
+        self._open: Counter[str] = Counter()
+        self._ended: dict[str, float] = {}
 
     @contextmanager
     def asking(self, peer: str) -> Iterator[None]:
@@ -27,8 +29,17 @@ class Followers:
         """
         self._expected.pop(peer, None)
         self._returned.set()
-        yield
+        self._open[peer] += 1
+        try:
+            yield
+        finally:
+            self._open[peer] -= 1
+            self._ended[peer] = self._monotonic()
         self._expected[peer] = self._monotonic() + RETURN_SECONDS
+
+    def away_seconds(self, peer: str) -> float:
+        """How long the server `peer` has had no request open here. 0 if it has never asked."""
+        return 0.0 if self._open[peer] or peer not in self._ended else self._monotonic() - self._ended[peer]
 
     @contextmanager
     def attached(self, peer: str) -> Iterator[None]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from ssod.core.state_events import Activated, DatabaseLost, Deactivated, EnvironmentRead, MasterLost, NotifyOthers
+from ssod.core.state_events import Activated, Deactivated, EnvironmentRead, MasterLost, NotifyOthers
 from ssod.core.states import CONFIRMATION_WINDOW, Elsewhere, Instant, Mastership, must_wait
 from ssod.core.tenure import Claim, Holder, Instance, Tenure
 from ssod.errors import DatabaseUnavailable
@@ -114,7 +114,7 @@ class Holding:
             try:
                 await self._offload(self._repository.stepped_down, *owed)
             except DatabaseUnavailable as error:
-                self._node.apply(DatabaseLost(error.detail, self._node.clock.now()))
+                self._node.lose_database(error)
                 return  # `settle` runs again after the next successful read of the database
             if self._node.owed == owed:
                 self._node.owed = None

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from ssod.core.refusals import SEPARATE
+from ssod.core.advice import SEPARATE
 from ssod.core.state_events import Deactivated
 from ssod.core.states import CONFIRMATION_WINDOW, Mastership
 from ssod.errors import (
@@ -111,7 +111,7 @@ class MastershipService:
             if database or environment is None:  # only the database prevents the activation
                 raise DatabaseUnavailable(
                     f"{node.state.server} cannot become the master yet, and nothing was changed",
-                    next_step="bring the SSO database back, then activate again",
+                    next_step="repair what the condition names, then activate again",
                     conditions=database,
                 )
             if dry_run:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from ssod.core.state_events import Activated, DatabaseLost, Deactivated, EnvironmentRead, NotifyOthers, ResumeMastership
+from ssod.core.state_events import Activated, Deactivated, EnvironmentRead, NotifyOthers, ResumeMastership
 from ssod.core.states import Instant, Mastership
 from ssod.errors import DatabaseUnavailable
 from ssod.service.followers import Followers
@@ -60,10 +60,11 @@ class Membership:
         self._refreshing: asyncio.Task[None] | None = None
         self._refreshing_next: asyncio.Task[None] | None = None
         self._looking: dict[bool, asyncio.Task[Environment | None]] = {}
-        self.looked = self._reports_read = float("-inf")
+        self.looked = self.reports_read = float("-inf")
         self._mandated = node.mandate.given()
         self._background: set[asyncio.Task[Any]] = set()
         self._order = LookOrder()
+        self._order_of_servers = LookOrder()
         self._steps = UnderWay()
         self.followers = Followers(node.clock.monotonic)
         self.notices = Notices(node, peers, self.followers, lambda: self.enrolled, self.keep)
@@ -81,7 +82,7 @@ class Membership:
         """Like `observe`, for callers that only show the result. Calls at the same time, or within LOOK_PAUSE, share one read of
         the database.
         """
-        looked = self._reports_read if reports else self.looked
+        looked = self.reports_read if reports else self.looked
         if self.node.environment is not None and self.node.clock.monotonic() - looked < LOOK_PAUSE:
             return
         looking = self._looking.get(reports)
@@ -105,18 +106,22 @@ class Membership:
             if confirmed and isinstance(error, TableLocked):
                 return node.environment  # a table is locked, but the mastership is confirmed, so the master continues
             if self._order.take(number):
-                node.apply(DatabaseLost(error.detail, node.clock.now()))
+                node.lose_database(error)
                 node.environment = self._roster = None  # the database may be replaced before it is back
             await self.sealing.mind_removal(enrolled=True)
             return None
         environment = look.environment
         if node.keyring is None and environment.current_key_id is not None:
             await self.sealing.open(environment)
-        if not self._order.take(number):
+        is_newest = self._order.take(number)
+        # A later read may have overtaken this one. If the roster is the same, that read has left out the reports, so keep these.
+        if is_newest or environment.roster == self._roster:
+            self._take_servers(number, look)
+        if not is_newest:
             return node.environment
         self.looked = node.clock.monotonic()
         with self._steps.one():
-            await self._step(look, began)
+            await self._step(environment, began)
         await self._holding.settle()
         await self._note_backup(environment)
         await self._reports.compare_audit(self.enrolled)
@@ -132,18 +137,24 @@ class Membership:
             await self._steps.over()
         return environment
 
-    async def _step(self, look: Look, began: Instant) -> None:
+    def _take_servers(self, number: int, look: Look) -> None:
         node, (environment, servers, read_at) = self.node, look
-        if servers is not None:
-            if read_at is not None:
-                ahead = datetime.fromtimestamp(read_at, UTC) - node.clock.now().utc
-                self._ahead = ahead if abs(ahead) > SAME_TIME else timedelta(0)
-            enrolled = {server.name: self.in_own_time(server) for server in servers}
-            if self.enrolled.keys() - enrolled.keys():
-                node.release_waiters()  # end the request of a removed server that waits for a keyring
-            self.enrolled, self._roster, self._reports_read = enrolled, environment.roster, self.looked
+        if servers is None or not self._order_of_servers.take(number):
+            return
+        if read_at is not None:
+            ahead = datetime.fromtimestamp(read_at, UTC) - node.clock.now().utc
+            self._ahead = ahead if abs(ahead) > SAME_TIME else timedelta(0)
+        enrolled = {server.name: self.in_own_time(server) for server in servers}
+        if self.enrolled.keys() - enrolled.keys():
+            node.release_waiters()  # end the request of a removed server that waits for a keyring
+        self.enrolled, self._roster, self.reports_read = enrolled, environment.roster, node.clock.monotonic()
+        node.roster = {server.name: server.may_become_master for server in servers}
+
+    async def _step(self, environment: Environment, began: Instant) -> None:
+        node = self.node
         await self.sealing.mind_removal(enrolled=self._roster is None or node.state.server in self.enrolled)
         node.environment = self.last_known = environment
+        node.read_at = began.monotonic
         elsewhere = await self._holding.elsewhere(environment)
         outside = node.apply(EnvironmentRead(environment.master, environment.epoch, began, elsewhere))
         if node.keyring is not None and node.keyring.environment != environment.id:

@@ -7,14 +7,23 @@ from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
 
-from ssod.core import refusals
+from ssod.core import advice, refusals
 from ssod.core.audit import Trouble
 from ssod.core.keyring import Keyring
-from ssod.core.state_events import Announce, Event, MandateWithdrawn, NotifyOthers, ReleaseWaiters, ResumeMastership, SteppedDown
-from ssod.core.states import Attachment, Mastership, State, awaits_successor, is_attached, mastership_at, may_act_as_master
+from ssod.core.state_events import (
+    Announce,
+    DatabaseLost,
+    Event,
+    MandateWithdrawn,
+    NotifyOthers,
+    ReleaseWaiters,
+    ResumeMastership,
+    SteppedDown,
+)
+from ssod.core.states import Attachment, Instant, Mastership, State, awaits_successor, is_attached, mastership_at, may_act_as_master
 from ssod.core.takeover import Promotion, Situation
 from ssod.core.transitions import step
-from ssod.errors import MastershipUnconfirmed, NotMaster, Unavailable
+from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster, Unavailable
 from ssod.service.ports import Audit, Clock, Mandate
 from ssod.storage.records import Environment
 
@@ -45,6 +54,8 @@ class Node:
         self.sealed_under: str | None = None
         self.seal_problem: str | None = None
         self.environment: Environment | None = None
+        # When this server began the read that gave it `environment` (monotonic seconds).
+        self.read_at = float("-inf")
         self.mandate = mandate
         self._audit = audit
         self.confirmation: float | None = None
@@ -69,6 +80,10 @@ class Node:
         # The message that this server was removed from the environment. None if it was not removed.
         self.removed: str | None = None
         self.has_read_applications: Callable[[], bool] = lambda: True
+        # For each enrolled server, whether it may become the master.
+        self.roster: dict[str, bool] = {}
+        # What to do about the last error of the database.
+        self._database_step: str | None = None
 
     def stop(self) -> None:
         """Answer all waiting requests, and let no request wait from now on."""
@@ -93,6 +108,10 @@ class Node:
                 case ResumeMastership() | NotifyOthers():
                     outside = effect
         return outside
+
+    def lose_database(self, error: DatabaseUnavailable) -> None:
+        self._database_step = error.next_step
+        self.apply(DatabaseLost(error.detail, self.clock.now()))
 
     def refresh_every(self, seconds: float) -> None:
         self.state = replace(self.state, refresh_interval=seconds)
@@ -129,11 +148,51 @@ class Node:
         return self._borrowed[1] if self._borrowed is not None else None
 
     def _encrypt_refusal(self) -> Unavailable | None:
-        keyring, now = self.keyring, self.clock.now()
+        keyring = self.keyring
         if keyring is None:
-            return refusals.no_keyring(self.state, now, self.cache_refusal)
+            return self._no_keyring()
         while_detached = self.encrypt_while_detached and self._borrowed is None
-        return refusals.encrypt_refusal(self.state, keyring, now, while_detached=while_detached)
+        return refusals.encrypt_refusal(
+            self._shown_state, keyring, self.clock.now(), self._context(), while_detached=while_detached, decrypts=self.can_decrypt
+        )
+
+    def _no_keyring(self) -> Unavailable:
+        return refusals.no_keyring(self._shown_state, self.clock.now(), self._context(), self.cache_refusal)
+
+    @property
+    def since(self) -> Instant:
+        """When this server became attached or detached."""
+        holder = self.environment.holder if self.environment is not None else None
+        is_silent = holder is not None and holder.at is not None and not holder.is_live
+        return refusals.since(self.state, self.clock.now(), self.read_at - holder.ago if holder and is_silent else None)
+
+    @property
+    def _shown_state(self) -> State:
+        return replace(self.state, since=self.since)
+
+    def _context(self) -> advice.Context:
+        now, environment, since = self.clock.now(), self.environment, self.since.monotonic
+        current = environment.current_key_id if environment is not None else None
+        has_expired = self.certificate_expires is not None and self.certificate_expires < now.utc
+        return advice.Context(
+            is_removed=self.removed is not None or refusals.refused_by_database(self.state) is not None,
+            is_enrolled=environment is None or self.state.server in self.roster,
+            renewal=(advice.RENEW if self.expiring_authority is None else advice.RENEW_CA) if has_expired else None,
+            database_step=self._database_step,
+            lacks_secret=current is not None and current.hex() not in self.held_key_ids,
+            master_runs=environment is not None and environment.holder.is_live and self.read_at - environment.holder.ago > since,
+            is_cluster=self.mandate.managed_by == "cluster",
+            has_standby=any(may and name != self.state.master for name, may in self.roster.items()),
+            promotion=self.promotion,
+            # Other servers do not read the pauses regularly, so theirs may have ended long ago.
+            is_paused=self.may_become_master and self.situation is not None and bool(self.situation.pauses),
+            lost_seconds=now.monotonic - since,
+        )
+
+    @property
+    def detached_step(self) -> str:
+        """What a person must do if this server is not attached, or cannot use the database."""
+        return advice.next_step(self.state, self._context())
 
     def release_waiters(self) -> None:
         self._changed.set()
@@ -169,7 +228,7 @@ class Node:
     def for_decryption(self) -> Keyring:
         keyring = self.keyring
         if keyring is None:
-            raise refusals.no_keyring(self.state, self.clock.now(), self.cache_refusal)
+            raise self._no_keyring()
         return keyring
 
     def require_master(self) -> None:
@@ -180,7 +239,7 @@ class Node:
         if mastership_at(self.state, now) is Mastership.UNCONFIRMED:
             raise MastershipUnconfirmed(
                 f"{self.state.server} is the master and cannot confirm it: {self.state.database_lost or self.state.reason}",
-                next_step=refusals.PROMOTE_RESTORED if self.state.older_epoch is not None else refusals.CONFIRM,
+                next_step=self.detached_step,
             )
         if self.state.master == self.state.server:
             raise NotMaster(
@@ -189,7 +248,7 @@ class Node:
             )
         raise NotMaster(
             f"{self.state.server} is not the active master; that is {self.state.master or 'none'}",
-            next_step=f"do it on {self.state.master}" if self.state.master else refusals.next_step(self.state),
+            next_step=f"do it on {self.state.master}" if self.state.master else self.detached_step,
         )
 
     @property
@@ -215,7 +274,8 @@ class Node:
         refusal = self._encrypt_refusal()
         if refusal is not None:
             return refusal.next_step
-        return None if self.attached or awaits_successor(self.state, self.clock.monotonic()) else refusals.next_step(self.state)
+        is_well = self.attached or awaits_successor(self.state, self.clock.monotonic())
+        return None if is_well and self.state.database_lost is None and self.removed is None else self.detached_step
 
     @property
     def trouble(self) -> Trouble | None:
@@ -253,7 +313,7 @@ class Node:
         return refusals.certificate_warning(self.certificate_expires, self.clock.now(), self.expiring_authority)
 
     def sentence(self) -> str:
-        said = refusals.sentence(self.state, self.keyring, self.clock.now(), self._encrypt_refusal(), self.borrowed_until)
+        said = refusals.sentence(self._shown_state, self.keyring, self.clock.now(), self._encrypt_refusal(), self.borrowed_until)
         if self.keyring is not None and self._lacks_applications:
             said = refusals.lacks_applications(self.attachment, self.state)
         trouble = self.trouble

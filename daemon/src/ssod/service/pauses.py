@@ -41,13 +41,17 @@ class Pauses:
         self._authority.everywhere(call.caller, "manage master")
         return await self._judge()
 
-    async def fit(self) -> frozenset[str]:
-        """The names of the servers that could become the master now. Empty if the database cannot be reached."""
+    async def standbys(self) -> list[Candidate] | None:
+        """Like `candidates`, for the status. None if the database cannot be reached."""
         try:
             _, found = await self._judge()
         except DatabaseUnavailable:
-            return frozenset()
-        return frozenset(each.name for each in found if each.fit)
+            return None
+        return found
+
+    async def fit(self) -> frozenset[str]:
+        """The names of the servers that could become the master now. Empty if the database cannot be reached."""
+        return frozenset(each.name for each in await self.standbys() or () if each.fit)
 
     async def _judge(self) -> tuple[Situation, list[Candidate]]:
         situation = await self._offload(self._repository.look, self._node.state.epoch)

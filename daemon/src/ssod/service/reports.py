@@ -8,7 +8,6 @@ from collections.abc import Callable, Mapping
 from ssod import __version__
 from ssod.core.audit import Head
 from ssod.core.silence import REPORT_SECONDS
-from ssod.core.state_events import DatabaseLost
 from ssod.errors import DatabaseUnavailable
 from ssod.service.node import Node
 from ssod.service.offload import Offload
@@ -102,7 +101,7 @@ class Reports:
                 self._warn(f"this server cannot report how it is: {error.detail}")
             self._is_locked = True
         except DatabaseUnavailable as error:
-            self._node.apply(DatabaseLost(error.detail, self._node.clock.now()))
+            self._node.lose_database(error)
         else:
             self._is_locked = False
             self._reported, self._audit_reported = report, anchored

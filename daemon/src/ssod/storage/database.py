@@ -11,6 +11,7 @@ from sqlalchemy import Connection, Engine, Row, Select, event
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
+from ssod.core.advice import DATABASE_BACK
 from ssod.core.tenure import Instance
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
 from ssod.storage.changes import Announced, collect
@@ -43,14 +44,47 @@ _ADVICE = {
     "too many c": "let the database accept more connections (docs/scaling.md)",
     "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
     "connection slots are reserved": "let the database accept more connections (docs/scaling.md)",
+    "alert certificate expired": "the database refuses this host's expired certificate: run renew_certificates.yml",
+    "alert certificate revoked": "the database refuses this host's revoked certificate: add the server again with add_server.yml",
+    "alert unknown ca": "let the database trust the CA of this host's certificate (ssl_ca_file)",
+    "certificate verify failed": "renew the database's certificate if it has expired, or else correct sslrootcert in the URL",
+    "does not match host name": "give the database a certificate for the host name in the URL",
+    "server does not support SSL": "set ssl = on in postgresql.conf",
+    "certificate authentication failed": "map this host's certificate to the role in pg_ident.conf",
+    "pg_hba.conf": "allow this host in pg_hba.conf",
+    "is not permitted to log in": "give the role LOGIN",
+    "permission denied for database": "grant the role CONNECT on the database",
+    "is not currently accepting connections": "set ALLOW_CONNECTIONS true for the database",
+    "does not exist": "create or restore what is missing, or correct the URL (docs/runbooks/database-lost.md)",
+    "could not translate host name": "repair the DNS, or correct the host name in the URL",
+    "database or disk is full": "free space on the disk of the database",
+    "unable to open database file": "put the SQLite file back, and let the user of ssod write to it and its directory",
+    "readonly database": "let the user of ssod write to the SQLite file and its directory",
+}
+# The same for errors that can last until ssod is restarted, because it reads the password and opens a SQLite file only once.
+_WRONG_PASSWORD = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
+_ADVICE_WITH_RESTART = {
+    "password authentication failed": _WRONG_PASSWORD,
+    "SASL authentication failed": _WRONG_PASSWORD,
+    "no password supplied": _WRONG_PASSWORD,
+    "deleted or replaced while in use": "put the right SQLite file in its place",
+    "file is not a database": "restore the SQLite file (docs/recovery.md)",
+    "disk image is malformed": "restore the SQLite file (docs/recovery.md)",
 }
 
 
 def advice(error: SQLAlchemyError) -> str | None:
-    """What an administrator of the database must do about this error. None if the error is not in _ADVICE."""
+    """What an administrator of the database must do about this error. None if that is not known."""
     code = getattr(error.orig, "sqlstate", None) if isinstance(error, DBAPIError) else None
     message = describe(error)
-    return next((step for cause, step in _ADVICE.items() if cause == code or cause in message), None)
+    return next((step for cause, step in (_ADVICE_WITH_RESTART | _ADVICE).items() if cause == code or cause in message), None)
+
+
+def _next_step(error: SQLAlchemyError) -> str:
+    step = advice(error)
+    if step is None:
+        return DATABASE_BACK
+    return f"{step}, then restart ssod" if step in _ADVICE_WITH_RESTART.values() else f"{step}; this server then recovers by itself"
 
 
 class TableLocked(DatabaseUnavailable):
@@ -146,7 +180,7 @@ class Database:
             lost = isinstance(error, DBAPIError) and error.connection_invalidated
             raise (ConnectionLost if lost else DatabaseUnavailable)(
                 f"the SSO database cannot be used: {describe(error)}",
-                next_step=f"{advice(error) or 'bring the database back'}; this server recovers by itself within seconds",
+                next_step=_next_step(error),
             ) from None
 
     def _note_answer(self, connection: Any) -> None:

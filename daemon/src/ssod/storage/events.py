@@ -31,7 +31,7 @@ class EventRepository:
             reported = None
             if servers:
                 reported = tuple(
-                    Reported(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen)
+                    Reported(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen, each.epoch)
                     for each in read_servers(connection)
                 )
             said = read_said(connection) if servers else ()

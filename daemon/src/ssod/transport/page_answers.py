@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from ssod.service.page import Level, Position, Stands
+from ssod.core.silence import Stands
+from ssod.service.page import Level
+from ssod.service.standings import Position
 from ssod.wire.answer import Answer, Time
 from ssod.wire.servers import Server
 from ssod.wire.status import Environment, Status

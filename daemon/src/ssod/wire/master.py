@@ -15,6 +15,7 @@ class Master(Answer, frozen=True, kw_only=True):
     epoch: int
     mastership: Mastership
     managed_by: Literal["operator", "cluster"] = "operator"
+    promotion: Literal["manual", "automatic"] = "manual"
     may_become_master: bool
     sentence: str
 

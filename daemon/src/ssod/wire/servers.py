@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ssod.core.silence import Stands
 from ssod.wire.answer import Answer, Hash, KeyId, Time
 
 
@@ -10,6 +11,7 @@ class Server(Answer, frozen=True, kw_only=True):
     address: str
     may_become_master: bool
     attached: bool | None = None
+    standing: Stands | None = None
     key_id: KeyId | None = None
     sealed_key_id: KeyId | None = None
     epoch: int | None = None

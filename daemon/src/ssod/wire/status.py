@@ -6,7 +6,7 @@ from typing import Literal
 
 from ssod.core.states import Attachment, Mastership
 from ssod.wire.answer import Answer, Hash, KeyId, Time
-from ssod.wire.master import Pause
+from ssod.wire.master import Candidate, Pause
 from ssod.wire.servers import Server
 
 
@@ -58,6 +58,7 @@ class ThisServer(Answer, frozen=True, kw_only=True):
     state: Attachment
     since: Time = ""
     sentence: str
+    next: str | None = None
     key_id: KeyId | None = None
     sealed_key_id: KeyId | None = None
     sealing: Sealing = Sealing()
@@ -66,6 +67,7 @@ class ThisServer(Answer, frozen=True, kw_only=True):
     master: str | None = None
     mastership: Mastership
     managed_by: Literal["operator", "cluster"] = "operator"
+    promotion: Literal["manual", "automatic"] = "manual"
     mandate: bool = True
     may_become_master: bool
     unfit: list[str] = []
@@ -118,4 +120,6 @@ class Status(Answer, frozen=True, kw_only=True):
     database: Database
     environment: Environment | None = None
     servers: list[Server] | None = None
+    servers_read_at: Time | None = None
+    standbys: list[Candidate] | None = None
     takeovers: Takeovers | None = None

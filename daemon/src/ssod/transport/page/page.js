@@ -172,15 +172,16 @@ function showEnvironment(page) {
     ["epoch", String(known.epoch)],
     ["current key id", known.current_key_id ?? "none: there is no master secret yet"],
     ["backup", backup ? moment(backup, `verified, at ${known.backup_place || "an unnamed place"}: `) : `${SIGNS.warning} none verified`],
-    ...takeovers(status.takeovers),
+    ...takeovers(status),
     ["SSO", known.disabled_at ? moment(known.disabled_at, `${SIGNS.warning} disabled everywhere since `) : "enabled"],
     ["environment", known.id],
   ]);
 }
 
-function takeovers(known) {
+function takeovers({ takeovers: known, standbys }) {
   if (!known) return [];
-  const { after, prevented, last } = known;
+  const { after, last } = known, nobody = standbys?.length > 0 && standbys.every((each) => each.after === null);
+  const prevented = known.prevented.length === 0 && nobody ? ["no standby is ready to take over"] : known.prevented;
   const rows = [["a lost master", prevented.length ? `${SIGNS.warning} is not replaced: ${prevented.join("; ")}` : `is replaced after ${after} s`]];
   if (last) rows.push(["last takeover", moment(last.at, `by ${last.server}, as ${last.reason}: `)]);
   return rows;
@@ -213,7 +214,7 @@ function showServer(page) {
   facts($("server"), [
     ["encrypts", server.can_encrypt ? `${SIGNS.well} yes` : `${SIGNS.alarm} no`],
     ["decrypts", server.can_decrypt ? `${SIGNS.well} yes` : `${SIGNS.alarm} no`],
-    ["mastership", `${server.mastership}, managed by ${server.managed_by}`],
+    ["mastership", `${server.mastership}, ${server.promotion === "automatic" ? "automatic takeover" : `managed by ${server.managed_by}`}`],
     ["epoch", String(server.epoch)],
     ["key id", server.key_id ?? "none"],
     ["older key ids", others.length ? others.join(", ") : null],

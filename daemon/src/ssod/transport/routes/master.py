@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ssod import __version__
 from ssod.core.limits import WAIT_SECONDS
 from ssod.core.states import Mastership
@@ -23,6 +25,8 @@ from ssod.service.membership import Membership
 from ssod.service.node import Node
 from ssod.service.offload import Offload
 from ssod.service.ports import Audit
+from ssod.service.standings import Standings
+from ssod.storage.records import ServerRecord
 from ssod.storage.repository import ServerRepository
 from ssod.transport import answers as a
 from ssod.transport import documents as d
@@ -149,7 +153,7 @@ class MasterRoutes:
     async def list_servers(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
         found = await self._offload(self._servers.all)
-        return answer({"servers": [server_document(self._membership.in_own_time(each)) for each in found]})
+        return answer({"servers": [self._server_document(each) for each in found]})
 
     async def enrol(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
@@ -158,7 +162,10 @@ class MasterRoutes:
         server = await self._offload(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
         await self._membership.report_again()
         await self._membership.refresh()
-        return answer(server_document(server))
+        return answer(self._server_document(server))
+
+    def _server_document(self, server: ServerRecord) -> dict[str, Any]:
+        return server_document(self._membership.in_own_time(server), Standings(self._membership), self._node.clock.now().utc)
 
     async def remove(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")

@@ -15,7 +15,7 @@ from ssod.transport.app import Request, Route
 from ssod.transport.description import ANYBODY, Description, Html
 from ssod.transport.page import HEADERS, PAGE
 from ssod.transport.response import Response, answer
-from ssod.transport.routes.shapes import server_document, time_text
+from ssod.transport.routes.shapes import time_text
 from ssod.transport.routes.status import StatusRoutes
 
 
@@ -47,15 +47,22 @@ class PageRoutes:
         page, caller = self._page, request.call.caller
         acts, refusal = page.acts(caller)
         fit = await self._pauses.fit() if page.candidates() else ()  # browsers ask every two seconds, so query only if needed
+        # The concerns already name the standbys that are not attached.
+        attached = {each.name for each in page.standings() if each.state == "attached"}
+        unfit = [
+            f"{each['name']} could not become the master: {'; '.join(each['reasons'])}"
+            for each in status["standbys"] or []
+            if not each["fit"] and each["name"] in attached
+        ]
         return answer(
             {
                 "now": time_text(self._node.clock.now().utc),
-                "level": page.level(status["server"]["unfit"]),
+                "level": page.level(status["server"]["unfit"] + unfit),
                 "status": status,
                 "remembered": self._remembered_document(page.remembered()),
                 "standings": [each._asdict() | {"since": time_text(each.since)} for each in page.standings()],
-                "concerns": page.concerns(),
-                "next": page.next_step(),
+                "concerns": page.concerns() + unfit,
+                "next": self._node.next_step,
                 "candidates": page.candidates(fit),
                 "reader": {"name": caller.name, "refusal": refusal},
                 "acts": [_act_document(each) for each in acts] if acts is not None else None,
@@ -66,7 +73,7 @@ class PageRoutes:
         return remembered and {
             "at": time_text(remembered.at),
             "environment": self._status.environment_document(remembered.environment),
-            "servers": [server_document(each) for each in remembered.servers],
+            "servers": self._status.server_documents(),
         }
 
 

@@ -15,6 +15,7 @@ from ssod.service.ciphertexts import Ciphertexts
 from ssod.service.configuration import Configuration
 from ssod.service.ports import Noticed
 from ssod.service.secret import instant_text
+from ssod.service.standings import Standings
 from ssod.storage.records import Application, BackupRecord, Revocation, ServerRecord
 from ssod.transport.app import Handler, Request
 from ssod.transport.response import Response
@@ -51,8 +52,11 @@ def entity_tags(request: Request) -> Container[str]:
     return _EveryTag() if text.strip() == "*" else _TAG.findall(text)
 
 
-def server_document(server: ServerRecord) -> dict[str, Any]:
-    return server._asdict() | {"last_seen": time_text(server.last_seen)}
+def server_document(server: ServerRecord, standings: Standings, read_at: datetime) -> dict[str, Any]:
+    """`read_at` is when `server` was read from the database."""
+    state = standings.of(server, read_at).state
+    attached = server.attached and state == "attached"  # the last report of a dead server still says "attached"
+    return server._asdict() | {"attached": attached, "standing": state, "last_seen": time_text(server.last_seen)}
 
 
 def revocation_document(revocation: Revocation) -> dict[str, Any]:

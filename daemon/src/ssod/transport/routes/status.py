@@ -10,12 +10,15 @@ import msgspec
 
 from ssod import __version__
 from ssod.core.refusals import days_left
+from ssod.core.states import Mastership
 from ssod.service.authority import Authority
 from ssod.service.encryption import Encryption
-from ssod.service.fitness import Fitness
+from ssod.service.fitness import FRESH, Fitness
 from ssod.service.membership import Membership
 from ssod.service.node import Node
+from ssod.service.pauses import Pauses
 from ssod.service.ports import Audit
+from ssod.service.standings import Standings
 from ssod.storage.records import Environment
 from ssod.transport import documents as d
 from ssod.transport.app import Request, Route
@@ -42,6 +45,7 @@ class StatusRoutes:
         certificate: Callable[[], Identity],
         metrics: Callable[[str], tuple[bytes, str]],
         see_takeovers: Callable[[], Awaitable[None]],
+        pauses: Pauses,
     ) -> None:
         self._node = node
         self._membership = membership
@@ -53,6 +57,8 @@ class StatusRoutes:
         self._certificate = certificate
         self._metrics = metrics
         self._see_takeovers = see_takeovers
+        self._pauses = pauses
+        self._standings = Standings(membership)
         self._started = node.clock.monotonic()
 
     def routes(self) -> list[Route]:
@@ -105,14 +111,16 @@ class StatusRoutes:
     async def status_document(self) -> dict[str, Any]:
         await self._audit.look()
         unfit = await self._fitness.takeover_problems() if self._node.may_become_master else []
+        standbys = await self._standby_documents()
         node, state, environment = self._node, self._node.state, self._node.environment
         return {
             "server": {
                 "name": state.server,
                 "version": __version__,
                 "state": node.attachment,
-                "since": time_text(state.since.utc),
+                "since": time_text(node.since.utc),
                 "sentence": node.sentence(),
+                "next": node.next_step,
                 "key_id": node.key_id,
                 "sealed_key_id": node.sealed_key_id,
                 "sealing": self._sealing_document(),
@@ -121,6 +129,7 @@ class StatusRoutes:
                 "master": state.master,
                 "mastership": node.mastership,
                 "managed_by": node.mandate.managed_by,
+                "promotion": _promotion(node),
                 "mandate": node.mandate.given(),
                 "may_become_master": node.may_become_master,
                 "unfit": unfit,
@@ -137,9 +146,21 @@ class StatusRoutes:
                 "detail": state.database_lost,
             },
             "environment": environment and self.environment_document(environment),
-            "servers": [server_document(s) for s in self._membership.enrolled.values()] if environment else None,
+            "servers": self.server_documents() if environment else None,
+            "servers_read_at": time_text(self._standings.read_at()) if environment and self._membership.enrolled else None,
+            "standbys": standbys,
             "takeovers": takeovers_document(node),
         }
+
+    def server_documents(self) -> list[dict[str, Any]]:
+        return [server_document(each, self._standings, self._standings.read_at()) for each in self._membership.enrolled.values()]
+
+    async def _standby_documents(self) -> list[dict[str, Any]] | None:
+        """Only the master judges the standbys. If it could not read their reports a moment ago, it does not wait for them again."""
+        node = self._node
+        is_read = node.environment is not None and node.clock.monotonic() - self._membership.reports_read <= FRESH
+        found = await self._pauses.standbys() if is_read and node.mastership is Mastership.ACTIVE else None
+        return None if found is None else [each._asdict() for each in self._standings.without_the_silent(found)]
 
     def environment_document(self, environment: Environment) -> dict[str, Any]:
         backup = environment.backup
@@ -194,7 +215,8 @@ class StatusRoutes:
     async def present_document(self) -> dict[str, Any]:
         # Read the database now: people assume that the status is current, even if it is seconds old.
         await self._membership.look(reports=True)
-        await self._see_takeovers()
+        if self._node.environment is not None:  # do not wait a second time for a database that does not answer
+            await self._see_takeovers()
         return await self.status_document()
 
     async def status(self, _request: Request) -> Response:
@@ -225,7 +247,12 @@ class StatusRoutes:
                 "epoch": node.state.epoch,
                 "mastership": node.mastership,
                 "managed_by": node.mandate.managed_by,
+                "promotion": _promotion(node),
                 "may_become_master": node.may_become_master,
                 "sentence": node.sentence(),
             }
         )
+
+
+def _promotion(node: Node) -> str:
+    return "automatic" if node.promotion.is_automatic else "manual"
