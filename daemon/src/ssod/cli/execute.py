@@ -17,6 +17,7 @@ from ssod.cli.errors import UsageRefused
 from ssod.cli.output import warn
 from ssod.cli.private_files import make_directory
 from ssod.cli.session import session_of
+from ssod.cli.starting import after_start
 from ssod.wire.data import Config
 from ssod.wire.mappings import Credentials
 
@@ -67,7 +68,8 @@ def execute(
         if prefix:
             raise UsageRefused("--prefix is for variables, and with --files the values are in files")
         _check_variable(variable, "--files", "name another one: --variable SECRETS_DIRECTORY")
-    values = _values(session_of(context).client, application, name)
+    client = session_of(context).client
+    values = after_start(client, lambda: _values(client, application, name))
     if files:
         directory = make_directory({field: value.encode() for field, value in values.items()})
         # Do not use /proc/self: in a child process of the program, it means the child, which may have closed the directory.

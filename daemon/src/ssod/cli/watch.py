@@ -17,6 +17,7 @@ from ssod.cli.errors import ProblemAnswer, Unreachable, UsageRefused
 from ssod.cli.execute import PROGRAM
 from ssod.cli.output import one_line, warn
 from ssod.cli.session import session_of
+from ssod.cli.starting import after_start
 from ssod.wire.data import Config
 
 # How many seconds one request waits for a change. This is shorter than the client's time limit.
@@ -35,9 +36,9 @@ def watch(context: typer.Context, application: str, name: str) -> None:
     program: list[str] = context.meta[PROGRAM]
     client = session_of(context).client
     path = path_of("applications", application, "config", name)
-    cursor = _changes(client, application, None).cursor
+    cursor = after_start(client, partial(_changes, client, application, None)).cursor
     # Refuse a missing configuration, so that nobody waits for a misspelled name.
-    first = client.read(path, Config).document
+    first = after_start(client, partial(client.read, path, Config)).document
     known: Version = (first.updated_at, first.version)
     _say_now(f"{application}/{name}, version {first.version}: watching")
     while True:

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 import re
 
+# After a boot, a unit waits this long for ssod to get the keyring and to reach the database (seconds). systemd gives a unit 90 s
+# for its start by default.
+START_SECONDS = 45.0
+
 # The name of a unit. `name@.service` is a template. Its instances are called `name@INSTANCE.service`.
 UNIT = re.compile(r"(?P<prefix>[A-Za-z0-9:_.\\-]+)(@(?P<instance>[A-Za-z0-9:_.\\-]*))?\.(?P<type>service|socket|mount|swap)")
 

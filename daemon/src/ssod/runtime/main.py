@@ -162,7 +162,7 @@ class Daemon:
         self._faces = Faces(Apis(App(routes, *around), OpenBaoApp(openbao, *around)))
         self._page_face = LoopbackFace(LocalApp(page, *around))
         self._local_api = LoopbackFace(LocalOpenBaoApp(openbao, *around))
-        self._credentials = CredentialsSocket(units.give, prefix, denials, journal.warning, self._defect)
+        self._credentials = CredentialsSocket(units.give, prefix, denials, journal.warning, self._defect, self._node.is_starting)
         self._anchors = Anchors(self._membership, log.anchor, self._syncing, journal.warning)
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()

@@ -291,6 +291,12 @@ class Node:
         """Whether this server cannot find out who may use an application. It then refuses every request for an application."""
         return self.state.database_lost is not None and not self.has_read_applications()
 
+    def is_starting(self) -> bool:
+        """Whether this server still waits for the keyring, or for its first read of the applications."""
+        if self.removed is not None:
+            return False
+        return not self.has_read_applications() or (self.keyring is None and not self.attached)
+
     @property
     def can_encrypt(self) -> bool:
         return self._encrypt_refusal() is None and self.can_decrypt

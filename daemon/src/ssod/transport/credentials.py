@@ -8,9 +8,10 @@ import itertools
 import os
 import socket
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
 
 from ssod.core.access import Caller
+from ssod.core.units import START_SECONDS
 from ssod.errors import AuditUnavailable, Forbidden, SsodError
 from ssod.service import unwritten
 from ssod.service.denials import Denials
@@ -26,12 +27,25 @@ TAKE_SECONDS = 10.0
 # The answer that refuses a credential. systemd does not accept more than 1 MiB, and so does not start the unit. There is no other
 # way to refuse: with an empty answer, systemd would start the unit with an empty credential.
 REFUSAL = b"\n" * (2 << 20)
+MODE = 0o600  # only systemd uses the socket, as root
+# While the server is not ready, check this often whether it is (seconds).
+READY_PAUSE = 0.1
 
 
 class CredentialsSocket:
     def __init__(
-        self, give: Give, tracking_prefix: str, denials: Denials, warn: Warn, defect: Callable[[str, BaseException], None]
+        self,
+        give: Give,
+        tracking_prefix: str,
+        denials: Denials,
+        warn: Warn,
+        defect: Callable[[str, BaseException], None],
+        is_starting: Callable[[], bool] = lambda: False,
+        patience: float = START_SECONDS,
     ) -> None:
+        """While `is_starting` is true, a request waits for up to `patience` seconds."""
+        self._is_starting = is_starting
+        self._patience = patience
         self._give = give
         self._denials = denials
         self._prefix = tracking_prefix
@@ -41,12 +55,13 @@ class CredentialsSocket:
         self._path: str | None = None
         self._listener: socket.socket | None = None
         self._accepting: asyncio.Task[None] | None = None
+        self._stopping = asyncio.Event()
         self._serving: set[asyncio.Task[None]] = set()
 
     def start(self, path: str) -> None:
-        listener = listen_at_path(path, 0o600)  # only systemd uses it, as root
+        listener = listen_at_path(path, MODE)
         self._path, self._listener = path, listener
-        self._accepting = asyncio.create_task(self._accept(listener))
+        self._accepting = asyncio.create_task(self._accept(path))
 
     async def reopen(self) -> bool:
         """Open the socket again if somebody has deleted its file. Returns whether that was necessary. Raises OSError."""
@@ -64,26 +79,62 @@ class CredentialsSocket:
             self._listener.close()
 
     async def stop(self) -> None:
-        """Accept no more connections, and wait for the running ones."""
+        """Accept no more connections, and wait for the running ones. Requests that wait for the start are refused."""
+        self._stopping.set()
         await self._end()
-        if self._serving:
-            await asyncio.wait(self._serving, timeout=TAKE_SECONDS)
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(TAKE_SECONDS):
+                while self._serving:  # a request that has waited continues in a new task
+                    await asyncio.wait(self._serving)
         if self._path is not None:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self._path)
 
-    async def _accept(self, listener: socket.socket) -> None:
-        loop = asyncio.get_running_loop()
-        while True:
+    async def _accept(self, path: str) -> None:
+        while (listener := self._listener) is not None:
+            await _readable(listener)
             try:
-                connection, address = await loop.sock_accept(listener)
+                if self._is_starting():
+                    self._set_aside(listener, path)
+                else:
+                    self._accept_all(listener)
             except OSError as error:
                 self._warn("no unit can be given a credential at the moment", reason=error.strerror)
                 await asyncio.sleep(1.0)  # out of file descriptors: there is no event to wait for
-                continue
-            serving = asyncio.create_task(self._serve(connection, address, time.clock_gettime(time.CLOCK_BOOTTIME)))
-            self._serving.add(serving)
-            serving.add_done_callback(self._serving.discard)
+
+    def _accept_all(self, listener: socket.socket, since: float | None = None) -> None:
+        """`since` is a time at which all waiting processes had connected. The default is now."""
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                connection, address = listener.accept()
+                connection.setblocking(False)
+                self._keep(self._serve(connection, address, since or _since_boot()))
+
+    def _set_aside(self, listener: socket.socket, path: str) -> None:
+        """Let a request wait in the queue of its listener, and give later requests a new listener.
+
+        Do not accept the connection yet. If ssod is killed, the kernel resets a queued connection, and the unit fails. But it
+        would close an accepted one normally, and systemd would start the unit with an empty credential.
+        """
+        new = listen_at_path(f"{path}~", MODE)
+        os.replace(f"{path}~", path)  # in one step, so that the path always has a listener
+        self._listener = new
+        self._keep(self._accept_later(listener, _since_boot()))
+
+    async def _accept_later(self, listener: socket.socket, since: float) -> None:
+        with listener:
+            self._warn("a unit waits for a credential, because this server is not ready yet", at_most_seconds=self._patience)
+            deadline = time.monotonic() + self._patience
+            while self._is_starting() and not self._stopping.is_set() and time.monotonic() < deadline:
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(self._stopping.wait(), READY_PAUSE)
+            with contextlib.suppress(OSError):  # the remaining connections are reset, so their units fail
+                self._accept_all(listener, since)
+
+    def _keep(self, work: Coroutine[None, None, None]) -> None:
+        task = asyncio.create_task(work)
+        self._serving.add(task)
+        task.add_done_callback(self._serving.discard)
 
     async def _serve(self, connection: socket.socket, address: bytes | str, since: float) -> None:
         tracking_id = f"{self._prefix}-u{next(self._numbers)}"
@@ -120,3 +171,17 @@ class CredentialsSocket:
         except Exception as error:
             self._defect(tracking_id, error)
         return REFUSAL
+
+
+def _since_boot() -> float:
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+async def _readable(listener: socket.socket) -> None:
+    """Wait until a connection is in the queue of the listener."""
+    loop, is_readable = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_reader(listener.fileno(), is_readable.set)
+    try:
+        await is_readable.wait()
+    finally:
+        loop.remove_reader(listener.fileno())
