@@ -62,8 +62,15 @@ FIELD_CHARACTERS: Final = _limit(1 << 20, "characters", "a value in a configurat
 FIELDS: Final = _limit(1000, "entries", "the fields of an application")
 MEMBERS: Final = _limit(1000, "entries", "the members of a role")
 CONTEXT_CHARACTERS: Final = _limit(512, "characters", "`context`")
-NAME_CHARACTERS: Final = _limit(256, "characters", "a name, or a principal of an application or a role")
-PRINCIPAL_CHARACTERS: Final = _limit(300, "characters", "the principal of a mapping")
+NAME_CHARACTERS: Final = _limit(
+    128, "characters", "the name of an application, a configuration, a field, a server or a certificate", "422 invalid-value"
+)
+# systemd writes both names into a socket address, which has no room for more.
+UNIT_CHARACTERS: Final = _limit(83, "characters", "the names of a unit and its credential together", "422 invalid-value")
+MEMBER_CHARACTERS: Final = _limit(256, "characters", "a principal of an application or a role (in an import: as for a mapping)")
+PRINCIPAL_CHARACTERS: Final = _limit(
+    300, "characters", "the principal of a mapping", "422 invalid-value; in a body, 400 malformed-request"
+)
 ACCOUNT_CHARACTERS: Final = _limit(512, "characters", "`external_id`")
 POSITION: Final = _limit(1_000_000, "", "`position`")
 TEXT_CHARACTERS: Final = _limit(4096, "characters", "`description`, `contact`, `reminder`, `place`, or a share")

@@ -6,7 +6,8 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
-LONGEST = 128
+from ssod.core.limits import NAME_CHARACTERS
+
 _NOT_ALLOWED = re.compile(r"[^A-Za-z0-9._-]+")
 _LETTERS = str.maketrans({"ß": "ss", "æ": "ae", "Æ": "AE", "ø": "o", "Ø": "O", "ł": "l", "Ł": "L", "đ": "d", "Đ": "D"})
 
@@ -15,7 +16,7 @@ def name_of(text: str) -> str:
     """The nearest allowed name: `Client No.` becomes `Client_No`. "" if no character is allowed."""
     letters = unicodedata.normalize("NFKD", text.translate(_LETTERS))
     plain = "".join(each for each in letters if not unicodedata.combining(each))
-    return _NOT_ALLOWED.sub("_", plain).strip("._-")[:LONGEST].rstrip("._-")
+    return _NOT_ALLOWED.sub("_", plain).strip("._-")[:NAME_CHARACTERS].rstrip("._-")
 
 
 def quoted(name: str) -> str:
@@ -34,7 +35,7 @@ def names_of(labels: Iterable[str]) -> dict[str, str]:
         count = 1
         while name in taken:
             count += 1
-            name = f"{base[: LONGEST - 8]}_{count}"
+            name = f"{base[: NAME_CHARACTERS - 8]}_{count}"
         names[label] = name
         taken.add(name)
     return names

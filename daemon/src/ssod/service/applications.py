@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ssod.core.access import RIGHTS, Caller, check_principal, refuse_joined
+from ssod.core.limits import NAME_CHARACTERS
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue, VersionConflict
 from ssod.service.application_plan import Plan, Wanted, deleted_with, missing, plan
 from ssod.service.authority import NAME, Authority
@@ -15,7 +16,9 @@ from ssod.storage.records import Application, Stored, Uses
 
 def check_name(what: str, name: str) -> str:
     if not NAME.fullmatch(name):
-        raise InvalidValue(f"{what} {name!r} is not allowed", next_step="use 1 to 128 letters, digits, and . _ - inside")
+        raise InvalidValue(
+            f"{what} {name!r} is not allowed", next_step=f"use 1 to {NAME_CHARACTERS} letters, digits, and . _ - inside"
+        )
     return name
 
 

@@ -11,13 +11,14 @@ from collections.abc import Callable, Collection, Sequence
 from datetime import datetime
 
 from ssod.core.access import RIGHTS, Caller, Grants, Role, require, roles
+from ssod.core.limits import NAME_CHARACTERS
 from ssod.errors import ApplicationDisabled, ApplicationNotFound, CertificateRevoked, DatabaseUnavailable, SsoDisabled
 from ssod.service.offload import Offload
 from ssod.storage.records import Application, Revocation
 from ssod.storage.standing import StandingRepository
 
 # A valid application name. `find` does not ask the database for other names.
-NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
+NAME = re.compile(rf"[A-Za-z0-9]([A-Za-z0-9._-]{{0,{NAME_CHARACTERS - 2}}}[A-Za-z0-9])?")
 
 # If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MISS_PAUSE seconds, or
 # for MISS_SHARE times the duration of the read if that is longer.

@@ -12,7 +12,7 @@ from ssod.storage.records import ApplicationType, Field, Flags
 FORMAT: Final = "holdfast store 1"
 
 Text = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
-Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.NAME_CHARACTERS)]
+Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
 Principal = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.PRINCIPAL_CHARACTERS)]
 
 

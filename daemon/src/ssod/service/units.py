@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 
+from ssod.core.limits import UNIT_CHARACTERS
 from ssod.core.units import UNIT, template_of
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.service.applications import check_name
@@ -26,9 +27,6 @@ REMEMBERED_GRANTS = 2000
 GRANT_BYTES = 1000
 
 CREDENTIAL = re.compile(r"(?!\.{1,2}\Z)[A-Za-z0-9_.-]+")
-# The maximum length of a unit's name and a credential's name together (bytes). systemd writes both into a socket address, which has
-# no room for more.
-LONGEST = 83
 
 
 def check_names(unit: str, credential: str) -> None:
@@ -40,9 +38,10 @@ def check_names(unit: str, credential: str) -> None:
         )
     if not CREDENTIAL.fullmatch(credential):
         raise InvalidValue(f"credential {credential!r} is not allowed", next_step="use letters, digits, and . _ -")
-    if len(unit) + len(credential) > LONGEST:
+    if len(unit) + len(credential) > UNIT_CHARACTERS:
         raise InvalidValue(
-            f"{unit} and {credential} have {len(unit) + len(credential)} characters together, and systemd can ask with {LONGEST}",
+            f"{unit} and {credential} have {len(unit) + len(credential)} characters together, "
+            f"and systemd can ask with {UNIT_CHARACTERS}",
             next_step="choose a shorter name for the credential",
         )
 

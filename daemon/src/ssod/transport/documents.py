@@ -12,7 +12,8 @@ from ssod.core.decoding import PORT
 from ssod.storage.records import ApplicationType, Field, TicketTimeout
 
 Context = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.CONTEXT_CHARACTERS)]
-Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.NAME_CHARACTERS)]
+# This is also the type of principals. Names have a lower limit, which is checked where something gets its name.
+Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
 Short = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
 
 BATCH = limits.BATCH
