@@ -40,6 +40,10 @@ options:
     description: Whether to replace what already exists here and is different.
     type: bool
     default: false
+  accept_placeholders:
+    description: Whether to store values with placeholders, such as C(${Password}), as they are. Otherwise, the task fails and names them.
+    type: bool
+    default: false
   name:
     description: New names for applications. Either one name for the only application, or C(OLD=NEW) for each.
     type: list
@@ -125,6 +129,7 @@ SPEC: dict[str, t.Any] = {
     "identity_file": {"type": "path", "no_log": False},
     "tables": {"type": "path"},
     "replace": {"type": "bool", "default": False},
+    "accept_placeholders": {"type": "bool", "default": False},
     **{name: {"type": "list", "elements": "str", "default": []} for name in REPEATED},
     "environment": {"type": "str"},
     "encoding": {"type": "str"},
@@ -142,6 +147,7 @@ def command(params: dict[str, t.Any], *, check_mode: bool) -> list[str]:
     words += [f"--passphrase-file={params['passphrase_file']}"] if params["passphrase_file"] else []
     words += [f"--identity-file={params['identity_file']}"] if params["identity_file"] else []
     words += ["--replace"] if params["replace"] else []
+    words += ["--accept-placeholders"] if params["accept_placeholders"] else []
     words += ["--dry-run"] if check_mode else []
     return [*words, "--", *params["files"]]
 

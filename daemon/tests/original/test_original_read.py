@@ -342,3 +342,82 @@ def test_the_export_script_is_ascii() -> None:
 
 def test_repr_contains_no_values() -> None:
     assert "s3cret" not in repr(parsed(EXPORT.format('<add key="A" value="s3cret" />')))
+
+
+@pytest.mark.parametrize(
+    "value", ['1" note="2', '1" VALUE="2', '1" xmlns:a="2', '1" /><b c="2', '1" />2<b c="3', '1">2</add><b c="3']
+)
+def test_value_that_makes_valid_xml_by_chance_is_not_cut(value: str) -> None:
+    with pytest.raises(BadFile, match="more than one way"):
+        only(EXPORT.format(f'<add key="A" value="{value}" /><add key="B" value="b" />'))
+
+
+def test_end_of_the_last_entry_does_not_become_a_part_of_its_value() -> None:
+    with pytest.raises(BadFile, match="more than one way"):
+        only(EXPORT.format('<add key="A" value="a&b"></add>'))
+
+
+@pytest.mark.parametrize(
+    "value", ['<ship id="7" />', '<a><b name="n" value="x &amp; y"/>\r\n</a>\n', '<?xml version="1.0"?><a b="" />']
+)
+def test_xml_document_in_an_export_is_kept(value: str) -> None:
+    entries = f'<add key="A" value="{value}" /><add key="B" value="b" /><add key="C" value="{value}" />'
+    assert values(only(encrypted(EXPORT.format(entries)))) == {"A": value, "B": "b", "C": value}
+
+
+def test_value_with_entries_of_its_own_is_not_divided() -> None:
+    with pytest.raises(BadFile, match="more than one way"):
+        only(EXPORT.format('<add key="A" value="<c><d e="1" /><add key="f" value="2" /></c>" />'))
+
+
+def test_escapes_in_an_export_cause_a_warning() -> None:
+    assert "&amp;" in parsed(EXPORT.format('<add key="A" value="a&amp;b" />')).notes[0]
+    assert parsed(EXPORT.format('<add key="A" value="a&b" />')).notes == ()
+
+
+def test_line_breaks_in_attributes_are_kept() -> None:
+    assert values(only(EXPORT.format("<add key='A' value='a\n\tb' />"))) == {"A": "a\n\tb"}
+    other = '<ssoAppConfig><appInfo name="Q"/><appFields><field name="A" value="a\r\nb"/></appFields></ssoAppConfig>'
+    assert values(only(other)) == {"A": "a\r\nb"}
+
+
+@pytest.mark.parametrize("mistake", ["", "<!\u2014 a comment - >", "- "], ids=["valid", "long dash", "from a browser"])
+@pytest.mark.parametrize(
+    "document", ['<settings><property name="A">{}</property></settings>', APPLICATION.format('<field label="A">{}</field>')]
+)
+@pytest.mark.parametrize(
+    ("written", "value"),
+    [
+        ("a=\u201cb\u201d", "a=\u201cb\u201d"),
+        ("a\n- ", "a\n- "),
+        ("a<!-- b -> c -->d", "ad"),
+        ("<![CDATA[<a><!-- b --></a>]]>", "<a><!-- b --></a>"),
+        ("<![CDATA[</field></property>\n- <globalnfo a=\u201cb\u201d>]]>", "</field></property>\n- <globalnfo a=\u201cb\u201d>"),
+        ("\n  <![CDATA[\n a\n]]>\n", "\n a\n"),
+        ("\nfirst\nlast\n", "\nfirst\nlast\n"),
+        ("\n  \u00a0a\n", "\u00a0a"),
+    ],
+)
+def test_correction_of_the_markup_changes_no_value(mistake: str, document: str, written: str, value: str) -> None:
+    assert values(only(mistake + document.format(written))) == {"A": value}
+
+
+def test_correction_of_quotes_changes_no_attribute_in_plain_quotes() -> None:
+    fields = '<field name=\u201cA\u201d value="a=\u201cb\u201d"/>'
+    assert values(only(f"<ssoAppConfig><appFields>{fields}</appFields></ssoAppConfig>")) == {"A": "a=\u201cb\u201d"}
+
+
+@pytest.mark.parametrize(
+    ("written", "why"), [('a<b c="1"/>', "has XML elements"), ("\n- <![CDATA[a]]>", "not XML"), ("a<!\u2014 b - >", "not XML")]
+)
+def test_markup_that_may_belong_to_a_value_is_refused(written: str, why: str) -> None:
+    with pytest.raises(BadFile, match=why):
+        only(f'- <settings><property name="A">{written}</property></settings>')
+
+
+def test_no_configuration_of_a_running_server_is_lost() -> None:
+    btdf = {"{56D74464-67EA-464d-A9D4-3EBBA4090010}": {"AppConfig": SETTINGS}}
+    application = {"name": "Quay", "fields": [], "configurations": btdf | {"a b": {"Pin": "1"}, "a_b": {"Pin": "2"}}}
+    found = only(json.dumps({"format": "holdfast original 1", "applications": [application]}))
+    wanted, problems = translated("Quay", found, lambda _: None, frozenset(), None)
+    assert (wanted.configs, problems) == ({"ConfigProperties": {"Mail.Host": "m1"}, "a_b_2": {"Pin": "1"}, "a_b": {"Pin": "2"}}, [])

@@ -285,6 +285,9 @@ argument_specs:
           replace:
             description: Whether to replace existing entries that are different.
             type: bool
+          accept_placeholders:
+            description: Whether to store values with placeholders, such as C(${Password}), as they are.
+            type: bool
           name:
             description: New names for applications. Either one name for the only application, or C(OLD=NEW) for each.
             type: list

@@ -91,6 +91,7 @@
         identity_file: "{{ _sso_on_server ~ '/.key' if sso_original_identity_file is truthy else omit }}"
         tables: "{{ _sso_on_server }}/mappings"
         replace: "{{ _sso_original_options.replace | default(omit) }}"
+        accept_placeholders: "{{ _sso_original_options.accept_placeholders | default(omit) }}"
         name: "{{ _sso_original_options.name | default(omit) }}"
         without: "{{ _sso_original_options.without | default(omit) }}"
         open: "{{ _sso_original_options.open | default(omit) }}"

@@ -99,6 +99,25 @@ def key(
 
 
 @app.command()
+def decrypt(
+    context: typer.Context,
+    *,
+    file: Annotated[Path, typer.Argument(metavar="FILE", readable=False, help="An export of the snap-in or of a running server.")],
+    output: Annotated[Path, typer.Option("--output", metavar="FILE", readable=False, help="The file for the text (mode 0600).")],
+    password: Password = None,
+    identity: Identity = None,
+) -> None:
+    """Decrypt an export, so that you can correct what the import refuses. The new file has all values in clear text."""
+    refuse_bad_target(output)
+    if output.exists() or output.is_symlink():
+        raise UsageRefused(f"{output} exists, and nothing was changed", next_step="name a new file")
+    content = Reader(password, None, None, identity).decrypt(file)
+    with session_of(context).journal.step(Act(f"{output} was written", f"ls -l {output}")), prepared(output, content) as new:
+        publish(new, output)
+    say(f"{output} has all values in clear text: delete it after the import")
+
+
+@app.command()
 def accounts(
     *,
     files: Files,
@@ -149,6 +168,9 @@ def take(
         bool,
         typer.Option("--replace", help="Also change existing entries that are different. Without this, they stay as they are."),
     ] = False,
+    accept_placeholders: Annotated[
+        bool, typer.Option("--accept-placeholders", help="Store values such as $(Password) as they are, instead of refusing them.")
+    ] = False,
     tables: Annotated[
         Path | None,
         typer.Option(
@@ -169,9 +191,10 @@ def take(
     command again: it continues where it stopped.
     """
     session = session_of(context)
-    found = Reader(password, environment, encoding, identity).all(files)
+    reader = Reader(password, environment, encoding, identity)
+    found = reader.all(files)
     here = {each.name: each for each in session.client.read(path_of("applications"), Applications).document.applications}
-    chosen = choices(name or [], without or [], opened or [])
+    chosen = choices(name or [], without or [], opened or [], accept_placeholders=accept_placeholders)
     who = WhoIsWho(read_accounts(accounts) if accounts else {}, accounts)
     everything = prepare(found, chosen, here)
     with progress(None, "comparisons", quiet=as_json) as advance:
@@ -184,7 +207,7 @@ def take(
         raise UsageRefused(
             "nothing was imported, because something is missing or has no counterpart here",
             conditions=[*problems[:MOST_TOLD], *more],
-            next_step="settle each of these, and run it again",
+            next_step=reader.advice("settle each of these, and run it again"),
         )
     written: list[Path] = []
     if not dry_run:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+import shlex
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from getpass import getpass
 from pathlib import Path
 
@@ -19,10 +21,11 @@ from ssod.cli.protection import ENCRYPTED, keys_to_open
 from ssod.original import exports, running
 from ssod.original.found import BadFile, Found
 from ssod.original.manage import minutes_of
-from ssod.original.people import people_in
+from ssod.original.people import PersonMapping, people_in
+from ssod.original.placeholders import placeholder_problem
 from ssod.original.prepare import Choices, Prepared
-from ssod.original.recognise import read
-from ssod.original.translate import translated
+from ssod.original.recognise import decrypted, read
+from ssod.original.translate import Wanted, translated
 
 _ENDINGS = (".xml", ".sso", ".txt")
 
@@ -46,6 +49,7 @@ class Reader:
         self._environment = environment
         self._encoding = encoding
         self._password: str | None = None
+        self._encrypted: list[Path] = []
 
     def all(self, files: Iterable[Path], *, encrypted: bool = True) -> list[tuple[str, Found]]:
         """The content of each file, and a name for its application if the file does not contain one. Raises UsageRefused.
@@ -61,15 +65,18 @@ class Reader:
             if not encrypted and content.startswith(ENCRYPTED):
                 continue
             try:
-                content = self._opened(content) if content.startswith(ENCRYPTED) else content
-                password = self._asked if encrypted else _skip
+                content = self._opened(path, content) if content.startswith(ENCRYPTED) else content
+                password = partial(self._asked, path) if encrypted else _skip
                 each = read(content, password, encoding=self._encoding, environment=self._environment)
             except _Skipped:
                 continue
             except BadFile as refusal:
-                bad.append((f"{path}: {refusal.what}", refusal.next_step))
+                step = refusal.next_step if isinstance(refusal, exports.WrongPassword) else self.advice(refusal.next_step, path)
+                bad.append((f"{path}: {refusal.what}", step))
                 continue
             _warn_if_open(path, each)
+            for note in each.notes:
+                warn(f"{path}: {self.advice(note, path)}")
             name = "" if encrypted else str(path)
             found.append((_name_by(path) if each.kind == exports.KIND else name, each))
         if len(bad) == 1:
@@ -82,7 +89,27 @@ class Reader:
             )
         return found
 
-    def _opened(self, content: bytes) -> bytes:
+    def advice(self, step: str, path: Path | None = None) -> str:
+        """Add to `step` how to edit `path`, or any of the files, if it was encrypted."""
+        file = next((each for each in self._encrypted if path in (None, each)), None)
+        if file is None:
+            return step
+        copy = shlex.quote(f"{_name_by(file) or 'APP'}.txt")
+        how = f"to edit an encrypted file, run `ssoctl original decrypt {shlex.quote(str(file))} --output {copy}`, and import that"
+        return "; ".join(filter(None, [step, how]))
+
+    def decrypt(self, path: Path) -> bytes:
+        """The content of an encrypted export. Raises UsageRefused."""
+        content = read_input(path, "the file", LARGEST)
+        try:
+            plain = self._opened(path, content) if content.startswith(ENCRYPTED) else decrypted(content, partial(self._asked, path))
+        except BadFile as refusal:
+            raise UsageRefused(f"{path}: {refusal.what}; nothing was changed", next_step=refusal.next_step) from None
+        if plain is None:
+            raise UsageRefused(f"{path} is not an encrypted export; nothing was changed", next_step="edit the file itself")
+        return plain
+
+    def _opened(self, path: Path, content: bytes) -> bytes:
         """Decrypt the export of a running server. Only the identity from `original key` opens it."""
         import pyrage
 
@@ -92,13 +119,16 @@ class Reader:
             )
         identity = str(keys_to_open(None, self._identity, None)[0]["identity"])
         try:
-            return bytes(pyrage.decrypt(content, [pyrage.x25519.Identity.from_str(identity)]))
+            plain = bytes(pyrage.decrypt(content, [pyrage.x25519.Identity.from_str(identity)]))
         except pyrage.IdentityError:
             raise BadFile(f"{self._identity} is no age identity", "name the file that `ssoctl original key` made") from None
         except pyrage.DecryptError:
             raise BadFile(f"{self._identity} does not open it", "export it again, for the recipient of this key") from None
+        self._encrypted.append(path)
+        return plain
 
-    def _asked(self) -> str:
+    def _asked(self, path: Path) -> str:
+        self._encrypted.append(path)
         if self._password is None:
             if self._file is not None:
                 self._password = read_line_file(self._file, "the passphrase file")
@@ -122,12 +152,13 @@ def _name_by(path: Path) -> str:
     return path.stem if path.suffix.lower() in _ENDINGS else path.name
 
 
-def choices(names: Sequence[str], without: Iterable[str], opened: Iterable[str]) -> Choices:
+def choices(names: Sequence[str], without: Iterable[str], opened: Iterable[str], *, accept_placeholders: bool) -> Choices:
     renamed = dict(each.split("=", 1) for each in names if "=" in each)
     plain = [each for each in names if "=" not in each]
     if len(plain) > 1:
         raise UsageRefused("--name names more than one application; nothing was changed", next_step="write --name OLD=NEW for each")
-    return Choices(plain[0] if plain else "", renamed, frozenset(without), frozenset(each.lower() for each in opened))
+    lowered = frozenset(each.lower() for each in opened)
+    return Choices(plain[0] if plain else "", renamed, frozenset(without), lowered, accept_placeholders)
 
 
 def planned(
@@ -150,16 +181,29 @@ def planned(
         wanted, its_problems = translated(name, application, who, chosen.opened, lifetime, here.get(name))
         types[name] = wanted.type if replace else types.get(name, wanted.type)
         unknown -= {text.lower() for each in wanted.fields for text in (each.name, each.label)}
+        if not chosen.accept_placeholders:
+            problems += _placeholders_in(wanted)
         if its_problems:
             problems += its_problems
         else:
             comparison.add_application(wanted)
     problems += [f"--open {each}: no application has this field" for each in sorted(unknown)]
     people = people_in(prepared, types, who, {each.name: each.users for each in here.values()})
+    if not chosen.accept_placeholders:
+        problems += filter(None, map(_placeholder_of, people.mappings))
     comparison.add_roles(people.roles)
     comparison.add_mappings(people.mappings)
     comparison.plan.lines += [*prepared.notes, *people.notes]
     return comparison.plan, [*problems, *comparison.problems, *people.problems, *who.problems()]
+
+
+def _placeholders_in(wanted: Wanted) -> Iterator[str]:
+    for values in wanted.configs.values():
+        yield from filter(None, (placeholder_problem(f"{wanted.name}: {field}", value) for field, value in values.items()))
+
+
+def _placeholder_of(mapping: PersonMapping) -> str | None:
+    return placeholder_problem(f"{mapping.application}: the externalUserId of {mapping.principal}", mapping.external_id)
 
 
 def _minutes(prepared: Prepared, problems: list[str]) -> int | None:

@@ -79,9 +79,12 @@ class UserMapping:
 
 @dataclass(frozen=True)
 class Found:
-    """The content of one file. `system` has the settings of the whole ENTSSO system, by their names in lower case."""
+    """The content of one file. `system` has the settings of the whole ENTSSO system, by their names in lower case. `notes` are
+    warnings about the way the file was read.
+    """
 
     kind: str
     applications: tuple[Application, ...] = ()
     mappings: tuple[UserMapping, ...] = ()
     system: Mapping[str, str] = field(default_factory=dict)
+    notes: tuple[str, ...] = ()

@@ -89,7 +89,7 @@ def _settings(application: str, element: Element) -> Iterator[Setting]:
             label,
             int(ordinal),
             truth_of(attributes.get("masked", ""), f"application {application}: masked of field {label}"),
-            value_in(each),
+            value_in(each, f"field {label} of application {application}"),
             bool(truth_of(attributes.get("synchronized", ""), f"application {application}: synchronized of field {label}")),
         )
 

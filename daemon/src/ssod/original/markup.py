@@ -5,7 +5,7 @@ from __future__ import annotations
 import codecs
 import re
 from collections.abc import Iterator
-from xml.etree.ElementTree import Element  # only for types; defusedxml parses the XML
+from xml.etree.ElementTree import Element, TreeBuilder  # defusedxml parses the XML
 from xml.parsers.expat.errors import messages
 
 from ssod.core.text import encoding_of
@@ -16,14 +16,28 @@ from ssod.original.found import BadFile
 _DECLARED = re.compile(rb"""<\?xml[^>]{0,200}?encoding\s*=\s*["']([A-Za-z0-9._-]{1,40})["']""")
 _OF_TEXT = re.compile(r"(iso|latin|windows|cp|ibm|mac|koi8|gb|big5|shift|euc|l)[-_]?[\w-]*", re.IGNORECASE | re.ASCII)
 
-# Corrections for mistakes in the manuals, whose examples people copy.
-_MENDED = [
-    (re.compile(r"^[^\S\n]*-\s*(?=<)", re.MULTILINE), ""),  # the minus signs with which a browser shows XML
-    (re.compile(r"<!\s*[-\u2012-\u2015]+(?:(?!<!|-->).){0,4000}?[-\u2012-\u2015]+\s*>", re.DOTALL), ""),
-    (re.compile(r"<(/?)globalnfo\b", re.IGNORECASE), r"<\1globalInfo"),
-    (re.compile(r"<(app(?:User|Admin)Account)>([^<>]*)<\1>", re.IGNORECASE), r"<\1>\2</\1>"),
-    (re.compile(r"=\s*[\u201c\u201d]([^\u201c\u201d\"<>]*)[\u201c\u201d]"), r'="\1"'),
-]
+_CDATA = r"<!\[CDATA\[.*?(?:\]\]>|\Z)"
+_ATTRIBUTES = r"""(?>(?:"[^"<]*"|'[^'<]*'|[^<>])*)"""
+# The parts of a document. The groups are those that can have a mistake from the manuals, whose examples people copy. An element
+# with a value is one part, so that no correction reaches the value.
+_PART = re.compile(
+    rf"""{_CDATA}
+    | <!--(?>.*?--)>
+    | (?P<start><(?P<name>(?:\w+:)?(?:field|property|data|externalUserId|description|contact))(?=[\s>]){_ATTRIBUTES}(?<!/)>)
+      (?P<content>(?:{_CDATA}|(?!</(?P=name)\s*>).)*)
+    | (?P<minus>^[^\S\n]*-\s*(?=<))
+    | (?P<comment><!\s*[-\u2012-\u2015]+(?:(?!<!|-->).){{0,4000}}?[-\u2012-\u2015]+\s*>)
+    | <(?P<account>app(?:User|Admin)Account)>(?P<accounts>[^<>]*)<(?P=account)>
+    | (?P<tag><{_ATTRIBUTES}>)""",
+    re.DOTALL | re.IGNORECASE | re.MULTILINE | re.VERBOSE,
+)
+_QUOTED = re.compile(r"""("[^"]*"|'[^']*')|[\u201c\u201d]([^\u201c\u201d"<>]*)[\u201c\u201d]""")
+_ASSIGNED = re.compile(r"""(=\s*)("[^"<]*"|'[^'<]*')""")
+# A browser shows a minus sign before each part that it can fold. Before a CDATA section, the sign could also belong to the value.
+_FOLDED = re.compile(r"\s*\n[^\S\n]*-\s*<!\[CDATA\[")
+# The tag of the element that stands for a CDATA section. No other element can have it.
+_SECTION = "!cdata"
+_SPACES = " \t\r\n"
 
 
 class NotXml(BadFile):
@@ -69,23 +83,41 @@ def document_in(text: str, *, exact: bool = False) -> Element:
     except NotXml as refusal:
         if exact:
             raise
-        mended = text
-        for mistake, meant in _MENDED:
-            mended = mistake.sub(meant, mended)
-        if mended == text:
-            raise
         try:
-            return _parsed(mended, above)
+            return _parsed(_PART.sub(_corrected, text), above)
         except NotXml:
             raise refusal from None
 
 
+def _corrected(part: re.Match[str]) -> str:
+    if part["minus"] or part["comment"]:
+        return ""
+    if part["account"]:
+        return f"<{part['account']}>{part['accounts']}</{part['account']}>"
+    if part["content"] and _FOLDED.match(part["content"]):
+        raise NotXml("a minus sign may be a part of a value")
+    if tag := part["start"] or part["tag"]:
+        tag = re.sub(r"(?i)\A<(/?)globalnfo\b", r"<\1globalInfo", tag)
+        return _QUOTED.sub(lambda value: value[1] or f'"{value[2]}"', tag) + (part["content"] or "")
+    return part[0]
+
+
+def with_line_breaks_kept(text: str) -> str:
+    """Escape the line breaks and tabs in the values of attributes. Some tools do not, and XML would read them as spaces."""
+    return _ASSIGNED.sub(lambda found: found[1] + re.sub(r"[\r\n\t]", lambda each: f"&#{ord(each[0])};", found[2]), text)
+
+
 def _parsed(text: str, above: int) -> Element:
     from defusedxml import DefusedXmlException
-    from defusedxml.ElementTree import ParseError, fromstring
+    from defusedxml.ElementTree import DefusedXMLParser, ParseError
 
+    builder = TreeBuilder()
+    parser = DefusedXMLParser(target=builder, forbid_dtd=True)
+    parser.parser.StartCdataSectionHandler = lambda: builder.start(_SECTION, {})
+    parser.parser.EndCdataSectionHandler = lambda: builder.end(_SECTION)
     try:
-        root: Element = fromstring(text, forbid_dtd=True)
+        parser.feed(text)
+        root: Element = parser.close()
     except DefusedXmlException:
         raise BadFile("it has a DTD or entities, which no file of the original has", "remove them") from None
     except ParseError as error:
@@ -118,11 +150,18 @@ def words_in(element: Element) -> str:
     return " ".join("".join(element.itertext()).split())
 
 
-def value_in(element: Element) -> str | None:
-    """The value of an element. If a formatter has put line breaks around it, remove them. None if the value is empty."""
+def value_in(element: Element, what: str) -> str | None:
+    """The value of an element, or None if it is empty. If a formatter has put line breaks around a single line or a CDATA section,
+    remove them. Raises BadFile, which calls the element `what`.
+    """
+    if any(child.tag != _SECTION for child in element):
+        raise BadFile(f"the value of {what} has XML elements", "put the value between <![CDATA[ and ]]>")
+    outside = "".join([element.text or "", *(child.tail or "" for child in element)])
+    if len(element) and not outside.strip(_SPACES):
+        return "".join(child.text or "" for child in element) or None
     text = "".join(element.itertext())
-    bare = text.strip()
+    bare = text.strip(_SPACES)
     if not bare:
         return None
-    before, after = text[: len(text) - len(text.lstrip())], text[len(text.rstrip()) :]
-    return bare if "\n" in before and "\n" in after else text
+    before, _, after = text.partition(bare)
+    return bare if "\n" in before and "\n" in after and "\n" not in bare else text

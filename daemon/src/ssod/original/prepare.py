@@ -22,6 +22,7 @@ class Choices:
     renamed: Mapping[str, str] = field(default_factory=dict)
     without: frozenset[str] = frozenset()
     opened: frozenset[str] = frozenset()
+    accept_placeholders: bool = False
 
 
 @dataclass

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ssod.core.text import encoding_of
 from ssod.original import exports, manage, running, settings, spreadsheet
 from ssod.original.found import BadFile, Found
-from ssod.original.markup import document_in, tag_of, text_in
+from ssod.original.markup import document_in, tag_of, text_in, with_line_breaks_kept
 
 _WORKBOOKS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
 
@@ -17,16 +18,13 @@ def read(content: bytes, password: Callable[[], str], *, encoding: str | None = 
     """
     if content.startswith(_WORKBOOKS):
         raise BadFile("it is a workbook", 'save it as "XML Spreadsheet 2003"')
-    text = text_in(content, encoding)
+    text = text_in(decrypted(content, password) or content, encoding)
     if not text.strip():
         raise BadFile("it is empty")
     if text.lstrip().startswith("{"):
         return running.read(text)
     if "<" not in text:
-        line = text.strip("\ufeff \r\n\t").encode("ascii", "replace")
-        if not exports.is_encrypted(line):
-            raise _unknown()
-        text = exports.decrypted(line, password())
+        raise _unknown()
     if exports.ROOT.search(text[:4000]):
         return exports.read(text)
     root = document_in(text)
@@ -34,13 +32,20 @@ def read(content: bytes, password: Callable[[], str], *, encoding: str | None = 
         case "settings":
             return settings.read(root)
         case "ssoappconfig":
-            return settings.read_app_config(root)
+            return settings.read_app_config(document_in(with_line_breaks_kept(text)))
         case "workbook":
             return spreadsheet.read(root, environment)
     documents = manage.documents_in(root)
     if not documents:
         raise _unknown()
     return manage.read(documents)
+
+
+def decrypted(content: bytes, password: Callable[[], str]) -> bytes | None:
+    """Decrypt an export of the snap-in. None if the content is something else. Raises BadFile."""
+    encoding, mark = encoding_of(content[:4])
+    line = content[mark:].decode(encoding, "replace").strip("\ufeff \r\n\t").encode("ascii", "replace")
+    return exports.decrypted(line, password()).encode() if exports.is_encrypted(line) else None
 
 
 def _unknown() -> BadFile:

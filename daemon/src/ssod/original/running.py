@@ -53,7 +53,9 @@ def _application(each: _Application) -> Application:
                 (application,) = settings.read(document_in(values[_BTDF[1]])).applications
             except BadFile as refusal:
                 raise BadFile(f"{each.name}: {refusal.what}", refusal.next_step) from None
-            return replace(application, name=each.name)
+            others = {name: values for name, values in each.configurations.items() if name != identifier}
+            more = _undeclared({setting.label for setting in application.settings}, others.values())
+            return replace(application, name=each.name, settings=(*application.settings, *more), configurations=others)
     fields = [Setting(field.label, ordinal, field.masked) for ordinal, field in enumerate(each.fields)]
     declared = {field.label for field in each.fields}
     return Application(

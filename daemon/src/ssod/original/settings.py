@@ -25,7 +25,7 @@ def read(root: Element) -> Found:
         name = attributes_of(each).get("name", "").strip()
         if not name:
             raise BadFile(f"property {number} has no name")
-        properties.append((name, value_in(each)))
+        properties.append((name, value_in(each, f"property {name}")))
     return Found(KIND, (application_of(properties),))
 
 

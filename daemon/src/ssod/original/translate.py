@@ -124,8 +124,12 @@ def translated(
     if kind == "config_store":
         values = {names[each.label]: each.value for each in settings if each.value is not None}
         configs = {USUAL: values} if values else {}
+        named = names_of(application.configurations)
         for identifier, given in application.configurations.items():
-            configs[name_of(identifier) or USUAL] = {names[label]: value for label, value in given.items()}
+            config = configs.setdefault(named[identifier] if name_of(identifier) else USUAL, {})
+            for label, value in given.items():
+                if config.setdefault(names[label], value) != value:
+                    problems.append(f"{name}: {label} has two different values: remove one of them")
     elif _has_values(application):
         notes.append("its values are left out: credentials belong to a person, so give them with `ssoctl mapping put`")
     may_use = present.users if present and users is None else users

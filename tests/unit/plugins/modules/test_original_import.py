@@ -59,3 +59,8 @@ def test_check_mode_runs_ssoctl_with_dry_run(run: t.Callable[..., Outcome], tmp_
 def test_error_of_ssoctl_is_returned_unchanged(run: t.Callable[..., Outcome]) -> None:
     refused = run()
     assert (refused.failed, refused["msg"]) == (True, "ssoctl: no")
+
+
+def test_placeholders_are_accepted_on_request(run: t.Callable[..., Outcome], tmp_path: pathlib.Path) -> None:
+    run(DONE, accept_placeholders=True)
+    assert "--accept-placeholders" in (tmp_path / "asked").read_text().split()
