@@ -16,6 +16,8 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
+END_OF_SSH_KEY = "-----END OPENSSH PRIVATE KEY-----"
+
 
 def texts(option: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
     """The values as text. Only strings and whole numbers are allowed, because YAML may have changed others."""
@@ -34,4 +36,7 @@ def sealed_or_texts(module: SsoModule, option: str) -> Fields:
         return {"ciphertexts": texts("ciphertexts", module.params["ciphertexts"])}
     if module.params[option] is None:
         return {}
-    return {option: texts(option, module.take_values(option))}
+    values = texts(option, module.take_values(option))
+    for name in sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
+        module.warn(f"{name} is an SSH key without its last line end, which OpenSSH cannot load: give the lookup file rstrip=false")
+    return {option: values}

@@ -37,6 +37,8 @@ options:
   properties:
     description:
       - The fields and their values. Values are text or whole numbers.
+      - Put numbers in quotes, because YAML reads C(0123) as 83. Read a file with C(rstrip=false), or the lookup removes its last line end.
+        Encode a binary file with base64.
       - Give the whole configuration. A field that you leave out is removed.
       - With O(state=present), you need this option or O(ciphertexts).
     type: dict
@@ -64,6 +66,13 @@ EXAMPLES = r"""
     properties:
       host: gateway.example.com
       password: "{{ vault_gateway_password }}"
+
+- name: The payroll application has its SSH key, byte for byte
+  holdfast.sso.application_config:
+    application: payroll
+    name: sftp
+    properties:
+      key: "{{ lookup('ansible.builtin.file', 'id_ed25519', rstrip=false) }}"
 
 - name: The old configuration is deleted
   holdfast.sso.application_config:

@@ -52,6 +52,8 @@ options:
   credentials:
     description:
       - The credentials of the account, by the application's fields. Values are text or whole numbers.
+      - Put numbers in quotes, because YAML reads C(0123) as 83. Read a file with C(rstrip=false), or the lookup removes its last line end.
+        Encode a binary file with base64.
       - Give all credentials. A credential that you leave out is removed.
       - The first credentials of a mapping also enable the mapping.
     type: dict

@@ -12,6 +12,8 @@ from ssoctl_harness import KEY, Ssoctl
 from test_ssoctl_applications import APPLICATION
 from test_ssoctl_terminal import at_a_terminal
 
+from ssod.core.limits import FIELD_CHARACTERS
+
 CANARY = "canary-5f1d-secret"
 PATH = "/v1/applications/billing/config/db"
 HIDDEN = {
@@ -190,6 +192,89 @@ def test_ask_reads_one_masked_field_from_standard_input(filled: FakeSsod, ssoctl
     assert finished.code == 0, finished.err
     assert filled.requests[-1].body == {"properties": {"host": "h", "password": CANARY}, "if_version": 3}
     assert CANARY not in finished.out + finished.err
+
+
+PUT = ("config", "put", "billing", "db")
+SEVERAL_LINES = ["a\nb\n", "a\r\nb\r\n", "a\rb\r", "a\nb", "\ufeffa\nb\n", " a\n\n\tø \n\n", "a\n\n"]
+
+
+@pytest.mark.parametrize(
+    ("piped", "stored"),
+    [
+        *((each.encode(), each) for each in SEVERAL_LINES),
+        (b"\n", ""),
+        (b" a \n", " a "),
+        ("ø\r\n".encode("utf-16"), "ø"),
+        ("ø\r\n".encode("utf-8-sig"), "ø"),
+    ],
+)
+def test_ask_changes_only_a_single_line(filled: FakeSsod, ssoctl: Ssoctl, piped: bytes, stored: str) -> None:
+    assert ssoctl(*PUT, "--ask", "password", stdin=piped).code == 0
+    assert filled.requests[-1].body["properties"]["password"] == stored
+
+
+@pytest.mark.parametrize("value", [*SEVERAL_LINES, "a\n", "\ufeffa", ""])
+def test_file_is_stored_byte_for_byte(filled: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, value: str) -> None:
+    (tmp_path / "a=b").write_bytes(value.encode())
+    assert ssoctl(*PUT, "--file", f"password={tmp_path}/a=b", "--file", "key=-", stdin=value.encode()).code == 0
+    assert filled.requests[-1].body == {"properties": {"host": "h", "password": value, "key": value}, "if_version": 3}
+
+
+@pytest.mark.parametrize(("value", "warned"), [(b"a\n", True), (b"a\n\n", True), (b"a\nb\n", False)])
+def test_file_warns_of_a_line_end_after_a_single_line(filled: FakeSsod, ssoctl: Ssoctl, value: bytes, warned: bool) -> None:
+    assert ("line end around it" in ssoctl(*PUT, "--file", "password=-", stdin=value).err) is warned
+
+
+@pytest.mark.parametrize("option", [("--ask", "password"), ("--file", "password=-")])
+@pytest.mark.parametrize(
+    ("content", "words"),
+    [
+        (b"a\0bc", "base64"),
+        (b"0\x82\x04" + CANARY.encode(), "base64"),
+        (f"a\n{CANARY}\n".encode("utf-16"), "UTF-16"),
+        (b"$ANSIBLE_VAULT;1.1;AES256\n3031\n", "decrypt it first"),
+        (b"x" * (FIELD_CHARACTERS + 1), "1,048,576 at most"),
+    ],
+    ids=["NUL", "binary", "UTF-16", "encrypted", "long"],
+)
+def test_value_that_cannot_be_stored_as_it_is_is_refused(
+    filled: FakeSsod, ssoctl: Ssoctl, option: tuple[str, str], content: bytes, words: str
+) -> None:
+    finished = ssoctl(*PUT, *option, stdin=content)
+    assert (finished.code, filled.requests) == (2, [])
+    assert words in finished.err
+    assert CANARY not in finished.err
+
+
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        (["--ask", "password"], "standard input is empty"),
+        (["--file", "password"], "FIELD=PATH"),
+        (["--file", "password=/no/such/file"], "No such file"),
+        (["--file", "host=a", "--set", "host=b"], "name host"),
+        (["--file", "host=-", "--ask", "password"], "only one of"),
+        (["--file", "host=-", "-"], "only one of"),
+    ],
+)
+def test_unclear_source_of_a_value_is_refused(filled: FakeSsod, ssoctl: Ssoctl, options: list[str], words: str) -> None:
+    finished = ssoctl(*PUT, *options)
+    assert (finished.code, filled.requests) == (2, [])
+    assert words in finished.err
+
+
+def test_ask_reads_a_line_at_a_terminal_without_echo(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+    code, screen = at_a_terminal(ssoctl, [*PUT, "--ask", "password"], [("password: ", f"ø {CANARY}\n")])
+    assert (code, filled.requests[-1].body["properties"]["password"]) == (0, f"ø {CANARY}")
+    assert CANARY not in screen
+
+
+@pytest.mark.parametrize("pasted", [f"a\n{CANARY}\n", f"a\n{CANARY}", "x" * 5000 + "\n"], ids=["lines", "no line end", "long"])
+def test_ask_refuses_what_a_terminal_would_cut(filled: FakeSsod, ssoctl: Ssoctl, pasted: str) -> None:
+    code, screen = at_a_terminal(ssoctl, [*PUT, "--ask", "password"], [("password: ", pasted)])
+    assert (code, filled.requests) == (2, [])
+    assert "--file password=PATH" in screen
+    assert CANARY not in screen
 
 
 class WithALog(Ssoctl):

@@ -23,6 +23,7 @@ from test_ssoctl_terminal import at_a_terminal
 from ssod.cli import mapping_files, mapping_load
 from ssod.cli.mapping_files import Format, entries
 from ssod.cli.mapping_tables import BadLine
+from ssod.core.limits import FIELD_CHARACTERS
 
 CANARY = "canary-c0de-secret"
 LOAD = "POST /v1/applications/app/mappings/load"
@@ -475,3 +476,29 @@ def test_load_shows_a_progress_bar_in_a_terminal(store: Store, ssoctl: Ssoctl, t
     os.close(ours)
     assert done.returncode == 0
     assert b"2,500 mappings, " in shown and b"100%" in shown and CANARY.encode() not in shown
+
+
+def test_csv_cell_can_be_as_long_as_a_value() -> None:
+    table = "principal,external_id,key\nuser:a,A,{}\n"
+    assert read(table.format("x" * FIELD_CHARACTERS), Format.CSV)[0][1]["credentials"] == {"key": "x" * FIELD_CHARACTERS}
+    with pytest.raises(BadLine, match="more than 1,048,576 characters") as refused:
+        read(table.format("x" * (FIELD_CHARACTERS + 1)), Format.CSV)
+    assert refused.value.line == 2
+
+
+def test_quoted_cell_keeps_its_end_in_an_aligned_column() -> None:
+    table = 'principal,external_id,key  \nuser:a,A,"a\r\n""b""\r\n"\nuser:b,B,"b "\nuser:c,C,b \n'
+    assert [each["credentials"] for _, each in read(table, Format.CSV)] == [{"key": 'a\r\n"b"\r\n'}, {"key": "b "}, {"key": "b"}]
+
+
+@pytest.mark.parametrize("value", ["a \x85 b", "a \u2028 b", "a\x7f\x9fb"])
+def test_json_keeps_characters_that_yaml_would_change(value: str) -> None:
+    mapping = {"principal": "user:a", "external_id": "A", "credentials": {"key": value}}
+    assert read(json.dumps([mapping], ensure_ascii=False), Format.JSON) == [(1, mapping)]
+
+
+@pytest.mark.parametrize(("value", "words"), [("!", "with !"), ("! a", "with !"), ("'a\x85b'", "0085"), ("'a\u2028 b'", "2028")])
+def test_value_that_yaml_would_change_is_refused(value: str, words: str) -> None:
+    with pytest.raises(BadLine, match=words) as refused:
+        read(f"- principal: user:a\n  external_id: A\n  credentials:\n    key: {value}\n", Format.YAML)
+    assert refused.value.line == 4

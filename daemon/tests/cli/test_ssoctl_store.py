@@ -324,3 +324,11 @@ def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
         tracemalloc.stop()
     assert sizes == [500] * 10
     assert peak < file.stat().st_size / 2
+
+
+@pytest.mark.parametrize("text", ["*secret", "format: *secret", "roles: [{role: ! secret}]"])
+def test_import_advises_quotes_for_text_that_yaml_takes_for_markup(ssoctl: Ssoctl, text: str) -> None:
+    finished = ssoctl("import", "-", stdin=text.encode())
+    assert finished.code == 2
+    assert "in quotes" in finished.err
+    assert "secret" not in finished.err

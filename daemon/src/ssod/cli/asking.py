@@ -2,12 +2,20 @@
 
 from __future__ import annotations
 
+import os
+import select
 import sys
+import termios
+import tty
 from getpass import getpass
 
 from ssod.cli.errors import Refused, UsageRefused
 from ssod.cli.output import one_line
-from ssod.core.text import NotText, text_of
+
+# A terminal drops what is typed after this many bytes of a line.
+LONGEST_LINE = 4095
+# Input that follows a line within this time was pasted together with it (seconds).
+PASTE_PAUSE = 0.05
 
 
 def somebody_is_there() -> bool:
@@ -51,14 +59,40 @@ def confirm_loss(what: str) -> None:
             raise Refused(f"nothing was changed: you did not agree to {what}")
 
 
-def ask_value(field: str) -> str:
-    """Read one value: from the terminal without echo, or from all of standard input without its last line end."""
-    if somebody_is_there():
-        return _ask(f"{field}: ")
+def ask_value(prompt: str, otherwise: str) -> str:
+    """Read one line from the terminal without echo. Refuse a value that the terminal would cut, and advise `otherwise`."""
+    terminal = sys.stdin.fileno()
+    before = termios.tcgetattr(terminal)
+    silent = list(before)
+    silent[tty.LFLAG] &= ~termios.ECHO
     try:
-        return text_of(sys.stdin.buffer.read()).removesuffix("\n")
-    except NotText as error:
-        raise UsageRefused(f"the value of {field} cannot be used, and nothing was changed: {error}") from None
+        termios.tcsetattr(terminal, termios.TCSAFLUSH, silent)
+        _prompt(prompt)
+        line = os.read(terminal, LONGEST_LINE + 1)
+        # Read the rest of a pasted text too. Otherwise, the shell would run it.
+        tty.setcbreak(terminal, termios.TCSANOW)
+        rest = b""
+        while select.select([terminal], [], [], PASTE_PAUSE)[0] and (more := os.read(terminal, LONGEST_LINE)):
+            rest += more
+    finally:
+        termios.tcsetattr(terminal, termios.TCSAFLUSH, before)
+        _prompt("\n")
+    if not line.endswith(b"\n"):
+        raise UsageRefused("the terminal was closed before an answer came; nothing was done")
+    if rest.strip() or len(line) > LONGEST_LINE:
+        raise UsageRefused(f"a terminal takes one line of less than {LONGEST_LINE} bytes; nothing was changed", next_step=otherwise)
+    try:
+        return line[:-1].decode()
+    except UnicodeDecodeError:
+        raise UsageRefused("the terminal does not send UTF-8; nothing was changed", next_step=otherwise) from None
+
+
+def _prompt(text: str) -> None:
+    try:
+        with open("/dev/tty", "w", encoding="utf-8", errors="replace") as screen:
+            screen.write(text)
+    except OSError:
+        print(text, end="", file=sys.stderr, flush=True)
 
 
 def ask_new_passphrase() -> str:

@@ -4,12 +4,13 @@ taken from the command line.
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from ssod.cli.asking import ask_value, confirm, confirm_loss, somebody_watches
+from ssod.cli.asking import ask_value, confirm, confirm_loss, somebody_is_there, somebody_watches
 from ssod.cli.client import Client, path_of
 from ssod.cli.documents import Application
 from ssod.cli.errors import ProblemAnswer, UsageRefused
@@ -20,6 +21,7 @@ from ssod.cli.json_input import read_object
 from ssod.cli.output import say, show, show_document, warn
 from ssod.cli.session import AsJson, DryRun, IfVersion, Yes, session_of
 from ssod.cli.tables import config_table, configs_table
+from ssod.cli.values import file_value, piped_value
 from ssod.cli.watch import watch
 from ssod.wire.answer import Deleted
 from ssod.wire.data import Config, Configs, ConfigWritten
@@ -90,8 +92,17 @@ def put(
         typer.Option(
             "--ask",
             metavar="FIELD",
-            help="Set one property, masked or not. You type its value without an echo, or it is read from standard input. "
-            "The others keep their values, or get those in FILE.",
+            help="Set one property, masked or not. You type its value without an echo, or it is read from standard input: "
+            "one line without its line end, or several lines byte for byte. The others keep their values, or get those in FILE.",
+        ),
+    ] = None,
+    files: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--file",
+            metavar="FIELD=PATH",
+            help="Set one property, masked or not, to the content of a text file, byte for byte; `-` for standard input. "
+            "Can be repeated. The others keep their values, or get those in FILE.",
         ),
     ] = None,
     if_version: IfVersion = None,
@@ -99,17 +110,22 @@ def put(
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
-    """Replace a configuration with FILE, or change some of its fields with --set and --ask. Fields that are not in FILE are
-    removed.
+    """Replace a configuration with FILE, or change some of its fields with --set, --ask and --file. Fields that are not in FILE
+    are removed.
     """
     client = session_of(context).client
-    changed = _assigned(assignments or [])
-    if file is None and not changed and ask is None:
-        raise UsageRefused("nothing to put", next_step="name a FILE, `-` for standard input, --set FIELD=VALUE or --ask FIELD")
+    changed = _assigned("--set", "FIELD=VALUE", assignments or [])
+    paths = {field: Path(os.path.expanduser(path)) for field, path in _assigned("--file", "FIELD=PATH", files or []).items()}
+    if file is None and not changed and not paths and ask is None:
+        raise UsageRefused(
+            "nothing to put", next_step="name a FILE, `-` for standard input, --set FIELD=VALUE, --ask FIELD or --file FIELD=PATH"
+        )
+    _refuse_overlap(changed, ask, paths, file)
     if changed:
         _refuse_masked(client, application, name, changed)
+    changed |= {field: file_value(field, path) for field, path in paths.items()}
     if ask is not None:
-        changed[ask] = _asked(ask, changed, file)
+        changed[ask] = ask_value(f"{ask}: ", f"use --file {ask}=PATH") if somebody_is_there() else piped_value(ask)
     if file is not None:
         properties = _texts(read_object(file, "the configuration"))
     else:
@@ -170,25 +186,29 @@ def _act(application: str, name: str, done: str) -> Act:
     return Act(f"configuration {application}/{name} was {done}", f"ssoctl config get {application} {name}")
 
 
-def _assigned(assignments: list[str]) -> dict[str, str]:
+def _assigned(option: str, form: str, assignments: list[str]) -> dict[str, str]:
     found: dict[str, str] = {}
     for assignment in assignments:
         field, equals, value = assignment.partition("=")
         # Do not quote the argument in the error: it may be a secret in the wrong place.
         if not equals or not field:
-            raise UsageRefused("a --set is not of the form FIELD=VALUE; nothing was changed")
+            raise UsageRefused(f"a {option} is not of the form {form}; nothing was changed")
         if field in found:
-            raise UsageRefused(f"--set names {field} twice; nothing was changed")
+            raise UsageRefused(f"{option} names {field} twice; nothing was changed")
         found[field] = value
     return found
 
 
-def _asked(field: str, changed: dict[str, str], file: Path | None) -> str:
-    if field in changed:
-        raise UsageRefused(f"--ask and --set both name {field}; nothing was changed", next_step="give one of them")
-    if file == STANDARD_INPUT:
-        raise UsageRefused("--ask and FILE both read standard input; nothing was changed", next_step="name a file")
-    return ask_value(field)
+def _refuse_overlap(changed: dict[str, str], ask: str | None, paths: dict[str, Path], file: Path | None) -> None:
+    fields = [*changed, *paths, *([] if ask is None else [ask])]
+    if twice := sorted({field for field in fields if fields.count(field) > 1}):
+        raise UsageRefused(
+            f"two of --set, --ask and --file name {', '.join(twice)}; nothing was changed", next_step="give one of them"
+        )
+    if [file, *paths.values()].count(STANDARD_INPUT) + (ask is not None) > 1:
+        raise UsageRefused(
+            "only one of FILE, --ask and --file can read standard input; nothing was changed", next_step="name a file"
+        )
 
 
 def _refuse_masked(client: Client, application: str, name: str, changed: dict[str, str]) -> None:

@@ -31,11 +31,15 @@ _ESCAPES = re.compile(
     r"\\u(d[89ab][0-9a-f]{2})\\u(d[c-f][0-9a-f]{2})|(\\(?:u[0-9a-f]{0,4}(?:\\(?:u[0-9a-f]{0,3})?)?)?\Z)|\\.",
     re.DOTALL | re.IGNORECASE,
 )
-
+# Characters that JSON allows in a text, but that YAML refuses or takes for a line break.
+_NOT_IN_YAML = re.compile("[\x7f-\x9f\u2028\u2029\ufffe\uffff]")
+# YAML takes these characters for line breaks. It replaces the first one, and drops spaces around the others.
+_ODD_BREAK = re.compile("\x85|[ \t][\u2028\u2029]|[\u2028\u2029][ \t]")
 
 # A comment that may be a part of the value, as in `password: abc #1`. Real comments have a space after the #, or are the mark
 # `#gitleaks:allow`, which a scanner for secrets reads.
 CUT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
+BARE_TAG = "begins with !, which YAML does not take for text: put it in quotes"
 # What libyaml says about unquoted or badly quoted values, and the fix.
 _FIXES = {
     "found unknown escape character": r"; in double quotes, write \\ for a backslash",
@@ -85,7 +89,7 @@ class JsonAsYaml:
             text, self._rest = self._rest + new, ""
             text = _ESCAPES.sub(self._in_yaml if new else lambda found: found[0], text)
             if text or not new:
-                return text
+                return _NOT_IN_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
     def _in_yaml(self, found: re.Match[str]) -> str:
         if found[3]:
@@ -104,11 +108,19 @@ class Lines:
         self.is_json = isinstance(text, JsonAsYaml)
         self._kept: deque[str] = deque()  # one long text would be copied at each read
         self._start = self._place = 0
+        self._line = 1
 
     def read(self, size: int, /) -> str:
         new = self._text.read(size)
         if isinstance(self._text, io.TextIOWrapper):
             new += self._text.readline(MOST_READ)
+        if found := _ODD_BREAK.search(new):
+            code = format(ord(found[0].strip(" \t")), "04X")
+            raise BadLine(
+                self._line + new.count("\n", 0, found.start()),
+                f"it has the character U+{code}, which YAML takes for a line break: remove it, or write \\u{code} in double quotes",
+            )
+        self._line += new.count("\n")
         while self._kept and self._start + len(self._kept[0]) <= self._place:
             self._start += len(self._kept.popleft())
         self._kept.append(new)
@@ -215,6 +227,8 @@ class _YamlList:
             raise BadLine(_line(event), f"{what} is no plain value: put text that begins with *, [ or {{ in quotes")
         if event.anchor:
             raise BadLine(_line(event), f"{what} begins with &, which YAML does not take for text: put it in quotes")
+        if event.tag == "!" and not event.style:
+            raise BadLine(_line(event), f"{what} {BARE_TAG}")
         tag = self._tag(event)
         if tag in ANSIBLE_TAGS:
             raise BadLine(_line(event), f"{what} has {tag}, which only Ansible reads: write the plain text without it")

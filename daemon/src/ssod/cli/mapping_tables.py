@@ -6,10 +6,11 @@ import csv
 import io
 import re
 from collections import Counter
-from collections.abc import Callable, Collection, Generator, Iterator
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, BinaryIO, NamedTuple, cast
 
+from ssod.core.limits import FIELD_CHARACTERS
 from ssod.core.text import ENCRYPTED, damage_to, encoding_of
 
 COLUMNS = ("principal", "external_id", "position")
@@ -87,6 +88,7 @@ def rows(text: io.TextIOWrapper, fields: Fields) -> Generator[Entry, None, None]
     """
     above, line = 0, 1
     reader = None
+    csv.field_size_limit(FIELD_CHARACTERS)
     try:
         above, separator, cells = _heading_in(text)
         heading = _names_of(cells, fields, above)
@@ -94,21 +96,39 @@ def rows(text: io.TextIOWrapper, fields: Fields) -> Generator[Entry, None, None]
         spaced = all(cell.startswith(" ") for cell in cells[1:] if cell)
         # People align columns with spaces. So remove spaces at the end of the values if the column's heading ends with spaces too.
         padded = [number for number, cell in enumerate(cells) if cell != cell.rstrip()]
-        reader = csv.reader(text, delimiter=separator, strict=True, skipinitialspace=spaced)
+        written: list[str] = []
+        reader = csv.reader(_noting(text, written), delimiter=separator, strict=True, skipinitialspace=spaced)
         line = above + 1
         for row in reader:
             for number in padded:
-                row[number : number + 1] = [cell.rstrip() for cell in row[number : number + 1]]
+                row[number : number + 1] = [_unpadded(cell, written) for cell in row[number : number + 1]]
+            written.clear()
             if any(cell.strip() for cell in row):
                 yield Entry(line, _of_row(heading, row, line))
             line = above + reader.line_num + 1
     except csv.Error as error:
+        if "field limit" in str(error):
+            raise BadLine(
+                line, f"a cell has more than {FIELD_CHARACTERS:,} characters, which is the limit, or its closing quote is missing"
+            ) from None
         raise BadLine(line, f"it is not CSV ({error})") from None
     except UnicodeDecodeError as error:
         at = above + (reader.line_num if reader else 0) + 1 + error.object.count(b"\n", 0, error.start)
         raise BadLine(
             at, f'it is not text in {error.encoding.upper()}: save the file as "CSV UTF-8", or say --encoding, such as cp1252'
         ) from None
+
+
+def _noting(lines: Iterable[str], written: list[str]) -> Iterator[str]:
+    for line in lines:
+        written.append(line)
+        yield line
+
+
+def _unpadded(cell: str, written: list[str]) -> str:
+    """The cell without the spaces that align it. In quotes, they belong to the value. `written` are the lines of its row."""
+    quoted = '"' + cell.replace('"', '""') + '"'
+    return cell if quoted in "".join(written) else cell.rstrip()
 
 
 def _heading_in(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:

@@ -4,13 +4,12 @@ command line, and are never shown.
 
 from __future__ import annotations
 
-from getpass import getpass
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from ssod.cli.asking import confirm, confirm_loss, somebody_is_there, somebody_watches
+from ssod.cli.asking import ask_value, confirm, confirm_loss, somebody_is_there, somebody_watches
 from ssod.cli.client import Client, path_of
 from ssod.cli.documents import Application
 from ssod.cli.errors import ProblemAnswer, UsageRefused
@@ -273,8 +272,7 @@ def _asked(client: Client, application: str) -> dict[str, str]:
     if not somebody_is_there():
         raise UsageRefused("standard input is not a terminal, so nobody can be asked", next_step="give --credentials FILE")
     fields = client.read(path_of("applications", application), Application).document.fields
-    try:
-        answers = {field.name: getpass(f"{field.label or field.name} (nothing: not set): ") for field in fields}
-    except EOFError:
-        raise UsageRefused("the terminal was closed before an answer came; nothing was done") from None
+    answers = {
+        field.name: ask_value(f"{field.label or field.name} (nothing: not set): ", "give --credentials FILE") for field in fields
+    }
     return {name: value for name, value in answers.items() if value}

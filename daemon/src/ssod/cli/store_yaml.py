@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Protocol
 
 import msgspec
 
-from ssod.cli.mapping_files import CUT, FLOAT_TAG, NULL_TAG, NUMBER_TAG, TEXT_TAG, JsonAsYaml, Lines
+from ssod.cli.mapping_files import BARE_TAG, CUT, FLOAT_TAG, NULL_TAG, NUMBER_TAG, TEXT_TAG, JsonAsYaml, Lines
 from ssod.cli.mapping_tables import BadLine, as_text
 from ssod.core.limits import SEALED_BODY_BYTES, size_text
 from ssod.core.text import damage_to, has_curly_quotes, has_lost_backslash
@@ -113,6 +113,8 @@ class _Document:
             return
         event = self._next()
         if not isinstance(event, yaml.MappingStartEvent):
+            if isinstance(event, yaml.AliasEvent):
+                raise _unknown_alias(event)
             if event.tag not in PLAIN:
                 raise _no_json(event)
             # If sections are expected, or the file is empty, the caller reports what is missing.
@@ -178,7 +180,7 @@ class _Document:
 
     def _repeated(self, event: Event) -> Any:
         if event.anchor not in self._anchors:
-            raise BadLine(_line(event), "it is not YAML: an alias (*) repeats what does not stand before it")
+            raise _unknown_alias(event)
         value, size = self._anchors[event.anchor]
         self._unused.pop(event.anchor, None)
         self._grow(size, event)
@@ -210,6 +212,8 @@ class _Document:
 
     def _why_changed(self, event: Any) -> str | None:
         """Why the text that YAML has read probably differs from what the author meant. None if there is no sign of that."""
+        if event.tag == "!" and not event.style:
+            return BARE_TAG
         if event.implicit[0] and self._lines.go_on(event.end_mark.index, CUT):
             return "ends before a #, which begins a comment in YAML: put it in quotes"
         if event.implicit[0] and has_curly_quotes(event.value):
@@ -242,6 +246,10 @@ class _Document:
         except (ValueError, LookupError, OverflowError):  # `!!int x`, or a number with a hundred digits
             raise _no_json(event) from None
         return value
+
+
+def _unknown_alias(event: Event) -> BadLine:
+    return BadLine(_line(event), "it is not YAML: an alias (*) repeats what does not stand before it; put text with * in quotes")
 
 
 def _no_json(event: Event) -> BadLine:

@@ -41,8 +41,8 @@ def is_spaced(value: str) -> bool:
     """Whether a value has a typical copying error: a space at its beginning or end, curly quotes around it, an invisible character,
     or a line end after its only line. If a value has several lines, like a private key, it may end with a line end.
     """
-    is_key = 0 <= value.find("\n") < len(value) - 1
-    text = value.rstrip("\r\n") if is_key else value
+    lines = value.rstrip("\r\n")
+    text = lines if "\n" in lines else value
     return tidy_account(text) != text or has_unseen(text) or has_curly_quotes(text)
 
 

@@ -180,3 +180,13 @@ def test_info_returns_an_empty_list_for_absent_objects(rig: Rig) -> None:
     """The configuration or the whole application can be absent."""
     assert rig.run("application_config_info", application="payroll", name="none")["configs"] == []
     assert rig.run("application_config_info", application="none")["configs"] == []
+
+
+@pytest.mark.usefixtures("payroll")
+@pytest.mark.parametrize(("end", "warned"), [("\n", False), ("", True)])
+def test_ssh_key_is_stored_as_given_with_a_warning_if_its_line_end_is_lost(rig: Rig, ssod: FakeSsod, end: str, warned: bool) -> None:
+    key = f"first\r\n{CANARY}\n-----END OPENSSH PRIVATE KEY-----{end}"
+    assert rig.run("application_config", **GATEWAY, properties={"password": key}).changed
+    assert ssod.state["configs"]["payroll", "gateway"]["properties"] == {"password": key}
+    assert ("rstrip=false" in rig.printed) is warned
+    assert CANARY not in rig.printed
