@@ -9,12 +9,14 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from hosts import ADMIN, Host, World
+from sqlalchemy import update
 
 from ssod.core.access import Caller
 from ssod.core.advice import CLUSTER
 from ssod.core.silence import AWAY_SECONDS, SILENT_SECONDS
 from ssod.service.page import Page
 from ssod.service.pauses import Pauses
+from ssod.storage import schema as t
 from ssod.storage.records import ServerReport
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -155,6 +157,25 @@ def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
         world.clock.seconds += SILENT_SECONDS + 1
         await s1.membership.observe()
         assert states(page)["m2"] == ("standby", "attached")
+
+    run(story)
+
+
+def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -> None:
+    """Otherwise, a later loss would count from the earlier pause."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        with m1.database.transaction() as connection:
+            connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 30))
+        world.clock.seconds += 1
+        assert states(await looked(s1))["m1"] == ("master", "lost")
+        world.clock.seconds += 1
+        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        assert states(page_of(s1))["m1"] == ("master", "attached")
+        world.network.cut.add("m1")
+        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        assert "not seen for 0 s" in s1.node.sentence()
 
     run(story)
 

@@ -162,9 +162,15 @@ class Node:
     @property
     def since(self) -> Instant:
         """When this server became attached or detached."""
-        holder = self.environment.holder if self.environment is not None else None
-        is_silent = holder is not None and holder.at is not None and not holder.is_live
-        return refusals.since(self.state, self.clock.now(), self.read_at - holder.ago if holder and is_silent else None)
+        holder = self.environment.holder if self.environment is not None and self.misses_confirmation else None
+        silent_since = self.read_at - holder.ago if holder is not None and holder.at is not None else None
+        return refusals.since(self.state, self.clock.now(), silent_since)
+
+    @property
+    def misses_confirmation(self) -> bool:
+        """Whether the database shows that the master does not act. That counts only if the master has not answered since."""
+        has_answered = self.state.last_seen is not None and self.state.last_seen.monotonic >= self.read_at
+        return self.environment is not None and not self.environment.holder.is_live and not has_answered
 
     @property
     def _shown_state(self) -> State:

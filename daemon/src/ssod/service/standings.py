@@ -52,7 +52,7 @@ class Standings:
             return Standing(server.name, position, "lost", f"this server does not reach it: {state.reason}", node.since.utc)
         if server.name == state.master and node.attached and state.last_seen is not None:
             # The connection to a frozen master stays open, so only the database shows that it does not act.
-            if node.environment is not None and not node.environment.holder.is_live and node.read_at > state.last_seen.monotonic:
+            if node.misses_confirmation:
                 return Standing(server.name, position, "lost", "it does not confirm its mastership", state.last_seen.utc)
             return Standing(server.name, position, "attached", "this server is attached to it", state.last_seen.utc)
         return Standing(server.name, position, *self._as_reported(server, environment, read_at), server.last_seen)
