@@ -123,11 +123,11 @@ def test_reload_applies_changed_permissions(lasting: Server) -> None:
     assert lasting.call("GET", "/v1/secret")[0] == 200
     text = lasting.config.read_text()
     lasting.config.write_text(text.replace("sso_administrators = [", 'sso_administrators = ["group:nobody-here"] #'))
-    lasting.send(signal.SIGHUP)
-    wait_for(lambda: lasting.call("GET", "/v1/secret")[0] == 403, "the grant is gone")
+    reload(lasting)
+    assert lasting.call("GET", "/v1/secret")[0] == 403
     lasting.config.write_text(text)
-    lasting.send(signal.SIGHUP)
-    wait_for(lambda: lasting.call("GET", "/v1/secret")[0] == 200, "the grant is back")
+    reload(lasting)
+    assert lasting.call("GET", "/v1/secret")[0] == 200
 
 
 def reload(server: Server) -> str:
