@@ -5,9 +5,10 @@ from __future__ import annotations
 import base64
 import json
 import time
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
 
 from .environment import Environment
 from .hosts import TOOLS
@@ -98,6 +99,15 @@ class Recording:
         return Requests({host: [line for line in _parse(text) if line["asked"] >= self.began] for host, text in texts.items()})
 
 
+class Pause(NamedTuple):
+    """A time in which a host encrypted nothing, in seconds since 1970. `refusals` counts the answers by their problem."""
+
+    host: str
+    began: float
+    ended: float
+    refusals: dict[str, int]
+
+
 class Requests:
     """The lines of the probes by host, and the figures calculated from them."""
 
@@ -123,11 +133,23 @@ class Requests:
         return max(first for first in firsts.values() if first is not None)
 
     def encrypts_again(self, host: str, began: float) -> float:
-        """Seconds from `began` to the end of the longest pause between two successful encryptions. 0 if no pause was longer than PAUSE."""
-        answered = sorted(line["answered"] for line in self.lines[host] if line["op"] == "encrypt" and line["ok"])
-        pauses = [(two - one, two) for one, two in zip([began, *answered], answered, strict=False) if two >= began]
-        longest, end = max(pauses, default=(0.0, began))
-        return end - began if longest > PAUSE else 0.0
+        """Seconds from `began` to the end of the longest pause, or of the last one with a refusal. 0 if there was no pause."""
+        pauses = self.pauses(host, began)
+        longest = max(pauses, key=lambda pause: pause.ended - pause.began, default=None)
+        return max((pause.ended - began for pause in pauses if pause.refusals or pause is longest), default=0.0)
+
+    def pauses(self, host: str, began: float) -> list[Pause]:
+        """Every time without a successful encryption that is longer than PAUSE."""
+        requests = sorted((line for line in self.lines[host] if line["op"] == "encrypt" and line["answered"] >= began), key=lambda line: line["answered"])
+        found, last, refusals = [], began, Counter[str]()
+        for line in requests:
+            if not line["ok"]:
+                refusals[str(line.get("problem"))] += 1
+                continue
+            if line["answered"] - last > PAUSE:
+                found.append(Pause(host, last, line["answered"], dict(refusals)))
+            last, refusals = line["answered"], Counter()
+        return found
 
     def longest_pause(self, host: str, began: float) -> float:
         """The longest time between two consecutive successful encryptions, in seconds."""

@@ -40,9 +40,10 @@ class Report:
             log.warning("slow: %s", self._slow[-1])
             assert not IS_MEASURING, self._slow[-1]
 
-    def add_fault(self, name: str, figures: dict[str, Any]) -> None:
+    def add_fault(self, name: str, figures: dict[str, Any], **details: object) -> None:
+        """`details` are only in the report, because they are too long for the log."""
         log.info("%s: %s", name, figures)
-        self.faults.setdefault(name, []).append(figures)
+        self.faults.setdefault(name, []).append(figures | details)
 
     def write(self) -> None:
         faults = [{"fault": name, "runs": runs} for name, runs in self.faults.items()]

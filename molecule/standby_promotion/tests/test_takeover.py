@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
 from support.environment import Environment
-from support.probes import Probes, Recording, acknowledged_lost
+from support.probes import Pause, Probes, Recording, acknowledged_lost
 from support.report import FAULT_RUNS, IS_MEASURING, Report
 from support.waiting import wait_for
 
 MAY_BECOME_MASTER = ["m1", "m2", "s2"]  # in the order in which they take over
+BACK_SECONDS = 15  # after the loss of the master, no server may refuse to encrypt later than this
 DATABASE_OUTAGE_SECONDS = 60 if IS_MEASURING else 15
 
 Action = Callable[[Probes, str], object]
@@ -74,16 +75,25 @@ def master_and_epoch(env: Environment) -> tuple[str, int]:
     return env.master(), env.server("s1")["epoch"]
 
 
+def describe(env: Environment, pause: Pause, fault_began: float) -> dict[str, Any]:
+    """A pause for the report, with the journal of the host's ssod from the fault to the end of the pause."""
+    journal = env.ssh(pause.host, f"journalctl --unit ssod --quiet --output short-precise --since @{fault_began:.0f} --until @{pause.ended + 1:.0f}")
+    times = {"began_seconds": round(pause.began - fault_began, 2), "ended_seconds": round(pause.ended - fault_began, 2)}
+    return {"host": pause.host, **times, "refusals": pause.refusals, "journal": journal.splitlines()}
+
+
 def assert_nothing_lost(env: Environment, report: Report, name: str, recording: Recording, survivors: list[str], pause: float) -> None:
     requests = recording.read()
     failed, lost = requests.failed("decrypt", survivors), acknowledged_lost(env, requests, survivors[-1])
     longest = max(requests.longest_pause(host, recording.began) for host in survivors)
     again = max(requests.encrypts_again(host, recording.began) for host in survivors)
     figures = {"encrypt_again_seconds": round(again, 2), "longest_pause_seconds": round(longest, 2)}
-    report.add_fault(name, figures | {"failed_decrypts": len(failed), "acknowledged_lost": lost})
+    pauses = [describe(env, each, recording.began) for host in survivors for each in requests.pauses(host, recording.began)]
+    report.add_fault(name, figures | {"failed_decrypts": len(failed), "acknowledged_lost": lost}, pauses=pauses)
     assert failed == []
     assert lost == 0
     report.check_duration(f"{name}: the pause in encryption", longest, pause)
+    report.check_duration(f"{name}: the time until encryption is back for good", again, max(pause, BACK_SECONDS))
 
 
 def test_nobody_takes_over_while_site_restarts_the_master(env: Environment, require_promotion: Callable[[str], None]) -> None:

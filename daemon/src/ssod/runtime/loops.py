@@ -37,6 +37,8 @@ WATCH_LOST = 0.75
 LOOK_PATIENCE = 1.5
 LOOK_PATIENCE_LOST = 0.5
 LOOKS_AT_ONCE = 4
+# While the watcher waits, it checks this often whether the state of this server has changed (seconds).
+WATCH_TICK = 0.5
 # Seconds between two checks whether the cluster lets this server act as the master. Without a cluster, the checks are rare.
 # They still run, because a reload of the configuration may add a cluster.
 MANDATE_PAUSE = 0.25
@@ -211,28 +213,38 @@ class Watcher:
         self._follower = follower
 
     async def once(self) -> None:
-        node = self._membership.node
         self._listener.environment.clear()
         reachable = await self._look()
         self._listener.note_database(reachable=reachable)
         if reachable and not self._listener.hears:
             with suppress(DatabaseUnavailable):  # the next read reports it
                 await self._authority.reload()
+        # Other tasks change the state too. If one makes this server the master, the next read must come in time to confirm that.
+        began = time.monotonic()
         self._follower.retarget()
-        pause = WATCH_DETACHED
+        while (left := began + self._pause() - time.monotonic()) > 0 and not self._listener.environment.is_set():
+            with suppress(TimeoutError):
+                async with asyncio.timeout(min(left, WATCH_TICK)):
+                    await self._listener.environment.wait()
+            self._follower.retarget()
+
+    def _pause(self) -> float:
+        node, pause = self._membership.node, WATCH_DETACHED
         if node.attached:
             pause = WATCH_TOLD if self._listener.hears else WATCH_ATTACHED
         if node.mastership is Mastership.ACTIVE:
             pause = WATCH_AS_MASTER
         if node.state.database_lost is not None:
             pause = WATCH_LOST_AS_MEMBER if node.may_become_master else WATCH_LOST
-        with suppress(TimeoutError):
-            async with asyncio.timeout(min(pause, node.state.refresh_interval)):
-                await self._listener.environment.wait()
+        return min(pause, node.state.refresh_interval)
 
     async def _look(self) -> bool:
         """Read the database, and return whether it has answered. If a read hangs, begin another one, and use the first answer."""
         lost = self._membership.node.state.database_lost is not None
+        # Reads of an earlier call may have ended since. Their results are too old to answer this one.
+        for look in [look for look in self._looks if look.done()]:
+            del self._looks[look]
+            look.result()  # if the read failed with an unexpected exception, raise it here
         while True:
             if len(self._looks) < LOOKS_AT_ONCE:
                 self._looks[asyncio.create_task(self._membership.observe())] = time.monotonic()
