@@ -35,6 +35,11 @@ class FloatingAddress:
                 self._silent.append(one)
             self._others.clear()
 
+    def ignore_new_connections(self) -> None:
+        """Like a firewall that lets only open connections through."""
+        with self._lock:
+            self._target = None
+
     def _serve(self) -> None:
         while not self._stopping.is_set():
             for key, _ in self._selector.select(0.05):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
@@ -16,6 +17,7 @@ from sqlalchemy import Connection, Engine
 from ssod.core.access import Caller, Grants
 from ssod.core.audit import AuditLine, Head, Trouble
 from ssod.core.keyring import Keyring
+from ssod.core.ledger import Ledger
 from ssod.core.secretbytes import SecretBytes
 from ssod.core.state_events import Announce
 from ssod.core.states import Instant, State
@@ -25,32 +27,38 @@ from ssod.seal.copy import SealedCopy
 from ssod.seal.keys import CREDENTIAL, KeyInMemory
 from ssod.service.applications import Applications
 from ssod.service.authority import Authority
+from ssod.service.certificates import Certificates
 from ssod.service.configuration import Configurations
 from ssod.service.credentials import Credentials
 from ssod.service.encryption import Encryption
 from ssod.service.feed import Feed
 from ssod.service.fitness import Fitness
+from ssod.service.ledger import LedgerStore
 from ssod.service.looks import Looks
 from ssod.service.mappings import Mappings
 from ssod.service.mastership import MastershipService
 from ssod.service.membership import Membership
 from ssod.service.node import Node
 from ssod.service.offload import Offload
-from ssod.service.ports import Call, Fetched, Looked, Noticed, PeerFailed, PeerNotMaster, PeerRefused, PeerTooOld
+from ssod.service.ports import Call, Fetched, LedgerRequest, Looked, Noticed, PeerFailed, PeerNotMaster, PeerRefused, PeerTooOld
 from ssod.service.re_encryption import re_encrypt
+from ssod.service.repair import Repair
 from ssod.service.roles import Roles
 from ssod.service.rotation import Rotation
 from ssod.service.sealed_cache import SealedCache
 from ssod.service.sealing import Sealing
 from ssod.service.secret import Secret
+from ssod.service.serving import Serving
 from ssod.service.sso import Sso
 from ssod.service.takeovers import Takeovers
 from ssod.service.tally import Tally
 from ssod.service.tickets import Tickets
 from ssod.storage.applications import ApplicationRepository
+from ssod.storage.certificates import CertificateRepository
 from ssod.storage.engine import connect
 from ssod.storage.mappings import MappingRepository
 from ssod.storage.records import Application, BackupRecord, ServerRecord
+from ssod.storage.repair import RepairRepository
 from ssod.storage.repository import Database, EnvironmentRepository, ServerRepository
 from ssod.storage.rotation import RotationRepository
 from ssod.storage.standing import StandingRepository
@@ -164,12 +172,31 @@ class Network:
             await asyncio.Event().wait()
         if self.answer is not None:
             return self.answer
+        self._refuse_revoked(asking, master.name)
         try:
             epoch, _, document = await self.hosts[master.name].mastership.keyring_for(ADMIN, asking, etag, 0)
         except SsodError as error:
             failed = {NotEnrolled: PeerRefused, NotMaster: PeerNotMaster}.get(type(error), PeerFailed)
             raise failed(f"{master.name} answered {error.status}: {error.detail}") from None
-        return Fetched(epoch, Keyring.from_document(document) if document else None)
+        digest = None if master.name in self.old else self.hosts[master.name].node.ledger.digest
+        return Fetched(epoch, Keyring.from_document(document) if document else None, digest)
+
+    async def ledger(self, asking: str, server: ServerRecord, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
+        if server.name in self.cut | self.silent | self.old or server.name not in self.hosts:
+            raise PeerFailed(f"no answer from {server.name}")
+        host = self.hosts[server.name]
+        self._refuse_revoked(asking, server.name)
+        if asking not in host.membership.enrolled:
+            await host.membership.observe()
+        try:
+            return host.membership.sync.answer(ADMIN, asking, request)
+        except SsodError as error:
+            raise PeerFailed(error.detail) from None
+
+    def _refuse_revoked(self, one: str, other: str) -> None:
+        """Each host's certificate has its name as the key."""
+        if other in self.hosts[one].authority.revoked or one in self.hosts[other].authority.revoked:
+            raise PeerRefused("a certificate is revoked")
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:
         if server.name in self.cut:
@@ -206,6 +233,9 @@ class Line:
     async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
         return await self._network.look(server, selftest=selftest)
 
+    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+        return await self._network.ledger(self._name, server, request)
+
 
 class Host:
     """One server. A `standby` has a sealed copy and may become the master. A plain server has a cache of `cache_max_age`
@@ -223,7 +253,7 @@ class Host:
         self.certificate_problem: str | None = None
         self.host_checks: list[Callable[[], str | None]] = [lambda: self.certificate_problem]
         self.database = SwitchedDatabase(connect(world.url), instance)
-        self.sealed = SealedCopy(world.root / f"{name}.sealed", [KeyInMemory(CREDENTIAL, SecretBytes(bytes(32)), counting(10_000))])
+        self.sealed = world.sealed_copy(name)
         self.offload = Offload()
         state = State(name, 60, since=world.clock.now())
         self.node = Node(
@@ -240,6 +270,7 @@ class Host:
             self.servers,
             Line(world.network, name),
             Sealing(self.node, self.sealed if standby else None, self.offload, self.warnings.append, self.cache),
+            LedgerStore(self.node, world.root / f"{name}.ledger", self.offload, self.warnings.append),
             self.audit,
             self.offload,
             self.warnings.append,
@@ -248,7 +279,10 @@ class Host:
         self.applications = ApplicationRepository(self.database)
         self.standing = StandingRepository(self.database)
         self.authority = Authority(self.standing, self.offload, Grants(frozenset({"group:admins"})))
-        random = counting(len(world.network.hosts) * 1000)
+        self.membership.ledger.changed = lambda: self.authority.remember(self.node.ledger.revoked(world.clock.now().utc))
+        self.authority.revocations_changed = self._note_removal
+        self.membership.ledger.load()
+        random = counting(next(world.starts) * 1000)
         self.encryption = Encryption(
             self.node, self.authority, self.membership, self.audit, random, lambda _operation, _count: None
         )
@@ -276,6 +310,7 @@ class Host:
             self.node,
             self.mastership,
             self.fitness,
+            Serving(self.membership, self.fitness),
             self.pauses,
             self.audit,
             self.offload,
@@ -283,6 +318,12 @@ class Host:
             self.warnings.append,
         )
         self.secret = Secret(self.node, self.membership, self.environment, self.authority, self.audit, self.offload, random)
+        self.repair = Repair(
+            self.membership, self.mastership, RepairRepository(self.database), self.authority, self.audit, self.offload, random
+        )
+        self.certificates = Certificates(
+            self.membership, CertificateRepository(self.database), self.authority, self.audit, self.offload, random
+        )
         rotation = RotationRepository(self.database)
         self.tally = Tally(self.node, rotation, self.offload)
         self.rotation = Rotation(
@@ -317,6 +358,9 @@ class Host:
         self.tickets = Tickets(self.node, redeemed, self.credentials, self.authority, self.audit, self.offload, random)
         world.network.hosts[name] = self
 
+    def _note_removal(self) -> None:
+        self.node.removed = "REMOVED" if self.node.state.server in self.authority.revoked else None
+
     def kept(self) -> Keyring | None:
         """The keyring that is sealed on this host's disk."""
         kept = self.sealed.read()
@@ -337,6 +381,7 @@ class World:
         self.clock = FakeClock()
         self.network = Network()
         self.cache_max_age = 0.0
+        self.starts = itertools.count()
 
     async def servers(self, *names: str) -> list[Host]:
         """Create attached servers. The first one is the master, with a secret that is backed up."""
@@ -357,6 +402,14 @@ class World:
         for host in hosts:
             await host.membership.noticed()
             await host.authority.reload()
+
+    def sealed_copy(self, name: str) -> SealedCopy:
+        return SealedCopy(self.root / f"{name}.sealed", [KeyInMemory(CREDENTIAL, SecretBytes(bytes(32)), counting(10_000))])
+
+    def sealed(self, name: str) -> Keyring | None:
+        """The keyring that is sealed on a server's disk."""
+        kept = self.sealed_copy(name).read()
+        return kept.keyring if kept is not None else None
 
     def host(self, name: str, instance: Instance | None = None) -> Host:
         return Host(

@@ -126,6 +126,15 @@ class Postgres:
         self._as_client("pg_restore", "--single-transaction", f"--dbname={url.partition('@/')[2].partition('?')[0]}", str(file))
         return url
 
+    def put_back(self, name: str, file: Path) -> None:
+        """Restore a dump over a database that is in use, as the runbook database-lost does."""
+        self.execute(f"ALTER DATABASE {name} ALLOW_CONNECTIONS false")
+        self.execute(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'")  # noqa: S608  our own name
+        self.execute(f"ALTER DATABASE {name} RENAME TO restoring")  # under this name, no server can connect
+        self.execute("ALTER DATABASE restoring ALLOW_CONNECTIONS true")
+        self._as_client("pg_restore", "--clean", "--if-exists", "--single-transaction", "--dbname=restoring", str(file))
+        self.execute(f"ALTER DATABASE restoring RENAME TO {name}")
+
     def _as_client(self, program: str, *arguments: str) -> None:
         where = [f"--host={self.directory}", f"--port={self.port}", f"--username={SUPERUSER}"]
         done = subprocess.run([str(self._bin / program), *where, *arguments], capture_output=True, text=True, check=False)

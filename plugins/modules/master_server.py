@@ -27,7 +27,8 @@ extends_documentation_fragment:
 options:
   state:
     description:
-      - V(active) makes this server the master. If it is the master already, nothing changes.
+      - V(active) makes this server the master. It also writes back the rotations and revocations that the database has lost in a restore.
+        If the server is the master already and nothing is lost, nothing changes.
       - V(inactive) steps it down. The environment then has no active master, and its servers can only decrypt.
     type: str
     choices: [active, inactive]
@@ -117,6 +118,8 @@ def plan_mastership(before: Fields, state: str, answer: t.Mapping[str, t.Any]) -
     if not answer["changed"]:
         return Plan(changed=False, predicted=before)
     active = state == "active"
+    if active and before["mastership"] == "active":  # only the database is repaired
+        return Plan(changed=True, predicted=before)
     named: Fields = {
         "state": state,
         "master": before["this_server"] if active else None,

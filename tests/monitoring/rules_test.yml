@@ -131,6 +131,22 @@ tests:
           - {labels: '{alertname="SsoCertificateExpires", server="s1"}', value: 1}
           - {labels: '{alertname="SsoKeyIdsDiffer"}', value: 1}
 
+  - name: a rollback of the database or of a server is reported once for its environment
+    interval: 1m
+    input_series:
+      - {series: 'ssod_database_losses{environment="database",server="m1"}', values: "2x5"}
+      - {series: 'ssod_secrets_missing{environment="database",server="m1"}', values: "0x5"}
+      - {series: 'ssod_database_losses{environment="database",server="s1"}', values: "2x5"}
+      - {series: 'ssod_secrets_missing{environment="database",server="s1"}', values: "0x5"}
+      - {series: 'ssod_database_losses{environment="disk",server="m1"}', values: "0x5"}
+      - {series: 'ssod_secrets_missing{environment="disk",server="m1"}', values: "1x5"}
+      - {series: 'ssod_database_losses{environment="well",server="m1"}', values: "0x5"}
+      - {series: 'ssod_secrets_missing{environment="well",server="m1"}', values: "0x5"}
+    promql_expr_test:
+      - expr: count by (environment) (ALERTS{alertname="SsoRolledBack", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{environment="database"}', value: 1}, {labels: '{environment="disk"}', value: 1}]
+
   - name: a secret is old after a year. time() counts from the start of the test, so the secret was created long before
     interval: 1m
     input_series:

@@ -30,7 +30,7 @@ SsodError
 ├── Absent                     404  the only answer that means that something does not exist
 ├── Unavailable                503  a temporary problem
 │   ├── MasterLost, NoKeyring, NotBackedUp
-│   ├── DatabaseUnavailable, MastershipUnconfirmed
+│   ├── DatabaseUnavailable, DatabaseRolledBack, MastershipUnconfirmed
 │   ├── Busy                        too many large requests at the moment
 │   └── AuditUnavailable
 ├── SchemaRefused                   the database's schema does not fit this version; not an answer of the API
@@ -328,6 +328,10 @@ class NotBackedUp(Unavailable):
 
 class DatabaseUnavailable(Unavailable):
     problem, title = "database-unavailable", "the SSO database cannot be reached"
+
+
+class DatabaseRolledBack(Unavailable):
+    problem, title = "database-rolled-back", "the SSO database has lost a rotation of the master secret"
 
 
 class MastershipUnconfirmed(Unavailable):

@@ -16,6 +16,7 @@ from ssod.core.events import (
     NO_KEYRING,
     NO_STANDBY,
     NOT_BACKED_UP,
+    ROLLED_BACK,
     SECRET_OLD,
     SERVER_DETACHED,
     SERVER_DOWN,
@@ -68,6 +69,7 @@ def test_healthy_environment_has_no_active_events() -> None:
         (KEY_IDS_DIFFER, ""),
         (NO_STANDBY, ""),
         (SECRET_OLD, ""),
+        (ROLLED_BACK, ""),
         (TAKEOVERS_PAUSED, ""),
         (TAKEOVERS_STOPPED, ""),
         (MASTER_REPLACED, "m1"),
@@ -178,3 +180,9 @@ def test_master_ends_the_events_of_a_removed_server() -> None:
     assert ("SsoOfANewerVersion", "gone") not in ended
     assert not ended[CERTIFICATE_EXPIRES, "gone"].holds
     assert (CERTIFICATE_EXPIRES, "s1") not in ended
+
+
+def test_master_reports_a_rollback_with_what_is_lost() -> None:
+    own = OWN._replace(rollback="it has lost a rotation")
+    assert holding(own, SEEN) == {(ROLLED_BACK, "")}
+    assert found(own, SEEN)[ROLLED_BACK, ""].detail == "it has lost a rotation."

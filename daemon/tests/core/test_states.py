@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
+from typing import get_args
 
 import pytest
 from hypothesis import given
@@ -15,6 +16,7 @@ from ssod.core.state_events import (
     DatabaseLost,
     Deactivated,
     EnvironmentRead,
+    EpochRemembered,
     Event,
     MandateWithdrawn,
     MasterAnswered,
@@ -114,6 +116,21 @@ ROWS = [
         replace(FOLLOWER, database_lost="x"),
         EnvironmentRead("m1", 3, LATER),
         {"database_lost": None, "attachment": ATTACHED},
+    ),
+    # the ledger has a higher epoch than the database
+    Row("remembers a later master", START, EpochRemembered("m2", 4), {"master": "m2", "epoch": 4}),
+    Row("remembers the master of its sealed epoch", replace(START, epoch=4), EpochRemembered("m2", 4), {"master": "m2"}),
+    Row("knows better than its ledger", FOLLOWER, EpochRemembered("m0", 2), {"master": "m1", "epoch": 3}),
+    Row("remembers its own epoch", MASTER, EpochRemembered("me", 3), {"mastership": ACTIVE}),
+    *(
+        Row(
+            f"was replaced before a rollback, while {master.mastership}",
+            master,
+            EpochRemembered("m2", 4),
+            {"mastership": PASSIVE, "master": "m2", "epoch": 4},
+            (SteppedDown, ReleaseWaiters),
+        )
+        for master in (MASTER, DOUBTED)
     ),
     # passive, all other events
     Row(
@@ -341,8 +358,7 @@ def test_unlisted_event_raises_an_exception(mastership: Mastership) -> None:
 
 def test_every_event_is_handled_in_every_state() -> None:
     """Every event can occur in every state, so none of them may raise an exception."""
-    events = (EnvironmentRead, DatabaseLost, MasterAnswered, MasterLost, MasterLeft, Activated, Deactivated, MandateWithdrawn)
-    assert TRANSITIONS.keys() == {(mastership, event) for mastership in Mastership for event in events}
+    assert TRANSITIONS.keys() == {(mastership, event) for mastership in Mastership for event in get_args(Event)}
 
 
 def test_attachment_expires_without_answers_from_the_master() -> None:

@@ -56,7 +56,7 @@ def test_standby_takes_over_from_a_silent_master() -> None:
         ({"promotion": Promotion()}, {}, WATCHED, 'm2 does not take over by itself: master.promotion is "manual" in its ssod.toml'),
         ({}, {"master": None}, WATCHED, "no server is the master"),
         ({}, {"master": "m2"}, WATCHED, "m2 is the master itself"),
-        ({}, {"newest_epoch": 4}, WATCHED, "an older copy was restored"),
+        ({}, {"newest_epoch": 4, "newest_master": None}, WATCHED, "somebody deactivated it"),
         ({"unfit": ("its disk is full",)}, {}, WATCHED, "its disk is full"),
         ({}, {"pauses": (PAUSE,)}, WATCHED, "until somebody runs `ssoctl master resume`, by user:ann since 2026-07-01T11:59:00Z"),
         ({}, {"pauses": (PAUSE._replace(reason="upgrade", until=NOW + 1),)}, WATCHED, "paused until 2026-07-01T12:00:01Z"),
@@ -71,6 +71,22 @@ def test_prevented_takeover_reports_why(standby: dict[str, Any], situation: dict
 def test_standby_reports_all_reasons_together() -> None:
     found = why_not(M2._replace(unfit=("a", "b")), LOST._replace(pauses=(PAUSE, PAUSE), newest_epoch=9), 0.0)
     assert len(found) == 6
+
+
+@pytest.mark.parametrize("named", ["m1", "m2", None])
+def test_lost_change_of_master_is_repaired_whoever_the_database_names(named: str | None) -> None:
+    """The standby first gives the master of the lost epoch the time to stop acting."""
+    situation = LOST._replace(master=named, newest_epoch=4, newest_master="m3")
+    assert why_not(M2, situation, WATCHED) == []
+    assert why_not(M2, situation, CONFIRMATION_WINDOW - 0.1) != []
+
+
+@pytest.mark.parametrize("unfit", [{"master_problems": ("its certificate has expired",)}, {"newest_epoch": 4}])
+def test_confirmations_of_an_unfit_master_do_not_restart_the_wait(unfit: dict[str, Any]) -> None:
+    watch, situation = Watch(), LOST._replace(**unfit)
+    watched = [watch.look(situation._replace(holder=LOST.holder._replace(at=NOW + second)), second) for second in (0, 2, 4)]
+    assert watched == [0, 2, 4]
+    assert watch.look(LOST, 5) == 0, "the master is fit again"
 
 
 def test_expired_pause_does_not_prevent_a_takeover() -> None:

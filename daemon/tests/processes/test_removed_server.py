@@ -111,8 +111,8 @@ def test_server_with_a_new_key_can_replace_a_removed_one(fleet: Fleet, tmp_path:
 
 
 def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, postgres: Postgres) -> None:
-    """Each server has a copy in memory. A server that starts without the database has no such list, so it gives no role to callers
-    from other hosts.
+    """Each server has a copy in memory. A server that starts without the database may have missed a revocation, so it gives no
+    role to callers from other hosts.
     """
     m1, m2, s1, s2 = (fleet[name] for name in ("m1", "m2", "s1", "s2"))
     boss = fleet.authority.issue(fleet.root, "boss")
@@ -130,8 +130,8 @@ def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, po
         assert status == 503 and "has not yet read who may use the applications" in document["sentence"]
     finally:
         postgres.start()
-    wait_for(lambda: refused(m2, s2.files), "m2 refuses s2 again")
-    assert m2.call("GET", "/v1/revocations", files=boss)[0] == 200
+    wait_for(lambda: m2.call("GET", "/v1/revocations", files=boss)[0] == 200, "m2 has read the database")
+    assert refused(m2, s2.files)
 
 
 def test_revocation_of_a_program_certificate_can_be_undone(fleet: Fleet) -> None:

@@ -47,6 +47,7 @@ def test_server_is_fit_before_the_first_secret_exists(run: Run) -> None:
 def another_keyring(host: Host) -> None:
     environment = host.environment.read()
     host.node.adopt(Keyring(environment.id, 1, secret(9), backed_up=True))
+    (host.root / "m2.sealed").unlink()
 
 
 def no_keyring(host: Host) -> None:
@@ -126,9 +127,7 @@ def test_unreadable_file_does_not_hide_other_problems(run: Run) -> None:
 
 
 def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
-    """The server checks the file on disk, and does not rely on its last write. It keeps a copy that is newer than its keyring,
-    because the server may be creating the secret in that copy right now.
-    """
+    """The server checks the file on disk, and does not rely on its last write. A secret that only the file has is not lost."""
 
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
@@ -138,13 +137,12 @@ def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
         assert path.exists()
         path.write_bytes(b"damaged")
         assert (await m2.fitness.verdict()).score == 100
-        newer = keyring_of(9)
-        m2.sealed.write(newer)
-        verdict = await m2.fitness.verdict()
-        assert (verdict.score, "stale" in verdict.reason) == (0, True)
+        held = m2.node.for_decryption()
+        m2.sealed.write(keyring_of(9, environment=held.environment))
+        assert (await m2.fitness.verdict()).score == 100
         kept = m2.kept()
         assert kept is not None
-        assert kept.current.id == newer.current.id
+        assert (kept.current.id, kept.keys.keys()) == (held.current.id, {held.current.id, secret(9).id})
 
     run(story)
 

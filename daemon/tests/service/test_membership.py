@@ -97,7 +97,7 @@ def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -
         s1.database.lost = True
         await s1.membership.refresh()
         assert s1.node.attached
-        assert s1.node.keyring is newer
+        assert s1.node.for_decryption().etag == newer.etag
 
     run(story)
 

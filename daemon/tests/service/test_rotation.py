@@ -358,8 +358,8 @@ def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
 
 @pytest.mark.parametrize("moved", [True, False])
 def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -> None:
-    """After a restore from an older copy, the database names the retired secret as the current one, and the servers still have it.
-    If the master has changed since, a server must be activated again.
+    """After a restore from an older copy, the database names the retired secret as the current one. An activation repairs that.
+    The old values stay readable, and no epoch is used twice.
     """
 
     async def story(world: World) -> None:
@@ -369,25 +369,23 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         copy = world.root / "copy.db"
         with sqlite3.connect(world.root / "sso.db") as live, sqlite3.connect(copy) as kept:
             live.backup(kept)
-        first = m1.environment.read().current_key_id
         if moved:
             await m1.mastership.deactivate(ADMIN, dry_run=False)
             await m1.mastership.activate(ADMIN, None, dry_run=False)
             await s1.membership.noticed()
-        await rotate(m1, s1)
+        newest = await rotate(m1, s1)
         await m1.rotation.re_encrypt(ADMIN, None, 100)
         await written(s1, "in", "after", 1)
         with sqlite3.connect(copy) as kept, sqlite3.connect(world.root / "sso.db") as live:
             kept.backup(live)
         await m1.membership.observe()
-        assert m1.node.can_encrypt != moved
+        assert not m1.node.can_encrypt
         seen = m1.node.state.epoch
         if moved:
             assert (await m1.mastership.deactivate(ADMIN, dry_run=False)).epoch == m1.environment.read().epoch < seen
-        await m1.mastership.activate(ADMIN, None, dry_run=False)
-        await s1.membership.noticed()
+        await m1.repair.activate(ADMIN, None, dry_run=False)
         for host in (m1, s1):
-            assert host.node.key_id == first.hex()  # type: ignore[union-attr]
+            assert host.node.key_id == newest.hex()
             assert await read(host, "in") == "before"
             assert host.node.state.epoch == (seen + 1 if moved else seen), "no epoch is given out twice"
         await written(s1, "in", "again", 1)

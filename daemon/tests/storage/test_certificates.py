@@ -9,7 +9,7 @@ from functools import partial
 import pytest
 from at_once import at_once
 
-from ssod.errors import LastCertificate, RevocationNotFound
+from ssod.errors import LastCertificate
 from ssod.storage.certificates import CertificateRepository
 from ssod.storage.records import Certificate, Revocation
 from ssod.storage.repository import Database, ServerRepository
@@ -99,10 +99,8 @@ def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
     for moment in (NOW, LATER - timedelta(days=1)):
         world.certificates.revoke(job, moment)
     assert world.standing.read().revoked == (Revocation(*job, revoked_at=NOW),)
-    world.certificates.restore(job.key)
+    world.certificates.restore(job.name, job.key, {})
     assert world.refused() == []
-    with pytest.raises(RevocationNotFound):
-        world.certificates.restore(job.key)
 
 
 def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) -> None:

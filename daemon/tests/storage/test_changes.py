@@ -105,7 +105,7 @@ def test_every_write_reports_what_it_changed(database: Database, heard: list[Cha
         (lambda: servers.enrol("s1", "s1:1", False, NOW), [Change("environment")]),
         (lambda: certificates.note(shown, NOW), []),
         (lambda: servers.remove("s1", NOW), [Change("certificate", name="s1"), Change("environment")]),
-        (lambda: certificates.restore(shown.key), [Change("certificate", name="s1")]),
+        (lambda: certificates.restore(shown.name, shown.key, {}), [Change("certificate", name="s1")]),
         (lambda: certificates.revoke(shown, NOW), [Change("certificate", name="s1")]),
     ]
     for number, (write, expected) in enumerate(writes):

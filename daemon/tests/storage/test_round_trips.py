@@ -61,9 +61,9 @@ def test_reading_credentials_takes_one_query(database: Database, postgres: Postg
     assert len(statements(postgres.directory / "log", lambda: repository.first("app", ["user:u", "group:g"]))) == 1
 
 
-def test_regular_check_of_the_environment_takes_three_queries(database: Database, postgres: Postgres) -> None:
-    """Each server reads this every few seconds: the environment with its next key, its keys, and their backup. A fourth query reads
-    the servers, if the list has changed.
+def test_regular_check_of_the_environment_takes_four_queries(database: Database, postgres: Postgres) -> None:
+    """Each server reads this every few seconds: the environment with its next key, its keys, their backup, and the revocations with
+    the signed records. A fifth query reads the servers, if the list has changed.
     """
     log, environment = postgres.directory / "log", EnvironmentRepository(database)
     ServerRepository(database).enrol("m1", "m1:1", True, NOW)
@@ -72,9 +72,9 @@ def test_regular_check_of_the_environment_takes_three_queries(database: Database
         # without the check whether the connection still works
         return [each for each in statements(log, lambda: environment.look(roster)) if "SELECT" in each]
 
-    assert len(selects(None)) == 4
+    assert len(selects(None)) == 5
     known = selects(environment.read().roster)
-    assert len(known) == 3
+    assert len(known) == 4
     assert not any("FROM server" in each for each in known)
 
 

@@ -11,6 +11,7 @@ from at_once import at_once
 from keys import counting, secret
 from sqlalchemy import text
 
+from ssod.core.ledger import PRUNE, LedgerRecord
 from ssod.errors import StaleEpoch, VersionConflict
 from ssod.storage.applications import ApplicationRepository
 from ssod.storage.mappings import MappingRepository
@@ -216,6 +217,10 @@ def test_values_are_re_encrypted_only_with_the_current_key(
     assert rotation.counts() == {OLD: 8}
 
 
+def prunes(*key_ids: bytes) -> dict[LedgerRecord, bytes]:
+    return {LedgerRecord(PRUNE, key_id.hex(), "now"): b"tag" for key_id in key_ids}
+
+
 def test_key_is_not_deleted_while_a_value_uses_it(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
 ) -> None:
@@ -223,12 +228,13 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     rotated(environment, rotation)
     renew(rotation, None, 7)
     with pytest.raises(VersionConflict):
-        rotation.prune("m1", 1, [OLD])
+        rotation.prune("m1", 1, prunes(OLD))
     assert len(environment.read().keys) == 2
     renew(rotation, None, 7)
-    rotation.prune("m1", 1, [OLD, NEW])
+    rotation.prune("m1", 1, prunes(OLD, NEW))
     found = environment.read()
     assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
+    assert environment.look().stored.tags == prunes(OLD)
 
 
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)

@@ -106,6 +106,7 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("GET", "/v1/master/candidates", None),
     ("POST", "/v1/master/pause", {"reason": "x", "seconds": 1}),
     ("POST", "/v1/master/resume", {"reason": "x"}),
+    ("POST", "/v1/master/repair", {"dry_run": True}),
     ("GET", "/v1/servers", None),
     ("PUT", "/v1/servers/s9", {"address": "127.0.0.1:1", "may_become_master": False}),
     ("DELETE", "/v1/servers/s9", None),
@@ -151,6 +152,7 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/peer/notice", {"master": "m1", "epoch": 1}),
     ("POST", "/v1/look", {"selftest": True}),
     ("POST", "/v1/peer/look", {"selftest": True}),
+    ("POST", "/v1/peer/ledger", {"digest": "d", "held_key_ids": ["k"], "wants_secrets": False, "call_back": False}),
 ]
 
 texts = st.text(max_size=10)

@@ -128,6 +128,7 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
     ("manage master", "GET", "/v1/master/candidates", None),
     ("manage master", "POST", "/v1/master/pause", {"reason": "x", "seconds": 1}),
     ("manage master", "POST", "/v1/master/resume", {}),
+    ("manage master", "POST", "/v1/master/repair", {}),
     ("manage servers", "GET", "/v1/servers", None),
     ("manage servers", "PUT", "/v1/servers/s9", {"address": "nowhere.example:1"}),
     ("manage servers", "DELETE", "/v1/servers/s9", None),
@@ -171,6 +172,7 @@ WITHOUT_A_ROLE = {
     ("GET", "/v1/peer/keyring"),
     ("POST", "/v1/peer/notice"),
     ("POST", "/v1/peer/look"),
+    ("POST", "/v1/peer/ledger"),
 }
 
 

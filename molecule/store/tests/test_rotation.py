@@ -152,15 +152,15 @@ def test_dump_from_before_both_rotations_can_be_restored(env: Environment, befor
     wait_for(lambda: not env.server("s1")["can_encrypt"], "the older copy of the database is noticed")
     env.run_playbook("promote_master", "-e", "sso_new_master=m2")
     env.wait_until_healthy()
-    assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == before.key_id
+    assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == before.later_key_ids[-1]
     assert passwords(env) == {"from before"}
     assert sum(rotation(env)["values"].values()) == before.values
 
 
-def test_prune_deletes_the_secrets_that_only_the_newer_database_needed(env: Environment, before: Before) -> None:
-    pruned = env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
-    assert [key_id for key_id in [before.key_id, *before.later_key_ids] if key_id in pruned] == before.later_key_ids
-    wait_for(lambda: all(len(env.server(host)["held_key_ids"]) == 1 for host in env.servers), "no server holds them any more")
+def test_prune_keeps_the_secret_that_the_restored_values_need(env: Environment, before: Before) -> None:
+    env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
+    kept = sorted([before.key_id, before.later_key_ids[-1]])
+    wait_for(lambda: all(env.server(host)["held_key_ids"] == kept for host in env.servers), "no server holds the others any more")
     assert passwords(env) == {"from before"}
 
 

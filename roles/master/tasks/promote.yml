@@ -39,6 +39,18 @@
     - name: Check that the other servers have the master secret
       ansible.builtin.import_tasks: promote_distribute.yml
 
+# An activation also repairs the database. So ask for one even if the server is the master already.
+- name: Write back what the database has lost in a rollback
+  holdfast.sso.master_server:
+    state: active
+    expected_epoch: "{{ _sso_candidate_environment.epoch }}"
+    caller: "{{ _sso_candidate_operator }}"
+  become: true
+  delegate_to: "{{ _sso_candidate }}"
+  run_once: true
+  register: __sso_repaired
+  when: _sso_is_promoted
+
 - name: Prove that every server works
   ansible.builtin.import_tasks: promote_prove.yml
 

@@ -39,6 +39,10 @@ SERIES = {
         'ssod_info{environment="%s",server="m1",key_id="aa"}': ("1", "1"),
         'ssod_info{environment="%s",server="s1",key_id="bb"}': ("stale", "1"),
     },
+    "SsoRolledBack": {
+        'ssod_database_losses{environment="%s",server="m1"}': ("0", "1"),
+        'ssod_secrets_missing{environment="%s",server="m1"}': ("0", "0"),
+    },
     "SsoCertificateExpires": {'ssod_certificate_days_left{environment="%s",server="s1"}': ("90", "20")},
     "SsoMasterReplaced": {
         'ssod_takeover_timestamp_seconds{environment="%s",server="m1"}': ("-1000", "1000000"),

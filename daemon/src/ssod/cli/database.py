@@ -15,14 +15,18 @@ from ssod.cli.errors import CliError, Temporary, UsageRefused
 from ssod.cli.journal import Act
 from ssod.cli.output import say
 from ssod.cli.recovery import SQLITE, copy_file, copy_url, dump, recover
+from ssod.cli.repair import repair
 from ssod.cli.session import session_of
 
 if TYPE_CHECKING:
     from ssod.config import DatabaseConfig
 
-app = typer.Typer(no_args_is_help=True, help="The SSO database: its schema, copies of it, and its recovery from a copy.")
+app = typer.Typer(
+    no_args_is_help=True, help="The SSO database: its schema, copies of it, its recovery from a copy, and its repair."
+)
 app.command("dump")(dump)
 app.command("recover")(recover)
+app.command("repair")(repair)
 
 
 @app.command()

@@ -71,6 +71,8 @@ def findings(status: Status, certificate_days: int, now: datetime) -> list[Findi
         note(Health.CRITICAL if not (server.can_encrypt and server.can_decrypt) else Health.WARNING, server.sentence)
     elif server.audit_problem and (server.mastership == "active" or server.audit_problem not in server.unfit):
         note(Health.WARNING, server.audit_problem)
+    if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
+        note(Health.CRITICAL, status.rollback.sentence)
     left = server.certificate.days_left
     if server.certificate.revoked:
         note(Health.CRITICAL, "this server's certificate is revoked: it was removed")

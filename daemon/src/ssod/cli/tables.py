@@ -85,6 +85,9 @@ def status_facts(status: Status) -> Table:
         ("database", ", ".join(part for part in (database.kind, reach, database.detail) if part)),
     ]
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
+    if status.rollback is not None:
+        rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
+        rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
     rows += _environment_rows(environment) + _takeover_rows(status)
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return facts(rows)

@@ -59,12 +59,14 @@ class Context(NamedTuple):
 def next_step(state: State, context: Context) -> str:
     """What to do about a server that is not attached. The first cause wins, because the later steps cannot help while it lasts."""
     is_named = state.master == state.server
+    takes_over = state.master is not None and context.promotion.is_automatic and not context.is_paused
+    takes_over = takes_over and context.lost_seconds <= context.promotion.after + OVERDUE
     causes = (
         (context.is_removed, RETURN),
         (state.elsewhere is not None and state.elsewhere.is_copy, SEPARATE),
         (context.renewal is not None, context.renewal or ""),
         (state.database_lost is not None, context.database_step or DATABASE_BACK),
-        (state.older_epoch is not None, PROMOTE_RESTORED),
+        (state.older_epoch is not None, TAKEOVER if takes_over else PROMOTE_RESTORED),
         (state.mastership is not Mastership.PASSIVE, DATABASE_BACK),  # its confirmation is late, and no error has arrived yet
         (state.epoch == 0 and state.attachment is Attachment.STARTING, STARTS),
         (state.epoch == 0 or not context.is_enrolled, SET_UP),

@@ -40,6 +40,7 @@ DATABASE_UNREACHABLE = "SsoDatabaseUnreachable"
 NO_STANDBY = "SsoNoPromotableStandby"
 NOT_BACKED_UP = "SsoNotBackedUp"
 KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
+ROLLED_BACK = "SsoRolledBack"
 CERTIFICATE_EXPIRES = "SsoCertificateExpires"
 SECRET_OLD = "SsoSecretOld"  # noqa: S105  the name of an event
 MASTER_REPLACED = "SsoMasterReplaced"
@@ -111,6 +112,13 @@ KINDS = {
         "servers of {environment} hold different master secrets",
         "One of them has missed a rotation or a restore.",
         "key-ids-differ",
+    ),
+    ROLLED_BACK: Kind(
+        Severity.CRITICAL,
+        60,
+        "the SSO database or a server of {environment} was rolled back",
+        "`ssoctl status` says what is lost. `ssoctl database repair` writes it back.",
+        "rolled-back",
     ),
     CERTIFICATE_EXPIRES: Kind(
         Severity.WARNING,

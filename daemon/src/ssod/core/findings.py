@@ -20,6 +20,7 @@ from ssod.core.events import (
     NO_KEYRING,
     NO_STANDBY,
     NOT_BACKED_UP,
+    ROLLED_BACK,
     SECRET_OLD,
     SERVER_DETACHED,
     SERVER_DOWN,
@@ -41,7 +42,7 @@ class Own(NamedTuple):
     this server does not. `is_unaudited`: the server cannot write its audit log.
 
     `certificate_days` says in how many days the server's certificate expires. If a CA above it expires earlier, the days
-    are for this CA, and `expiring_authority` is its name.
+    are for this CA, and `expiring_authority` is its name. `rollback` says what the database or this server has lost.
     """
 
     server: str
@@ -53,6 +54,7 @@ class Own(NamedTuple):
     is_unaudited: bool = False
     expiring_authority: str | None = None
     takeovers: News = News()
+    rollback: str | None = None
 
 
 class Reported(NamedTuple):
@@ -108,6 +110,7 @@ def findings(own: Own, seen: Seen | None, thresholds: Thresholds) -> list[Findin
         if own.acts and seen.servers is not None:
             found += _by_the_master(own.server, seen, seen.servers, thresholds)
             found += _of_takeovers(own.takeovers, seen.servers)
+            found.append(Finding(ROLLED_BACK, "", own.rollback is not None, detail=f"{own.rollback}." if own.rollback else ""))
     return found
 
 

@@ -132,6 +132,13 @@ class Keyring:
     def with_secret(self, secret: MasterSecret) -> Keyring:
         return Keyring(self.environment, self.epoch, self.current, (*self.retired, secret), backed_up=self.backed_up)
 
+    def with_secrets_of(self, other: Keyring | None, leave_out: Collection[bytes] = ()) -> Keyring:
+        """Add the secrets of another keyring, if it belongs to the same environment."""
+        if other is None or other.environment != self.environment:
+            return self
+        more = [key for key in other.keys.values() if key.id not in self.keys and key.id not in leave_out]
+        return Keyring(self.environment, self.epoch, self.current, (*self.retired, *more), backed_up=self.backed_up)
+
     def without(self, names: Collection[bytes]) -> Keyring:
         """Remove these secrets, but never the current one."""
         others = [key for key in self.retired if key.id not in names]
@@ -168,14 +175,14 @@ class Keyring:
         associated = envelope.associated_data(place)
         return [envelope.unseal(self.find(envelope.key_id_of(each)).cipher, associated, each) for each in sealed]
 
-    def failed_canaries(self, canaries: Mapping[bytes, bytes]) -> list[str]:
-        """A sentence for each canary in the database that this keyring cannot decrypt."""
+    def failed_canaries(self, canaries: Mapping[bytes, bytes], pruned: Collection[bytes] = ()) -> list[str]:
+        """A sentence for each canary in the database that this keyring cannot decrypt. The keyring may lack `pruned` secrets."""
         failed = []
         for name, canary in canaries.items():
             secret = self.keys.get(name)
-            if secret is None:
+            if secret is None and name not in pruned:
                 failed.append(f"key id {name.hex()} is in the database and not in the keyring")
-            elif not secret.opens_canary(canary):
+            elif secret is not None and not secret.opens_canary(canary):
                 failed.append(f"the canary of key id {name.hex()} does not open")
         return failed
 

@@ -164,8 +164,10 @@ def sentence(
         return f"attached: {who}, epoch {state.epoch}, key id {keyring.current.id.hex()}"
     if refusal is None:
         return _encrypting_on(state, now)
-    if isinstance(refusal, NotBackedUp):
-        return f"{state.attachment}: {who}, epoch {state.epoch}; {refusal.detail}"
+    if isinstance(refusal, NotBackedUp) or is_attached(state, now.monotonic):
+        # After a rollback, core/rollback.py adds the reason.
+        why = refusal.detail if isinstance(refusal, NotBackedUp) else "decrypting, refusing to encrypt"
+        return f"{state.attachment}: {who}, epoch {state.epoch}; {why}"
     if isinstance(refusal, MastershipUnconfirmed):
         return f"detached: {refusal.detail}; decrypting from cache, refusing to encrypt"
     cache = f"the sealed cache until {until:%Y-%m-%dT%H:%M:%SZ}" if until is not None else "cache"

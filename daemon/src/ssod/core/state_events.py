@@ -20,6 +20,14 @@ class EnvironmentRead:
 
 
 @dataclass(frozen=True, slots=True)
+class EpochRemembered:
+    """The ledger has a higher epoch than the database. This server has seen it before a restart, or another server has."""
+
+    master: str | None
+    epoch: int
+
+
+@dataclass(frozen=True, slots=True)
 class DatabaseLost:
     reason: str
     at: Instant
@@ -71,7 +79,17 @@ class MandateWithdrawn:
     at: Instant
 
 
-Event = EnvironmentRead | DatabaseLost | MasterAnswered | MasterLost | MasterLeft | Activated | Deactivated | MandateWithdrawn
+Event = (
+    EnvironmentRead
+    | EpochRemembered
+    | DatabaseLost
+    | MasterAnswered
+    | MasterLost
+    | MasterLeft
+    | Activated
+    | Deactivated
+    | MandateWithdrawn
+)
 
 
 @dataclass(frozen=True, slots=True)

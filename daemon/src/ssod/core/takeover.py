@@ -74,7 +74,7 @@ class Takeover(NamedTuple):
 class Situation(NamedTuple):
     """What the database shows about the master, at `now` by its clock. `key_id` is the id of the current secret, in hex.
     `takeovers` has the last takeovers, newest first. `newest_epoch` is the highest epoch that this server had seen before this
-    read.
+    read, and `newest_master` is the master of that epoch. `master_problems` is why the master cannot serve, by its own report.
     """
 
     now: float
@@ -85,6 +85,21 @@ class Situation(NamedTuple):
     pauses: tuple[Pause, ...] = ()
     takeovers: tuple[Takeover, ...] = ()
     newest_epoch: int = 0
+    newest_master: str | None = None
+    master_problems: tuple[str, ...] = ()
+
+    @property
+    def is_rolled_back(self) -> bool:
+        """Whether the database has lost a change of master. The servers then follow neither the master in it nor the newest one."""
+        return self.epoch < self.newest_epoch
+
+    @property
+    def is_master_unfit(self) -> bool:
+        """Whether the master must be replaced, even if it confirms its mastership."""
+        return self.is_rolled_back or bool(self.master_problems)
+
+    def is_master(self, server: str) -> bool:
+        return self.master == server and not self.is_rolled_back
 
 
 class Said(NamedTuple):
@@ -109,7 +124,7 @@ class Standby(NamedTuple):
 
 
 class Watch:
-    """Measures, by the standby's own clock, how long the master has not confirmed its mastership.
+    """Measures, by the standby's own clock, how long the master has not confirmed its mastership, or has been unfit.
 
     The times in the database are not enough: after an outage of the database, or if its clock was set forward, the last
     confirmation looks old although the master works.
@@ -122,6 +137,8 @@ class Watch:
     def look(self, situation: Situation, now: float) -> float:
         """How many seconds the master has been silent. `now` is in monotonic seconds."""
         seen = (situation.epoch, situation.holder.id, situation.holder.at)
+        if situation.is_master_unfit:
+            seen = (situation.epoch, None, -1.0)  # its confirmations do not count
         # If the last check was long ago, this standby may have missed a confirmation. So start the measurement again.
         if seen != self._seen or now - self._last > CONFIRMATION_WINDOW:
             self._seen, self._since = seen, now
@@ -166,14 +183,9 @@ def paused(pause: Pause) -> str:
 def prevented(situation: Situation) -> list[str]:
     """Why no standby may take over from the master, even if it is lost."""
     found = [paused(each) for each in lasting(situation.pauses, situation.now)]
-    if situation.master is None:
+    if (situation.newest_master if situation.is_rolled_back else situation.master) is None:
         found.append(
             "no server is the master, because nobody was made it yet or somebody deactivated it: a person activates the next"
-        )
-    if situation.epoch < situation.newest_epoch:
-        found.append(
-            f"the SSO database is at epoch {situation.epoch}, after it was at epoch {situation.newest_epoch}: an older copy was "
-            "restored, and a person decides who is the master of it"
         )
     return found
 
@@ -195,14 +207,15 @@ def objections(standby: Standby, situation: Situation) -> list[str]:
     found = prevented(situation)
     if not standby.promotion.is_automatic:
         found.append(f'{standby.name} does not take over by itself: master.promotion is "manual" in its ssod.toml')
-    if situation.master == standby.name:
+    if situation.is_master(standby.name):
         found.append(f"{standby.name} is the master itself")
     return [*found, *standby.unfit]
 
 
 def why_not(standby: Standby, situation: Situation, watched: float) -> list[str]:
     """Every reason why this standby does not take over now. Empty if it does."""
-    early = waits(standby, situation, watched) if situation.master not in {None, standby.name} else None
+    can_replace = situation.is_rolled_back or situation.master not in {None, standby.name}
+    early = waits(standby, situation, watched) if can_replace else None
     return [*objections(standby, situation), *filter(None, [early])]
 
 
@@ -233,6 +246,10 @@ def news(situation: Situation | None) -> News:
 def cause(situation: Situation, watched: float) -> str:
     """Why the master is replaced, as the end of a sentence."""
     silent = f"{silence(situation.holder, watched):.1f} s"
+    if situation.is_rolled_back:
+        return f"the SSO database had gone back from epoch {situation.newest_epoch} to epoch {situation.epoch}"
+    if situation.master_problems:
+        return f"{situation.master} could not hand out the keyring for {silent} ({'; '.join(situation.master_problems)})"
     if has_left(situation.holder):
         return f"{situation.master} stopped in good order and was not back after {silent}"
     return f"{situation.master} had not confirmed its mastership for {silent}"

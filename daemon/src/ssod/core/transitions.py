@@ -17,6 +17,7 @@ from ssod.core.state_events import (
     Deactivated,
     Effect,
     EnvironmentRead,
+    EpochRemembered,
     Event,
     MandateWithdrawn,
     MasterAnswered,
@@ -67,6 +68,14 @@ def _older_database(state: State, after: State, event: EnvironmentRead) -> Resul
     if state.older_epoch == event.epoch:
         return detached, ()
     return detached, (Announce(f"{reason}; nothing is taken from it", warning=True), ReleaseWaiters())
+
+
+def _epoch_remembered(state: State, event: EpochRemembered) -> Result:
+    """The read of the database that follows this event detaches the server."""
+    if event.epoch < state.epoch or (event.epoch == state.epoch and state.master is not None):
+        return state, ()
+    after = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch)
+    return after, () if state.mastership is Mastership.PASSIVE else (SteppedDown(state.epoch), ReleaseWaiters())
 
 
 def _held_elsewhere(state: State, seen: State, event: EnvironmentRead, elsewhere: Elsewhere) -> Result:
@@ -216,6 +225,7 @@ _P, _A, _U = Mastership.PASSIVE, Mastership.ACTIVE, Mastership.UNCONFIRMED
 # What each event changes, by the present mastership. A new master ignores late answers of the earlier one.
 TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_P, EnvironmentRead): _passive_environment_read,
+    (_P, EpochRemembered): _epoch_remembered,
     (_P, DatabaseLost): _note_database_lost,
     (_P, MasterAnswered): _passive_master_answered,
     (_P, MasterLost): _passive_master_lost,
@@ -224,6 +234,7 @@ TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_P, Deactivated): _passive_deactivated,
     (_P, MandateWithdrawn): _ignore,
     (_A, EnvironmentRead): _master_environment_read,
+    (_A, EpochRemembered): _epoch_remembered,
     (_A, DatabaseLost): _active_database_lost,
     (_A, MasterAnswered): _ignore,
     (_A, MasterLost): _ignore,
@@ -232,6 +243,7 @@ TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_A, Deactivated): _deactivated,
     (_A, MandateWithdrawn): _mandate_withdrawn,
     (_U, EnvironmentRead): _master_environment_read,
+    (_U, EpochRemembered): _epoch_remembered,
     (_U, DatabaseLost): _note_database_lost,
     (_U, MasterAnswered): _ignore,
     (_U, MasterLost): _ignore,

@@ -20,6 +20,8 @@ LISTEN_PAUSE = 0.5
 
 # After a change of one of these kinds, access rights must be read again.
 _AUTHORITY = frozenset({"application", "role", "sso", "certificate"})
+# After a change of one of these kinds, the watcher must read the database.
+_WATCHED = frozenset({"environment", "certificate"})
 
 
 class Listener:
@@ -37,8 +39,8 @@ class Listener:
         self._outdated = asyncio.Event()
         # The applications whose access rights must be read again. None means all.
         self._changed: set[str] | None = set()
-        # Set when the master, its secrets or the enrolled servers may have changed. The watcher (runtime/loops.py) then reads the
-        # database.
+        # Set when the master, its secrets, the enrolled servers or the revocations may have changed. The watcher
+        # (runtime/loops.py) then reads the database.
         self.environment = asyncio.Event()
         self._reachable = asyncio.Event()
         self._reachable.set()
@@ -145,7 +147,7 @@ class Listener:
 
     def _take(self, changes: list[Change]) -> None:
         kept = [change for change in changes if change.kind != "environment"]
-        if len(kept) < len(changes):
+        if any(change.kind in _WATCHED for change in changes):
             self.environment.set()
         if not kept:
             return

@@ -39,6 +39,8 @@ LOOK_PATIENCE_LOST = 0.5
 LOOKS_AT_ONCE = 4
 # While the watcher waits, it checks this often whether the state of this server has changed (seconds).
 WATCH_TICK = 0.5
+# Seconds between two checks whether this server must ask others for their ledgers.
+LEDGER_PAUSE = 1.0
 # Seconds between two checks whether the cluster lets this server act as the master. Without a cluster, the checks are rare.
 # They still run, because a reload of the configuration may add a cluster.
 MANDATE_PAUSE = 0.25
@@ -168,6 +170,17 @@ class SealKeeper:
     async def once(self) -> None:
         await self._membership.sealing.check()
         await asyncio.sleep(SEAL_PAUSE)
+
+
+class LedgerKeeper:
+    """After a rollback, asks the other servers for what this one lacks."""
+
+    def __init__(self, membership: Membership) -> None:
+        self._membership = membership
+
+    async def once(self) -> None:
+        await self._membership.sync.retry()
+        await asyncio.sleep(LEDGER_PAUSE)
 
 
 class TallyKeeper:

@@ -36,6 +36,7 @@ from ssod.runtime.loops import (
     Anchors,
     CacheKeeper,
     Follower,
+    LedgerKeeper,
     LogKeeper,
     SealKeeper,
     SocketKeeper,
@@ -55,6 +56,7 @@ from ssod.seal.provider import sealing_keys
 from ssod.service.authority import Authority
 from ssod.service.denials import Denials
 from ssod.service.feed import Feed
+from ssod.service.ledger import LedgerStore
 from ssod.service.membership import Membership
 from ssod.service.node import Node
 from ssod.service.offload import Offload, database_silent, disk_silent
@@ -126,6 +128,7 @@ class Daemon:
             servers,
             self._peers,
             self._sealing(),
+            LedgerStore(self._node, Path(config.server.state_directory) / "ledger.json", self._disk, journal.warning),
             self._audit,
             self._looks,
             journal.warning,
@@ -182,7 +185,7 @@ class Daemon:
         ]
         loops += [SealKeeper(self._membership).once, TallyKeeper(self._tally).once, TakeoverKeeper(self._takeovers).once]
         loops.append(SocketKeeper([self._faces.reopen_socket, self._credentials.reopen], journal.warning).once)
-        return [*loops, LogKeeper(self._audit).once, *self._hook.loops()]
+        return [*loops, LedgerKeeper(self._membership).once, LogKeeper(self._audit).once, *self._hook.loops()]
 
     def _database_slow(self) -> None:
         # The database may have moved to another host. Wake the watcher, which checks this and closes the old connections.
@@ -239,6 +242,8 @@ class Daemon:
 
         self._listener.attach()
         self._authority.revocations_changed = self._refuse_revoked
+        self._membership.ledger.changed = lambda: self._authority.remember(self._node.ledger.revoked(self._node.clock.now().utc))
+        self._membership.ledger.load()
         schema = SchemaCheck(self._database, self._offload)
         await schema.ask()
         await self._membership.sealing.open()
@@ -278,6 +283,7 @@ class Daemon:
         if self._membership.sealing.cache is not None:
             await self._membership.sealing.cache.note_use()
         await self._membership.hand_back()
+        await self._membership.ledger.save()
         await self._anchors.keep()
         await self._peers.close()
         self._offload.close()

@@ -46,6 +46,8 @@ class _NodeCollector(Collector):
             ("ssod_master_active", "Whether this server is the active master.", node.mastership == "active"),
             ("ssod_epoch", "Newest epoch that this server has seen.", state.epoch),
             ("ssod_database_reachable", "Whether the SSO database answered last.", state.database_lost is None),
+            ("ssod_database_losses", "How many changes the SSO database has lost in a rollback.", len(node.rollback.losses)),
+            ("ssod_secrets_missing", "How many master secrets this server lacks.", len(node.rollback.missing(node.keyring))),
             (
                 "ssod_backed_up",
                 "Whether the current secret has a verified backup.",

@@ -30,7 +30,6 @@ class OwnCertificate:
         self._files = files
         self.loaded = loaded
         self._node.certificate_expires, self._node.expiring_authority = loaded.identity.expiry
-        self._is_noted = False
 
     @property
     def identity(self) -> tls.Identity:
@@ -40,15 +39,20 @@ class OwnCertificate:
         return self.identity.expiry.at.timestamp()
 
     def note(self) -> None:
-        """Record the certificate in the database, so that it can be revoked if the server is removed. This function blocks."""
+        """Record the certificate in the database, so that it can be revoked if the server is removed. Do this at every report,
+        because a restored database may lack it. This function blocks.
+        """
         mine = self.identity
-        if not self._is_noted:
-            shown = Certificate(self._node.state.server, mine.key, mine.serial, mine.expires_at)
-            self._is_noted = self._repository.note(shown, self._node.clock.now().utc) and mine is self.identity
+        self._repository.note(
+            Certificate(self._node.state.server, mine.key, mine.serial, mine.expires_at), self._node.clock.now().utc
+        )
 
     def problem(self) -> str | None:
         """What is wrong with the certificate when other servers connect to this one, or None. This function blocks."""
-        return tls.certificate_problem(self._files, self._node.state.server)
+        problem = tls.certificate_problem(self._files, self._node.state.server)
+        if problem is None and self.identity.expiry.at < self._node.clock.now().utc:
+            return "the certificate that ssod uses has expired, although its file is renewed: run `systemctl reload ssod`"
+        return problem
 
     async def client_problem(self) -> str | None:
         """What is wrong with the certificate when this server connects to others. Also None if the disk does not answer in time."""

@@ -25,9 +25,11 @@ from ssod.service.offload import Offload
 from ssod.service.page import Page
 from ssod.service.pauses import Pauses
 from ssod.service.ports import Audit
+from ssod.service.repair import Repair
 from ssod.service.roles import Roles
 from ssod.service.rotation import ReEncryption, Rotation
 from ssod.service.secret import Secret
+from ssod.service.serving import Serving
 from ssod.service.sso import Sso
 from ssod.service.store_export import StoreExport
 from ssod.service.store_import import StoreImport
@@ -38,6 +40,7 @@ from ssod.service.units import UnitCredentials
 from ssod.storage.applications import ApplicationRepository
 from ssod.storage.certificates import CertificateRepository
 from ssod.storage.mappings import MappingRepository
+from ssod.storage.repair import RepairRepository
 from ssod.storage.repository import Database, EnvironmentRepository, ServerRepository
 from ssod.storage.rotation import RotationRepository
 from ssod.storage.standing import StandingRepository
@@ -60,6 +63,7 @@ from ssod.transport.routes import (
     OpenBaoTransitRoutes,
     PageRoutes,
     RoleRoutes,
+    RollbackRoutes,
     RotationRoutes,
     SecretRoutes,
     StatusRoutes,
@@ -120,12 +124,15 @@ def use_cases(held: Held) -> UseCases:
     secret = Secret(node, membership, environment, authority, audit, offload, chance)
     roles = Roles(standing, authority, audit, offload)
     sso = Sso(standing, authority, audit, offload, node.clock)
-    certificates = Certificates(CertificateRepository(database), authority, audit, offload, node.clock)
+    certificates = Certificates(membership, CertificateRepository(database), authority, audit, offload, chance)
     fitness = Fitness(node, membership, audit, disk, host_checks, lambda: database.read_only)
     mastership = MastershipService(node, membership, environment, authority, audit, offload, fitness, journal.warning)
     looks = Looks(node, encryption, membership.peers, lambda: membership.enrolled)
     over = TakeoverRepository(database)
-    takeovers = Takeovers(node, mastership, fitness, over, audit, offload, journal.info, journal.warning)
+    repair = Repair(membership, mastership, RepairRepository(database), authority, audit, offload, chance)
+    takeovers = Takeovers(
+        node, mastership, fitness, Serving(membership, fitness), over, audit, offload, journal.info, journal.warning
+    )
     rotation = Rotation(
         node, membership, environment, RotationRepository(database), authority, audit, offload, chance, tally, re_encryption
     )
@@ -150,7 +157,8 @@ def use_cases(held: Held) -> UseCases:
         *RotationRoutes(rotation).routes(),
         *AuditRoutes(authority, audit).routes(),
         *CertificateRoutes(certificates).routes(),
-        *MasterRoutes(node, membership, mastership, servers, authority, audit, offload).routes(),
+        *MasterRoutes(node, membership, mastership, repair, servers, authority, audit, offload).routes(),
+        *RollbackRoutes(repair, membership, authority).routes(),
         *LookRoutes(looks, membership, authority).routes(),
         *TakeoverRoutes(pauses).routes(),
     ]

@@ -137,6 +137,11 @@ class SealedCopy:
                     return Kept(Keyring.from_document(key.open(body, MAGIC)), key.name, None)
         raise DoesNotOpen
 
+    def set_aside(self, keyring: Keyring) -> Path:
+        """Rename the file, which contains `keyring`, so that the next write does not destroy it. Raises OSError."""
+        with self._one_at_a_time:
+            return self._path.replace(self._path.with_name(f"{self._path.name}.{keyring.current.id.hex()}"))
+
     def destroy(self) -> None:
         """Overwrite and delete the file. Raises OSError."""
         with self._one_at_a_time:

@@ -7,10 +7,13 @@ from __future__ import annotations
 import asyncio
 import itertools
 import re
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from datetime import datetime
 
+from msgspec.structs import astuple
+
 from ssod.core.access import RIGHTS, Caller, Grants, Role, require, roles
+from ssod.core.ledger import LedgerRevocation
 from ssod.core.limits import NAME_CHARACTERS
 from ssod.errors import ApplicationDisabled, ApplicationNotFound, CertificateRevoked, DatabaseUnavailable, SsoDisabled
 from ssod.service.offload import Offload
@@ -49,6 +52,9 @@ class Authority:
         self.disabled_at: datetime | None = None
         self.refused: list[Revocation] = []
         self.revoked: dict[str, Revocation] = {}
+        # The revocations in the database, and those in this server's ledger. A restored database may lack some.
+        self._stored_revocations: Sequence[Revocation] = ()
+        self._remembered: Sequence[Revocation] = ()
         self.revocations_changed: Callable[[], None] = lambda: None
         self._grants = configured
         # For each caller's name, one application in which that caller has a role.
@@ -80,7 +86,16 @@ class Authority:
         self.stored = Grants.of(standing.members)
         self._grants = self.configured | self.stored
         self.disabled_at = standing.disabled_at
-        refused = list(standing.revoked)
+        self._stored_revocations = standing.revoked
+        self._update_revocations()
+
+    def remember(self, revocations: Iterable[LedgerRevocation]) -> None:
+        """Refuse these certificates, even if the database does not list them."""
+        self._remembered = [Revocation(*astuple(each)) for each in revocations]
+        self._update_revocations()
+
+    def _update_revocations(self) -> None:
+        refused = sorted({(each.key, each.serial): each for each in (*self._remembered, *self._stored_revocations)}.values())
         if refused != self.refused:
             self.refused, self.revoked = refused, {each.key: each for each in refused}
             self.revocations_changed()

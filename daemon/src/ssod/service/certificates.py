@@ -5,24 +5,34 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime
 
-from ssod.errors import InvalidValue
+from ssod.core.keyring import Random
+from ssod.core.ledger import Ledger, LedgerRevocation, cancellation, sign
+from ssod.errors import InvalidValue, RevocationNotFound
 from ssod.service.applications import check_name
 from ssod.service.authority import Authority
+from ssod.service.membership import Membership
 from ssod.service.offload import Offload
-from ssod.service.ports import Audit, Call, Clock
+from ssod.service.ports import Audit, Call
 from ssod.storage.certificates import CertificateRepository
 from ssod.storage.records import Certificate, Revocation
 
 
 class Certificates:
     def __init__(
-        self, repository: CertificateRepository, authority: Authority, audit: Audit, offload: Offload, clock: Clock
+        self,
+        membership: Membership,
+        repository: CertificateRepository,
+        authority: Authority,
+        audit: Audit,
+        offload: Offload,
+        random: Random,
     ) -> None:
+        self._membership = membership
         self._repository = repository
         self._authority = authority
         self._audit = audit
         self._offload = offload
-        self._clock = clock
+        self._random = random
 
     def refused_here(self, call: Call) -> list[Revocation]:
         """The revoked certificates that this server knows. This also works while the database is lost."""
@@ -32,17 +42,28 @@ class Certificates:
     async def revoke(self, call: Call, certificate: Certificate) -> None:
         """Revoke a certificate. Raises InvalidValue, and LastCertificate if an enrolled server has no other one."""
         self._authority.everywhere(call.caller, "manage servers")
-        now = self._clock.now().utc
+        now = self._membership.node.clock.now().utc
         checked = _check(certificate, now)
         self._audit.record(call, "revoke certificate", f"{checked.name} {checked.key}")
         await self._offload(self._repository.revoke, checked, now)
+        await self._membership.observe_whole()
         await self._authority.reload([])
 
     async def restore(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
         self._authority.everywhere(call.caller, "manage servers")
         self._audit.record(call, "restore certificate", key)
-        await self._offload(self._repository.restore, key)
+        await self._membership.observe_whole()
+        await self._authority.reload([])
+        revocations = [LedgerRevocation(*each) for each in self._authority.refused if each.key == key]
+        if not revocations:
+            raise RevocationNotFound(f"no certificate with the key {key} is refused")
+        node = self._membership.node
+        records = {cancellation(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
+        # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.
+        tags = sign(records, node.keyring, self._random) if node.keyring is not None else {}
+        await self._offload(self._repository.restore, revocations[0].name, key, tags)
+        await self._membership.add_to_ledger(Ledger(node.ledger.environment, records=tuple(records)))
         await self._authority.reload([])
 
 

@@ -111,6 +111,7 @@ class Events:
             node.is_unaudited,
             node.expiring_authority,
             news(node.situation),
+            node.rollback.sentence(node.keyring),
         )
 
     def _misses_confirmations(self) -> bool:

@@ -68,11 +68,21 @@ class Fitness:
         """Why this server cannot take over automatically. Empty if it can, or if only the database is lost."""
         return self._unfit(await self._disk_in_time())
 
+    async def serving_problems(self) -> list[str]:
+        """What prevents this server from handing out the keyring. A slow or nearly full disk does not."""
+        trouble = self._audit.trouble
+        harmless = {SILENT_DISK, trouble.what if trouble is not None and not trouble.refuses else None}
+        on_host = [each for each in await self._disk_in_time() if each not in harmless]
+        if trouble is not None and trouble.refuses and trouble.what not in on_host:
+            on_host.append(trouble.what)
+        return problems(self._facts(self._membership.last_known, on_host))
+
     def _unfit(self, on_host: list[str]) -> list[str]:
         node, environment = self._node, self._membership.last_known
         failed = problems(self._facts(environment, on_host))
         if node.may_become_master:
-            needed = environment.current_key_id.hex() if environment and environment.current_key_id else node.key_id
+            current = environment.current_key_id if environment and not node.rollback.undoes_rotation else None
+            needed = current.hex() if current else node.key_id
             missing = copy_problem(Copy(needed, node.sealed_key_id, node.seal_problem))
             failed.extend([missing] if missing is not None else [])
         return failed
@@ -89,8 +99,8 @@ class Fitness:
         keyring = [] if node.keyring is not None else [NO_KEYRING]
         is_enrolled = True
         if environment is not None:
-            is_enrolled = node.state.server in self._membership.enrolled
-            keyring = keyring_problems(node.keyring, environment)
+            is_enrolled = node.state.server in self._membership.enrolled and node.removed is None
+            keyring = keyring_problems(node.keyring, environment, node.ledger.pruned)
         keyring = [] if after_restore else keyring
         return Facts(node.state.server, node.may_become_master, is_enrolled, tuple(keyring), tuple(on_host))
 

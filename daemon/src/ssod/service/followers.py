@@ -37,6 +37,9 @@ class Followers:
             self._ended[peer] = self._monotonic()
         self._expected[peer] = self._monotonic() + RETURN_SECONDS
 
+    def is_asking(self, peer: str) -> bool:
+        return self._open[peer] > 0
+
     def away_seconds(self, peer: str) -> float:
         """How long the server `peer` has had no request open here. 0 if it has never asked."""
         return 0.0 if self._open[peer] or peer not in self._ended else self._monotonic() - self._ended[peer]

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 
 from ssod.core.keyring import Keyring
 from ssod.core.state_events import MasterAnswered, MasterLeft, MasterLost
+from ssod.service.ledger_sync import LedgerSync
 from ssod.service.node import Node
-from ssod.service.ports import PeerFailed, PeerNotMaster, PeerRefused, PeerRenewed, Peers
+from ssod.service.ports import Fetched, PeerFailed, PeerNotMaster, PeerRefused, PeerRenewed, Peers
 from ssod.service.sealing import Sealing, as_the_database_says
 from ssod.storage.records import Environment, ServerRecord
-
-# The master may not know yet that the database names another current secret. Until it knows, it would answer each request at
-# once, with its old keyring. So wait this long before the next request (seconds).
-UNHEARD_PAUSE = 0.5
 
 
 class Following:
@@ -23,6 +21,7 @@ class Following:
         node: Node,
         peers: Peers,
         sealing: Sealing,
+        sync: LedgerSync,
         observe: Callable[[], Awaitable[Environment | None]],
         report: Callable[[], Awaitable[None]],
         last_known: Callable[[], Environment | None],
@@ -33,17 +32,22 @@ class Following:
         self._observe = observe
         self._report = report
         self._last_known = last_known
+        self._sync = sync
+        # This server's keyring can differ from the master's, for example by a secret that the master lacks. So remember the etag of
+        # the master's keyring, by the etag of the keyring that this server has made of it.
+        self._master_etags: dict[str, str] = {}
 
     async def follow(self, master: ServerRecord, wait: float, limit: float | None) -> bool:
         """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. `limit` is the time limit
         for the answer. Returns whether this server is attached afterwards.
         """
         node = self._node
-        etag = node.keyring.etag if node.keyring else None
+        etag = self._master_etags.get(node.keyring.etag, node.keyring.etag) if node.keyring else None
         failed: type[MasterLost | MasterLeft] = MasterLost
         try:
             async with asyncio.timeout(limit):
                 fetched = await self._peers.fetch(master, etag, wait)
+            await self._compare_ledgers(master, fetched)
             problem = self._refuse(fetched.keyring)
         except TimeoutError:
             problem = f"no answer from {master.name} ({master.address})"
@@ -63,25 +67,44 @@ class Following:
             return False
         if fetched.keyring is not None and fetched.epoch >= node.state.epoch:
             await self._take(fetched.keyring)
-        node.apply(MasterAnswered(master.name, fetched.epoch, node.clock.now()))
+            await self._offer_secrets(master, fetched.keyring)
+        if node.state.master == master.name:  # check again, because the steps above take time
+            node.apply(MasterAnswered(master.name, fetched.epoch, node.clock.now()))
         if self._sealing.cache is not None:
             await self._sealing.cache.confirm()
         await self._report()
         return node.attached
 
     async def _take(self, keyring: Keyring) -> None:
-        """Use the master's keyring. The database decides which secret is current. If the master's keyring and this server's last
-        read of the database disagree about that, read the database again first.
+        """Use the master's keyring, and keep the secrets that it lacks. The database decides which secret is current. If the
+        master's keyring and this server's last read of the database disagree about that, read the database again first.
         """
         known = self._node.environment
         if known is not None and known.current_key_id not in {None, keyring.current.id}:
             known = await self._observe()
-        fitting = as_the_database_says(keyring, known) if known is not None else keyring
+
+        def merge(held: Keyring | None) -> Keyring:
+            whole = keyring.with_secrets_of(held)
+            return as_the_database_says(whole, known) if known is not None else whole
+
+        await self._sealing.update(merge)
+        self._master_etags = {self._node.keyring.etag: keyring.etag} if self._node.keyring is not None else {}
+
+    async def _compare_ledgers(self, master: ServerRecord, fetched: Fetched) -> None:
+        """If the master's ledger differs from this server's, exchange them. Usually, this server only has to read the database.
+        Raises PeerFailed, because this server must not attach without knowing what the master knows.
+        """
+        if fetched.ledger_digest not in {None, self._node.ledger.digest}:
+            await self._observe()
+        if fetched.ledger_digest not in {None, self._node.ledger.digest} and await self._sync.ask(master):
+            await self._observe()
+
+    async def _offer_secrets(self, master: ServerRecord, keyring: Keyring) -> None:
+        """If this server has a secret that the master lacks, make the master ask for it."""
         held = self._node.keyring
-        if held is None or held.etag != fitting.etag:
-            await self._sealing.adopt(fitting)
-        else:
-            await asyncio.sleep(UNHEARD_PAUSE)  # nothing reports when the master has the newer keyring
+        if held is not None and held.keys.keys() - keyring.keys.keys() - self._node.ledger.pruned:
+            with suppress(PeerFailed, PeerRenewed):  # an earlier version cannot take it
+                await self._sync.ask(master)
 
     def _refuse(self, keyring: Keyring | None) -> str | None:
         """Why this server does not use the master's keyring. None if the keyring fits what it last read from the database."""
@@ -90,5 +113,5 @@ class Following:
             return None
         if keyring.environment != environment.id:
             return "its keyring belongs to another environment"
-        failed = keyring.failed_canaries(environment.canaries)
+        failed = keyring.failed_canaries(environment.canaries, self._node.ledger.pruned)
         return f"its keyring is refused: {'; '.join(failed)}" if failed else None

@@ -139,7 +139,10 @@ class Holding:
         if not node.mandate.given():
             self._do_not_resume(environment, node.mandate.missing())
             return
-        failed, before = keyring_problems(node.keyring, environment), self._keyring_problems
+        if node.removed is not None:  # a restored database still names this server
+            self._do_not_resume(environment, node.removed)
+            return
+        failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned), self._keyring_problems
         self._keyring_problems = failed
         if failed:
             if failed != before:  # the watcher tries again every second

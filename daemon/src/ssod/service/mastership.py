@@ -95,7 +95,7 @@ class MastershipService:
             )
         async with self._one_at_a_time:
             node = self._node
-            environment = await self._membership.observe_whole()
+            environment = await self._read_prepared()
             if environment is not None and node.mastership is Mastership.ACTIVE:
                 return False, []
             failed = await self._failed_conditions(environment, after_restore=after_restore)
@@ -134,8 +134,11 @@ class MastershipService:
         makes the change in the database. Raises the same errors as `activate`.
         """
         async with self._one_at_a_time:
-            environment = await self._membership.observe_whole()
-            if environment is None or environment.epoch != epoch or self._node.mastership is not Mastership.PASSIVE:
+            newest = self._node.state.epoch
+            environment = await self._read_prepared()
+            state = self._node.state
+            acts = state.mastership is not Mastership.PASSIVE and state.older_epoch is None
+            if environment is None or environment.epoch != epoch or state.epoch != newest or acts:
                 return None
             failed = [
                 *await self._failed_conditions(environment, after_restore=False),
@@ -151,6 +154,14 @@ class MastershipService:
                     await self._begin(environment, taken)
                     await self._membership.report()
             return taken
+
+    async def _read_prepared(self) -> Environment | None:
+        """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
+        environment = await self._membership.observe_whole()
+        if environment is None or self._node.mastership is Mastership.ACTIVE or self._membership.sync.is_prepared:
+            return environment
+        await self._membership.sync.prepare_mastership(environment.master)
+        return await self._membership.observe_whole()
 
     @contextmanager
     def _beginning(self) -> Iterator[None]:
@@ -218,7 +229,8 @@ class MastershipService:
         kept = await self._membership.sealing.read()
         if kept is None and environment.current_key_id is not None:
             return [self._node.seal_problem or "there is no sealed copy of the keyring on this host's disk"]
-        return [f"the sealed copy on this host's disk is of no use: {each}" for each in keyring_problems(kept, environment)]
+        failed = keyring_problems(kept, environment, self._node.ledger.pruned)
+        return [f"the sealed copy on this host's disk is of no use: {each}" for each in failed]
 
     async def _database_conditions(self, environment: Environment | None) -> list[str]:
         if environment is None:
@@ -243,7 +255,7 @@ class MastershipService:
                 if node.mandate.given():
                     raise DatabaseUnavailable(
                         f"a mastership ends in the SSO database, which cannot be reached: {node.state.database_lost}",
-                        next_step="bring the database back; meanwhile this master is unconfirmed and refuses requests",
+                        next_step=f"{node.detached_step}. Meanwhile, this master is unconfirmed and refuses requests",
                     )
                 return Left(stepped_down, False, node.state.epoch)
             if environment.master != node.state.server or node.state.elsewhere is not None:
@@ -285,8 +297,8 @@ class MastershipService:
     async def keyring_for(self, call: Call, peer: str, etag: str | None, wait: float) -> tuple[int, str | None, bytes | None]:
         """Return the keyring for an enrolled server that asks this master: (epoch, etag, document).
 
-        If the server already has it (its `etag` is current), wait up to `wait` seconds for a new keyring. If there is none by
-        then, the document is None. Raises NotMaster, MastershipUnconfirmed.
+        If the server already has it (its `etag` is current), wait up to `wait` seconds for a new keyring or ledger. If there is
+        no new keyring, the document is None. Raises NotMaster, MastershipUnconfirmed.
         """
         with self.followers.asking(peer):
             await self._begun()
@@ -303,7 +315,7 @@ class MastershipService:
 
     async def _keyring_for(self, call: Call, peer: str, etag: str | None, wait: float) -> tuple[int, str | None, bytes | None]:
         node = self._node
-        deadline = node.clock.monotonic() + wait
+        deadline, ledger = node.clock.monotonic() + wait, node.ledger
         while True:
             node.require_master()
             if peer not in self._membership.enrolled:
@@ -318,7 +330,7 @@ class MastershipService:
                 raise NotMaster(
                     f"{node.state.server} is being stopped", next_step="ask again: it comes back, or another one is promoted"
                 )
-            if left <= 0:
+            if left <= 0 or (node.ledger is not ledger and node.ledger.digest != ledger.digest):
                 return node.state.epoch, current, None
             with self.followers.attached(peer):
                 await node.wait_for_change(left)

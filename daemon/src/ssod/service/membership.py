@@ -10,12 +10,17 @@ from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from ssod.core.state_events import Activated, Deactivated, EnvironmentRead, NotifyOthers, ResumeMastership
+from ssod.core.keyring import Keyring
+from ssod.core.ledger import Ledger
+from ssod.core.rollback import with_newest_current, without_pruned
+from ssod.core.state_events import Activated, Deactivated, EnvironmentRead, EpochRemembered, NotifyOthers, ResumeMastership
 from ssod.core.states import Instant, Mastership
 from ssod.errors import DatabaseUnavailable
 from ssod.service.followers import Followers
 from ssod.service.following import Following
 from ssod.service.holding import Holding
+from ssod.service.ledger import LedgerStore
+from ssod.service.ledger_sync import LedgerSync
 from ssod.service.look_order import LookOrder
 from ssod.service.node import Node
 from ssod.service.notices import Notices
@@ -46,6 +51,7 @@ class Membership:
         servers: ServerRepository,
         peers: Peers,
         sealing: Sealing,
+        ledger: LedgerStore,
         audit: Audit,
         offload: Offload,
         warn: Callable[[str], None],
@@ -54,6 +60,7 @@ class Membership:
         self.node = node
         self.peers = peers
         self.sealing = sealing
+        self.ledger = ledger
         self._environment = environment
         self._offload = offload
         self._warn = warn
@@ -70,7 +77,8 @@ class Membership:
         self.notices = Notices(node, peers, self.followers, lambda: self.enrolled, self.keep)
         self._holding = Holding(node, environment, sealing, self._order, offload, warn, self.notices.notify_all)
         self._reports = Reports(node, servers, audit, offload, warn, note_certificate)
-        self._following = Following(node, peers, sealing, self.observe, self.report, lambda: self.last_known)
+        self.sync = LedgerSync(node, ledger, sealing, peers, audit, lambda: self.enrolled, self.observe, self.keep)
+        self._following = Following(node, peers, sealing, self.sync, self.observe, self.report, lambda: self.last_known)
         self.last_known: Environment | None = None
         # The enrolled servers. Read them again only if `_roster` has changed, or if somebody asks for their reports.
         self.enrolled: dict[str, ServerRecord] = {}
@@ -96,7 +104,7 @@ class Membership:
         """
         node = self.node
         number = self._order.begin()
-        began = node.clock.now()
+        began, seen = node.clock.now(), node.ledger
         node.mind_mandate()
         confirmed = False
         try:
@@ -121,7 +129,10 @@ class Membership:
             return node.environment
         self.looked = node.clock.monotonic()
         with self._steps.one():
-            await self._step(environment, began)
+            must_prepare = await self._step(look, began, seen)
+        if must_prepare:
+            await self.sync.prepare_mastership()
+            return await self.observe()
         await self._holding.settle()
         await self._note_backup(environment)
         await self._reports.compare_audit(self.enrolled)
@@ -138,7 +149,7 @@ class Membership:
         return environment
 
     def _take_servers(self, number: int, look: Look) -> None:
-        node, (environment, servers, read_at) = self.node, look
+        node, (environment, _, servers, read_at) = self.node, look
         if servers is None or not self._order_of_servers.take(number):
             return
         if read_at is not None:
@@ -150,25 +161,55 @@ class Membership:
         self.enrolled, self._roster, self.reports_read = enrolled, environment.roster, node.clock.monotonic()
         node.roster = {server.name: server.may_become_master for server in servers}
 
-    async def _step(self, environment: Environment, began: Instant) -> None:
-        node = self.node
+    async def _step(self, look: Look, began: Instant, seen: Ledger) -> bool:
+        """Apply a read of the database. `seen` is the ledger from before that read. Returns whether this server is to be the
+        master, and must first ask the others what they have seen.
+        """
+        node, environment = self.node, look.environment
         await self.sealing.mind_removal(enrolled=self._roster is None or node.state.server in self.enrolled)
         node.environment = self.last_known = environment
         node.read_at = began.monotonic
         elsewhere = await self._holding.elsewhere(environment)
+        if seen.environment == environment.id and seen.epoch > environment.epoch:
+            node.apply(EpochRemembered(seen.master, seen.epoch))
         outside = node.apply(EnvironmentRead(environment.master, environment.epoch, began, elsewhere))
         if node.keyring is not None and node.keyring.environment != environment.id:
             self._warn("the keyring of this host belongs to another environment and is not used")
             node.adopt(None)
-        if environment.epoch >= node.state.epoch:
-            await self.sealing.alter(lambda keyring: as_the_database_says(keyring, environment))
+        await self._update_ledger(look, seen)
         if isinstance(outside, ResumeMastership):
+            if node.mandate.given() and not self.sync.is_prepared:
+                return True
             await self._holding.resume(environment)
         elif isinstance(outside, NotifyOthers):
             self.notices.notify_all()
         elif elsewhere is not None:
             await self._holding.announce_rival(environment)
         self._holding.mind_rival()
+        return False
+
+    async def _update_ledger(self, look: Look, seen: Ledger) -> None:
+        """Add a read of the database to the ledger, fit the keyring to both, and find out what the database has lost."""
+        node, environment = self.node, look.environment
+        self.ledger.add_stored(look.stored)
+        rollback, is_newest_epoch = self.ledger.rollback(seen, look.stored, environment), environment.epoch >= node.state.epoch
+
+        def fit(keyring: Keyring) -> Keyring:
+            keyring = as_the_database_says(keyring, environment) if is_newest_epoch else keyring
+            return without_pruned(with_newest_current(keyring, node.ledger), node.ledger, environment.canaries)
+
+        # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.
+        await self.sealing.alter(fit)
+        before, node.rollback = node.rollback, rollback
+        await self.ledger.save()
+        if rollback.lost != before.lost:
+            self._warn(rollback.sentence(node.keyring) or "the SSO database has everything again that it had lost")
+            await self.report_again()  # this also records the server's certificate, which the database may have lost too
+
+    async def add_to_ledger(self, ledger: Ledger) -> None:
+        """Add something that this server has decided, and apply it."""
+        self.ledger.add(ledger)
+        await self.observe_whole()
 
     def in_own_time(self, server: ServerRecord) -> ServerRecord:
         """Convert `last_seen` of a server from the database's clock to this host's clock, because callers compare it with the time
@@ -205,7 +246,7 @@ class Membership:
         keyring from the master.
         """
         keyring = self.node.keyring
-        if keyring is None or self.node.mastership is not Mastership.ACTIVE:
+        if keyring is None or keyring.current.id != environment.current_key_id or self.node.mastership is not Mastership.ACTIVE:
             return
         backed_up = environment.backup is not None and environment.backup.key_id == keyring.current.id
         if backed_up != keyring.backed_up:

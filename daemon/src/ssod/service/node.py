@@ -10,6 +10,8 @@ from datetime import datetime
 from ssod.core import advice, refusals
 from ssod.core.audit import Trouble
 from ssod.core.keyring import Keyring
+from ssod.core.ledger import Ledger
+from ssod.core.rollback import Rollback
 from ssod.core.state_events import (
     Announce,
     DatabaseLost,
@@ -56,6 +58,10 @@ class Node:
         self.environment: Environment | None = None
         # When this server began the read that gave it `environment` (monotonic seconds).
         self.read_at = float("-inf")
+        # What this server has seen, why it cannot store that, and what the database has lost of it (service/ledger.py).
+        self.ledger = Ledger()
+        self.ledger_problem: str | None = None
+        self.rollback = Rollback()
         self.mandate = mandate
         self._audit = audit
         self.confirmation: float | None = None
@@ -151,6 +157,8 @@ class Node:
         keyring = self.keyring
         if keyring is None:
             return self._no_keyring()
+        if (refusal := self.rollback.encrypt_refusal(keyring)) is not None:
+            return refusal
         while_detached = self.encrypt_while_detached and self._borrowed is None
         return refusals.encrypt_refusal(
             self._shown_state, keyring, self.clock.now(), self._context(), while_detached=while_detached, decrypts=self.can_decrypt
@@ -223,7 +231,8 @@ class Node:
         """Return the keyring if this server may encrypt now. Otherwise, raise an error that says why not."""
         self.mind_mandate()
         keyring = self.keyring
-        if keyring is not None and keyring.backed_up and self._borrowed is None and is_attached(self.state, self.clock.monotonic()):
+        is_usable = keyring is not None and keyring.backed_up and self.rollback.encrypt_refusal(keyring) is None
+        if keyring is not None and is_usable and self._borrowed is None and is_attached(self.state, self.clock.monotonic()):
             return keyring
         refusal = self._encrypt_refusal()
         if refusal is not None:
@@ -280,6 +289,8 @@ class Node:
         refusal = self._encrypt_refusal()
         if refusal is not None:
             return refusal.next_step
+        if self.rollback.sentence(self.keyring) is not None:
+            return self.rollback.next_step(self.keyring)
         is_well = self.attached or awaits_successor(self.state, self.clock.monotonic())
         return None if is_well and self.state.database_lost is None and self.removed is None else self.detached_step
 
@@ -333,7 +344,8 @@ class Node:
             said = refusals.refuses_all(self.attachment, trouble) if trouble.refuses else f"{said}; {trouble.what}"
         removed = self.removed or refusals.refused_by_database(self.state)
         old = refusals.age_warning(self.keyring, self.clock.now())
-        return "; ".join(filter(None, [removed, said, self.rival_warning(), self.seal_problem, self.certificate_warning(), old]))
+        problems = [self.rollback.sentence(self.keyring), self.seal_problem, self.ledger_problem]
+        return "; ".join(filter(None, [removed, said, self.rival_warning(), *problems, self.certificate_warning(), old]))
 
     def rival_warning(self) -> str | None:
         rival = self.environment.rival if self.environment is not None and self.mastership is Mastership.ACTIVE else None

@@ -7,6 +7,7 @@ from typing import NamedTuple, Protocol
 from ssod.core.access import Caller
 from ssod.core.audit import AuditLine, Head, Trouble
 from ssod.core.keyring import Keyring
+from ssod.core.ledger import Ledger
 from ssod.core.states import Instant
 from ssod.storage.records import ServerRecord
 
@@ -102,11 +103,21 @@ class Looked(NamedTuple):
 
 class Fetched(NamedTuple):
     """The master's answer to a request for the keyring. `keyring` is None if this server already has the current one, or if there
-    is no master secret yet.
+    is no master secret yet. `ledger_digest` is None if the master runs an earlier version, which has no ledger.
     """
 
     epoch: int
     keyring: Keyring | None
+    ledger_digest: str | None = None
+
+
+class LedgerRequest(NamedTuple):
+    """What a server tells another one when it asks for the ledger. With `call_back`, the other one may ask in return."""
+
+    digest: str
+    held_key_ids: list[str]
+    wants_secrets: bool
+    call_back: bool
 
 
 class Peers(Protocol):
@@ -117,6 +128,9 @@ class Peers(Protocol):
 
     async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
         """Ask another server for its state. Raises PeerFailed."""
+
+    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+        """Ask another server for its ledger. The answer has its keyring too, if this server lacks a secret. Raises PeerFailed."""
 
 
 class PeerRenewed(Exception):

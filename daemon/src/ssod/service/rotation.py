@@ -19,7 +19,9 @@ from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
 from ssod.core.keyring import Keyring, Random, generate
-from ssod.errors import DatabaseUnavailable, NoSecret, RotationRefused, ServerNotFound
+from ssod.core.ledger import PRUNE, Ledger, LedgerRecord, record_time, sign
+from ssod.core.rollback import REPAIR
+from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoSecret, RotationRefused, ServerNotFound
 from ssod.service import unwritten
 from ssod.service.authority import Authority
 from ssod.service.membership import Membership
@@ -122,13 +124,14 @@ class Rotation:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
         self._may(call)
         self._node.require_master()
-        await self._membership.observe()
+        await self._membership.observe_whole()
         self._node.require_master()
+        self._node.rollback.require_repair(self._node.keyring)
         environment, keyring = self._node.environment, self._node.keyring
         if environment is None:
             raise DatabaseUnavailable(
                 f"a rotation is written down in the SSO database, which cannot be reached: {self._node.state.database_lost}",
-                next_step="bring the database back, then run this again to continue",
+                next_step=f"{self._node.detached_step}. Then run this again to continue",
             )
         if keyring is None or environment.current_key_id is None:
             raise NoSecret("there is no master secret to rotate", next_step="generate it: run site.yml")
@@ -140,7 +143,7 @@ class Rotation:
         """
         async with self._one_at_a_time:
             environment, keyring, current = await self._begin(call)
-            if environment.next_key is not None and environment.next_key.key_id in keyring.keys:
+            if environment.next_key is not None and self._is_usable(environment.next_key, keyring):
                 return Prepared(False, current, environment.next_key.key_id)
             # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
             # the lost secret.
@@ -160,6 +163,10 @@ class Rotation:
             await self._membership.sealing.alter(lambda held: held.with_secret(secret))
             await self._membership.observe()
             return Prepared(True, current, secret.id)
+
+    def _is_usable(self, coming: NextKey, keyring: Keyring) -> bool:
+        """In a restored database, the next secret may be one that is retired by now."""
+        return coming.key_id in keyring.keys and coming.key_id not in self._node.ledger.retired
 
     async def switch(self, call: Call, without: Sequence[str], timeout: float, *, dry_run: bool) -> Switched:
         """Make the next secret the current one. If there is no next secret, do nothing.
@@ -201,11 +208,12 @@ class Rotation:
             # regular read of the database.
             switched = await self._offload(self._environment.read)
             await self._membership.sealing.alter(lambda held: as_the_database_says(held, switched))
-            await self._membership.observe()
+            await self._membership.observe_whole()
             return Switched(True, coming.key_id, noticed)
 
-    @staticmethod
-    def _not_ready(coming: NextKey, keyring: Keyring) -> list[str]:
+    def _not_ready(self, coming: NextKey, keyring: Keyring) -> list[str]:
+        if coming.key_id in self._node.ledger.retired:
+            return ["it is retired already: the database was rolled back. Prepare the rotation once more"]
         secret = keyring.keys.get(coming.key_id)
         if secret is None or not secret.opens_canary(coming.canary):
             return ["this master does not hold it: another master made it. Prepare the rotation once more"]
@@ -239,6 +247,8 @@ class Rotation:
         keyring = self._node.keyring
         if keyring is None:
             raise NoSecret("this master holds no keyring", next_step="see `ssoctl status`")
+        if (refusal := self._node.rollback.encrypt_refusal(keyring)) is not None:
+            raise refusal
         self._audit.record(call, "re-encrypt values", f"up to {limit}", keyring.current.id.hex())
         await unwritten.written()
         batch = await self._re_encryption(keyring, self._node.state.server, self._node.state.epoch, after, limit)
@@ -253,8 +263,11 @@ class Rotation:
         """
         async with self._one_at_a_time:
             environment, keyring, current = await self._begin(call)
-            counts = await self._offload(self._repository.counts)
-            pruned, kept = _sorted_out(environment, keyring, counts, self._node.clock.now().utc - timedelta(days=days), count)
+            if self._node.rollback.undoes_rotation:
+                raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=REPAIR)
+            counts, now = await self._offload(self._repository.counts), self._node.clock.now().utc
+            since = _retired_since(environment, keyring, self._node.ledger)
+            pruned, kept = _sorted_out(since, counts, now - timedelta(days=days), count)
             behind = await self._behind(current) if pruned else None
             if behind is not None:
                 # The server that is behind may still encrypt with one of these secrets, or have a cached value under it. So keep
@@ -263,22 +276,26 @@ class Rotation:
             if pruned and not dry_run:
                 for key_id in pruned:
                     self._audit.record(call, "prune secret", "", key_id.hex())
-                await self._offload(self._repository.prune, self._node.state.server, self._node.state.epoch, pruned)
-                await self._membership.sealing.alter(lambda held: held.without(pruned))
-                await self._membership.observe()
+                tags = sign([LedgerRecord(PRUNE, key_id.hex(), record_time(now)) for key_id in pruned], keyring, self._random)
+                await self._offload(self._repository.prune, self._node.state.server, self._node.state.epoch, tags)
+                await self._membership.observe_whole()
             return Pruned(pruned, kept)
 
 
-def _sorted_out(
-    environment: Environment, keyring: Keyring, counts: dict[bytes, int], before: datetime, count: int
-) -> tuple[list[bytes], list[Kept]]:
-    """Sort the retired secrets: those that may be removed, and those that stay, each with the reason. If the database does not say
-    when a secret was retired, use the time when it was created.
-    """
+def _retired_since(environment: Environment, keyring: Keyring, ledger: Ledger) -> dict[bytes, datetime]:
+    """When each retired secret was retired, or created if that is unknown. This includes secrets that no server has any more."""
     staying = {environment.current_key_id, environment.next_key.key_id if environment.next_key else None}
     retired = {key.key_id: key.retired_at or key.created_at for key in environment.keys}
     held = {key.id: datetime.fromisoformat(key.created_at) for key in keyring.keys.values()}
-    since = {key: moment for key, moment in {**held, **retired}.items() if key not in staying}
+    seen = {bytes.fromhex(each.key_id): each.retired_at or each.created_at for each in ledger.secrets}
+    unpruned = {key: seen[key] for key in seen.keys() - ledger.pruned}
+    return {key: moment for key, moment in {**held, **unpruned, **retired}.items() if key not in staying}
+
+
+def _sorted_out(
+    since: dict[bytes, datetime], counts: dict[bytes, int], before: datetime, count: int
+) -> tuple[list[bytes], list[Kept]]:
+    """Sort the retired secrets: those that may be removed, and those that stay, each with the reason."""
     newest = sorted(since, key=lambda key: since[key], reverse=True)
     pruned, kept = [], []
     for number, key in enumerate(newest):

@@ -5,12 +5,12 @@ sealed copy.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from ssod.core.keyring import Keyring
+from ssod.core.rollback import with_newest_current
 from ssod.seal.copy import Kept, SealBroken, SealedCopy, is_cache
 from ssod.seal.files import destroy
 from ssod.seal.keys import SealingKey, SealUnavailable
@@ -33,19 +33,19 @@ def as_the_database_says(keyring: Keyring, environment: Environment) -> Keyring:
 NO_KEYRING = "this host holds no keyring, neither cached nor sealed: restore the backup first (`ssoctl secret restore FILE`)"
 
 
-def keyring_problems(keyring: Keyring | None, environment: Environment) -> list[str]:
+def keyring_problems(keyring: Keyring | None, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
     """Why this keyring does not fit the database. Empty if it does. It does not matter which secret the keyring marks as current,
-    because the database decides that.
+    because the database decides that. The keyring may lack `pruned` secrets, which a restored database still names.
     """
     if environment.current_key_id is None:
         return []
     if keyring is None:
         return [NO_KEYRING]
     keyring = as_the_database_says(keyring, environment)
-    failed = keyring.failed_canaries(environment.canaries)
+    failed = keyring.failed_canaries(environment.canaries, pruned)
     if keyring.environment != environment.id:
         failed.append("the keyring belongs to another environment")
-    if keyring.current.id != environment.current_key_id:
+    if environment.current_key_id not in {keyring.current.id, *pruned}:
         failed.append(f"the current key id is {keyring.current.id.hex()}, the database needs {environment.current_key_id.hex()}")
     return failed
 
@@ -175,18 +175,35 @@ class Sealing:
         if keyring is None or not replaceable:
             return
         if kept is not None and kept.keyring.current.id == keyring.current.id:
-            if kept.keyring.keys.keys() < keyring.keys.keys():
+            if keyring.keys.keys() - kept.keyring.keys.keys():
                 node.sealed_key_id = None  # a copy that lacks a retired secret counts as missing
-            elif kept.key == self.seals_with:
+            elif kept.key == self.seals_with and kept.keyring.keys.keys() == keyring.keys.keys():
                 return
-        # The copy may have a secret that this server does not use yet, because a request is generating it at this moment. Then do
-        # not replace the copy.
-        if kept is None or kept.keyring.keys.keys() <= keyring.keys.keys():
-            with suppress(OSError):  # `adopt` has already warned about this
-                await self.seal(keyring)
+        async with self._changing:
+            if node.keyring is not None:
+                await self._adopt(node.keyring)
 
     async def seal(self, keyring: Keyring) -> None:
-        """Write the keyring to the sealed copy, if this server has one. Raises OSError."""
+        """Write the keyring to the sealed copy, if this server has one. The copy keeps its other secrets. Raises OSError."""
+        async with self._changing:
+            await self._write(await self._with_sealed_secrets(keyring))
+
+    async def _with_sealed_secrets(self, keyring: Keyring) -> Keyring:
+        """Add the secrets that only the sealed copy has, for example because its key was unavailable when ssod started. Raises
+        OSError if the copy must not be replaced now.
+        """
+        if self._copy is None:
+            return keyring
+        try:
+            kept = await self._disk(self._copy.read)
+        except SealBroken:
+            return keyring
+        if kept is not None and kept.keyring.environment != keyring.environment:
+            aside = await self._disk(self._copy.set_aside, kept.keyring)
+            self._warn(f"the sealed copy belongs to environment {kept.keyring.environment}, and was moved to {aside}")
+        return keyring.with_secrets_of(kept.keyring if kept is not None else None, self._node.ledger.pruned)
+
+    async def _write(self, keyring: Keyring) -> None:
         if self._copy is not None:
             written = await self._disk(self._copy.write, keyring)
             self._node.sealed_key_id = keyring.current.id.hex()
@@ -198,25 +215,35 @@ class Sealing:
             )
 
     async def alter(self, change: Callable[[Keyring], Keyring]) -> None:
-        """Change the present keyring with the function `change`, and `adopt` the result. If `change` returns the same keyring, do
-        nothing.
+        """Change the present keyring with the function `change`, and use the result. Write it to the sealed copy, if this server
+        has one. If the disk is full, use the keyring without a copy.
         """
         async with self._changing:
-            keyring = self._node.keyring
-            changed = change(keyring) if keyring is not None else None
-            if changed is not None and changed is not keyring:
-                await self._adopt(changed)
+            if self._node.keyring is not None:
+                await self._replace(change(self._node.keyring))
 
-    async def adopt(self, keyring: Keyring) -> None:
-        """Use the keyring from now on, and write it to the sealed copy, if this server has one. If the disk is full, use the
-        keyring without a copy.
-        """
+    async def update(self, change: Callable[[Keyring | None], Keyring]) -> None:
+        """Like `alter`, but also if this server has no keyring yet."""
         async with self._changing:
+            await self._replace(change(self._node.keyring))
+
+    async def add_secrets(self, other: Keyring) -> bool:
+        """Add the secrets of another server's keyring, except pruned ones. Returns whether this server lacked one."""
+        node = self._node
+        async with self._changing:
+            before, unwanted = node.held_key_ids, node.ledger.pruned - node.rollback.needed
+            await self._replace((node.keyring or other).with_secrets_of(other, unwanted))
+            return node.held_key_ids != before
+
+    async def _replace(self, keyring: Keyring) -> None:
+        keyring, held = with_newest_current(keyring, self._node.ledger), self._node.keyring
+        if held is None or held.etag != keyring.etag:
             await self._adopt(keyring)
 
     async def _adopt(self, keyring: Keyring) -> None:
         try:
-            await self.seal(keyring)
+            keyring = await self._with_sealed_secrets(keyring)
+            await self._write(keyring)
         except OSError as error:
             self._node.sealed_key_id = None
             self._problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")

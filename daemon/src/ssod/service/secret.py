@@ -4,9 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections import OrderedDict
+from collections.abc import Collection
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from ssod.core.keyring import Keyring, Random, generate
+from ssod.core.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign
+from ssod.core.rollback import ledger_of_backup
 from ssod.errors import (
     BackupOfAnotherEnvironment,
     BackupTooOld,
@@ -47,11 +52,12 @@ class Compared(NamedTuple):
     reasons: list[str]
 
 
-def _lacks(keyring: Keyring, environment: Environment) -> list[str]:
+def _lacks(keyring: Keyring, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
     """A sentence for each secret that the database needs and this keyring lacks."""
-    if failed := keyring.failed_canaries(environment.canaries):
+    if failed := keyring.failed_canaries(environment.canaries, pruned):
         return failed
-    return [] if keyring.current.id == environment.current_key_id else ["its current key is not the database's current key"]
+    is_current = environment.current_key_id in {keyring.current.id, *pruned}
+    return [] if is_current else ["its current key is not the database's current key"]
 
 
 def instant_text(moment: object) -> str:
@@ -92,6 +98,8 @@ class Secret:
         self._may(call)
         async with self._one_at_a_time:
             self._node.require_master()
+            await self._membership.observe_whole()
+            self._node.rollback.require_repair(self._node.keyring)
             environment = await self._offload(self._repository.read)
             if environment.current_key_id is not None:
                 raise SecretExists(
@@ -170,6 +178,7 @@ class Secret:
             )
         if record:
             self._node.require_master()
+            self._node.rollback.require_repair(held)
             moment = self._node.clock.now().utc
             entry = BackupRecord(digest, held.current.id, moment, place, protection)
             await self._offload(
@@ -212,27 +221,36 @@ class Secret:
                 f"the backup belongs to environment {keyring.environment}; this database is environment {environment.id}",
                 next_step="look for the backup of this environment: FILE.about.json names its environment",
             )
-        keyring = as_the_database_says(keyring, environment)
-        if lacks := _lacks(keyring, environment):
+        protection = "passphrase" if opener.passphrase is not None else "recipients"
+        verified = LedgerBackup(
+            self._node.clock.now().utc, backups.sha256(content), f"restored on {self._node.state.server}", protection
+        )
+        rotation = ledger_of_backup(keyring, verified, environment.current_key_id, environment.canaries)
+        keyring, held = as_the_database_says(keyring, environment), self._node.keyring
+        new = keyring.keys.keys() - (held.keys.keys() if held is not None else set())
+        whole, changed = as_the_database_says(keyring.with_secrets_of(held), environment), bool(new)
+        # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
+        brings_back = new & (self._node.rollback.needed | self._node.ledger.pruned)
+        if lacks := _lacks(whole if brings_back else keyring, environment, self._node.ledger.pruned):
             raise BackupTooOld(
                 f"the backup was made on {keyring.current.created_at} or later, and lacks a key that the database needs",
                 next_step="restore a newer backup",
                 conditions=lacks,
             )
-        held = self._node.keyring
-        more = dict(keyring.keys)
-        if held is not None and held.environment == environment.id:
-            # Keep retired secrets that this host has and the backup lacks.
-            more = {**held.keys, **more}
-        changed = held is None or held.current.id != keyring.current.id or held.keys.keys() != more.keys()
         if changed and not dry_run:
-            retired = [key for name, key in more.items() if name != keyring.current.id]
-            backed_up = environment.backup is not None
-            await self._membership.sealing.adopt(
-                Keyring(environment.id, environment.epoch, keyring.current, retired, backed_up=backed_up)
-            )
-            await self._membership.refresh()
+            await self._adopt(whole.at(environment.epoch).with_backup(environment.backup is not None), keyring.keys, rotation)
         return changed, keyring
+
+    async def _adopt(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
+        """Use the keyring. If one of the `restored` secrets was pruned, cancel the prune, so that no server drops it again."""
+        await self._membership.sealing.update(keyring.with_secrets_of)
+        await self._membership.observe_whole()  # with the keyring, this server can check the records of prunes
+        prunes = [each for each in self._node.ledger.prunes if bytes.fromhex(each.subject) in restored]
+        if records := [LedgerRecord(CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
+            await self._offload(self._repository.add_records, sign(records, self._held(), self._random))
+        await self._membership.add_to_ledger(replace(rotation, records=tuple(records)))
+        await self._membership.sealing.update(keyring.with_secrets_of)
+        await self._membership.refresh()
 
     async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[Noticed]:
         """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""

@@ -12,7 +12,7 @@ from functools import partial
 from ssod.core.access import Caller
 from ssod.core.silence import REPORT_SECONDS
 from ssod.core.states import Mastership
-from ssod.core.takeover import ITSELF, Situation, Standby, Watch, cause, objections, position, silence, waits, why_not
+from ssod.core.takeover import ITSELF, Situation, Standby, Watch, cause, news, objections, position, silence, waits, why_not
 from ssod.errors import ActivationRefused, AuditUnavailable, DatabaseUnavailable, SsodError
 from ssod.service import unwritten
 from ssod.service.fitness import Fitness
@@ -20,6 +20,7 @@ from ssod.service.mastership import MastershipService
 from ssod.service.node import Node
 from ssod.service.offload import Offload
 from ssod.service.ports import Audit, Call
+from ssod.service.serving import Serving
 from ssod.storage.takeovers import TakeoverRepository
 
 # A standby that takes over automatically checks the master every LOOK_PAUSE seconds. Any other standby only checks itself, every
@@ -41,6 +42,7 @@ class Takeovers:
         node: Node,
         mastership: MastershipService,
         fitness: Fitness,
+        serving: Serving,
         repository: TakeoverRepository,
         audit: Audit,
         offload: Offload,
@@ -50,13 +52,14 @@ class Takeovers:
         self._node = node
         self._mastership = mastership
         self._fitness = fitness
+        self._serving = serving
         self._repository = repository
         self._audit = audit
         self._offload = offload
         self._say = say
         self._warn = warn
         self._watch = Watch()
-        self._read_at = self._judged_at = self._told_at = float("-inf")
+        self._read_at = self._judged_at = self._served_at = self._told_at = float("-inf")
         self._told: tuple[object, ...] = ()
         self._warned: str | None = None
 
@@ -83,9 +86,10 @@ class Takeovers:
                 await self._judge_itself()
                 return
             situation = await self._read()
-            if situation.master == self._node.state.server:
+            if situation.is_master(self._node.state.server):
                 self._watch.begin_anew()
                 await self._note_beginning(situation)
+                await self._report_as_master(situation)
             else:
                 await self._stand_by(situation)
         except DatabaseUnavailable:
@@ -103,7 +107,8 @@ class Takeovers:
 
     async def _read(self) -> Situation:
         self._read_at = self._node.clock.monotonic()
-        situation = self._node.situation = await self._offload(self._repository.look, self._node.state.epoch)
+        state = self._node.state
+        situation = self._node.situation = await self._offload(self._repository.look, state.epoch, state.master)
         return situation
 
     async def _stand_by(self, situation: Situation) -> None:
@@ -111,7 +116,7 @@ class Takeovers:
         watched = self._watch.look(situation, node.clock.monotonic())
         await self._judge_itself()
         standby = Standby(node.state.server, node.promotion, 0, tuple(self._node.unfit))
-        if situation.master is not None and waits(standby, situation, watched) is not None:
+        if (situation.master is not None or situation.is_rolled_back) and waits(standby, situation, watched) is not None:
             self._warned = None
             return
         against = objections(standby, situation)
@@ -134,6 +139,21 @@ class Takeovers:
             after = promotion.after if promotion.is_automatic else None
             await self._offload(self._repository.say, self._node.state.server, promotion.rank, after, self._node.unfit)
             self._told, self._told_at = told, now
+
+    async def _report_as_master(self, situation: Situation) -> None:
+        """If this master cannot hand out the keyring, write that to the database, so that a fit standby takes over. This server
+        stays the master until then, because there may be no such standby.
+        """
+        node, now = self._node, self._node.clock.monotonic()
+        if node.mastership is not Mastership.ACTIVE or (not situation.master_problems and now - self._served_at < FITNESS_PAUSE):
+            return
+        self._served_at = now
+        problems = await self._serving.problems(is_new_master=news(situation).replaced is not None)
+        if problems:
+            self._warn_once(f"this master cannot hand out the keyring, and asks a standby to take over: {'; '.join(problems)}")
+        if tuple(problems) != situation.master_problems or (problems and now - self._told_at >= REPORT_SECONDS):
+            await self._offload(self._repository.say, node.state.server, node.promotion.rank, node.promotion.after, problems)
+            self._told, self._told_at = (), now
 
     async def _take_over(self, situation: Situation, watched: float) -> None:
         reason, lost_at = cause(situation, watched), situation.now - silence(situation.holder, watched)

@@ -46,11 +46,11 @@ class Tickets:
         self._authority.within(call.caller, "issue ticket", application)
         self._credentials.check(call.caller, application)
         self._check_allowed(application)
-        # `for_decryption` also returns the keyring while the master is lost, so this server can still issue tickets then. Other
-        # servers can open them even if the secret that encrypts them is retired: it stays in the keyring until `prune` removes it.
+        # `for_decryption` also returns the keyring while the master is lost, so this server can still issue tickets then.
         keyring = self._node.for_decryption()
         if not keyring.backed_up:
             raise not_backed_up(keyring)
+        self._node.rollback.refuse_retired(keyring)
         self._audit.record(call, "issue ticket", application.name, keyring.current.id.hex())
         now = int(self._node.clock.now().utc.timestamp())
         ticket = Ticket(

@@ -6,13 +6,16 @@ are deleted from the table, because TLS refuses them anyway.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from datetime import datetime
 
 from sqlalchemy import Connection, func, insert, select, update
 
-from ssod.errors import LastCertificate, RevocationNotFound
+from ssod.core.ledger import LedgerRecord
+from ssod.errors import LastCertificate
 from ssod.storage import schema as t
 from ssod.storage.changes import Change, announce
+from ssod.storage.ledger import put_records
 from ssod.storage.records import Certificate, Revocation
 from ssod.storage.repository import Database, aware
 from ssod.storage.revoking import forget_expired
@@ -36,6 +39,9 @@ class CertificateRepository:
         """Record the certificate of an enrolled server. If the server is not enrolled, do nothing. Returns whether the certificate
         is in the database now.
         """
+        with self._database.reads() as connection:
+            if _is_known(connection, certificate):
+                return True
         with self._database.transaction() as connection:
             # Lock the server's row. So two requests at the same time do not record the certificate twice, and nothing is recorded
             # while the server is being removed.
@@ -66,14 +72,11 @@ class CertificateRepository:
             )
             announce(connection, Change("certificate", name=certificate.name))
 
-    def restore(self, key: str) -> None:
-        """Cancel the revocation of a key. Raises RevocationNotFound."""
+    def restore(self, name: str, key: str, cancellations: Mapping[LedgerRecord, bytes]) -> None:
+        """Cancel the revocation of a key, and store the records of that with their tags."""
         with self._database.transaction() as connection:
-            refused = (_COLUMNS.key == key, _COLUMNS.revoked_at.is_not(None))
-            name = connection.execute(select(func.min(_COLUMNS.name)).where(*refused)).scalar_one()
-            if name is None:
-                raise RevocationNotFound(f"no certificate with the key {key} is refused")
-            connection.execute(update(t.certificate).where(*refused).values(revoked_at=None))
+            connection.execute(update(t.certificate).where(_COLUMNS.key == key).values(revoked_at=None))
+            put_records(connection, cancellations)
             announce(connection, Change("certificate", name=name))
 
 

@@ -8,6 +8,7 @@ from typing import Annotated, NamedTuple, TypeVar
 
 import msgspec
 
+from ssod.core.ledger import Ledger, LedgerRecord
 from ssod.core.limits import LABEL_CHARACTERS, TICKET_SECONDS
 from ssod.core.tenure import Holder, Rival
 
@@ -128,6 +129,13 @@ class Revocation(NamedTuple):
     revoked_at: datetime
 
 
+class StoredLedger(NamedTuple):
+    """What the database has of the ledger. Its records are not checked yet: `tags` has the tag of each."""
+
+    ledger: Ledger
+    tags: dict[LedgerRecord, bytes]
+
+
 class Look(NamedTuple):
     """The result of a read of the database. `servers` is None if the list has not changed, or if it could not be read.
 
@@ -135,6 +143,7 @@ class Look(NamedTuple):
     """
 
     environment: Environment
+    stored: StoredLedger
     servers: tuple[ServerRecord, ...] | None
     read_at: float | None = None
 

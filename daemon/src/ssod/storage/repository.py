@@ -7,7 +7,7 @@ they raise DatabaseUnavailable. They also raise other errors of `ssod.errors`.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from typing import Any
@@ -30,6 +30,7 @@ from sqlalchemy import (
     update,
 )
 
+from ssod.core.ledger import LedgerRecord
 from ssod.core.tenure import Holder, Instance, Rival
 from ssod.errors import NotMaster, SecretExists, ServerIsMaster, ServerNotFound, StaleEpoch
 from ssod.storage import schema as t
@@ -37,6 +38,7 @@ from ssod.storage.changes import Change, announce
 from ssod.storage.clocks import CLOCKS, TIMES, clock
 from ssod.storage.database import Database as Database  # noqa: PLC0414  other files import it from here
 from ssod.storage.database import TableLocked
+from ssod.storage.ledger import put_records, read_ledger
 from ssod.storage.records import (
     RIVAL_SECONDS,
     BackupRecord,
@@ -213,16 +215,25 @@ class EnvironmentRepository:
         """
         # Read the environment before the servers. If the list changes in between, the next read sees a new roster. In the other
         # order, the list could stay outdated.
-        environment = self.read()
+        with self._database.reads() as connection:
+            environment = read_environment(connection)
+            if any(key.key_id == environment.current_key_id and key.retired_at for key in environment.keys):
+                environment = read_environment(connection)  # a rotation was committed between two statements
+            stored = read_ledger(connection, environment)
         if environment.roster == roster:
-            return Look(environment, None)
+            return Look(environment, stored, None)
         try:
             with self._database.reads() as connection:
                 its_clock = CLOCKS[connection.dialect.name].label("clock")
                 rows = connection.execute(select(t.server, its_clock).order_by(t.server.c.name)).all()
-                return Look(environment, tuple(map(_server, rows)), rows[0].clock if rows else None)
+                return Look(environment, stored, tuple(map(_server, rows)), rows[0].clock if rows else None)
         except TableLocked:
-            return Look(environment, None)
+            return Look(environment, stored, None)
+
+    def add_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
+        with self._database.transaction() as connection:
+            put_records(connection, tags)
+            announce(connection, ENVIRONMENT)
 
     def confirm(self, server: str, epoch: int, over: Holder | None = None) -> float | None:
         """Confirm that this running ssod is the master of `epoch`. Returns the time of the confirmation, by the database's clock.

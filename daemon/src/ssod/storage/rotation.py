@@ -5,15 +5,17 @@ Each method that writes is one transaction. It raises an error if the caller is 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from typing import Literal, NamedTuple
 
 from sqlalchemy import Connection, Table, bindparam, delete, func, insert, select, tuple_, update
 
+from ssod.core.ledger import LedgerRecord
 from ssod.errors import VersionConflict
 from ssod.storage import schema as t
 from ssod.storage.changes import Change, announce
+from ssod.storage.ledger import put_records
 from ssod.storage.records import KeyRecord
 from ssod.storage.repository import Database, acting_as_master, keep_backup, read_environment, refuse_stale
 
@@ -116,14 +118,21 @@ class RotationRepository:
                 _replace(connection, kind, key_id, [each for each in re_encrypted if each[0].place.kind == kind]) for kind in TABLES
             )
 
-    def prune(self, server: str, epoch: int, key_ids: Collection[bytes]) -> None:
-        """Delete retired secrets. Raises StaleEpoch, and VersionConflict if a value is still encrypted with one of them."""
+    def prune(self, server: str, epoch: int, prunes: Mapping[LedgerRecord, bytes]) -> None:
+        """Delete the retired secrets that these records name, and store the records with their tags. Raises StaleEpoch, and
+        VersionConflict if a value is still encrypted with one of them.
+        """
         with acting_as_master(self._database, server, epoch) as (connection, environment):
-            gone = [key for key in key_ids if key != environment.current_key_id]
-            connection.execute(delete(t.backup).where(t.backup.c.key_id.in_(gone)))
-            connection.execute(delete(t.master_key).where(t.master_key.c.key_id.in_(gone)))
-            # Let servers drop cached values that are encrypted with these secrets.
-            announce(connection, Change("config"), Change("mapping"))
+            retired = {each: tag for each, tag in prunes.items() if bytes.fromhex(each.subject) != environment.current_key_id}
+            delete_secrets(connection, [bytes.fromhex(each.subject) for each in retired])
+            put_records(connection, retired)
+
+
+def delete_secrets(connection: Connection, key_ids: Collection[bytes]) -> None:
+    connection.execute(delete(t.backup).where(t.backup.c.key_id.in_(key_ids)))
+    connection.execute(delete(t.master_key).where(t.master_key.c.key_id.in_(key_ids)))
+    # Let servers drop cached values that are encrypted with these secrets.
+    announce(connection, Change("config"), Change("mapping"))
 
 
 def _under_others(connection: Connection, kind: Kind, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:

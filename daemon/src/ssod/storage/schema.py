@@ -22,7 +22,7 @@ from sqlalchemy import (
 )
 
 # The revision that this version of ssod uses: the newest file in migrations/versions.
-REVISION = "0010"
+REVISION = "0011"
 
 metadata = MetaData()
 
@@ -126,6 +126,16 @@ certificate = Table(
     Column("name", String(253), nullable=False, index=True),
     Column("expires_at", DateTime(timezone=True), nullable=False),
     Column("revoked_at", DateTime(timezone=True)),
+)
+
+# Decisions that a restore must not undo, and that only a server with the keyring can make: core/ledger.py describes the columns.
+signed_record = Table(
+    "signed_record",
+    metadata,
+    Column("kind", String(40), primary_key=True),
+    Column("subject", String(300), primary_key=True),
+    Column("at", String(40), primary_key=True),
+    Column("tag", LargeBinary, nullable=False),
 )
 
 # The members of the environment-wide roles. A server's configuration file can name more members, for that server only.

@@ -11,6 +11,7 @@ from typing import Any
 from sqlalchemy import Connection, delete, insert, or_, select, update
 
 from ssod.core.findings import Reported
+from ssod.core.silence import SILENT_SECONDS
 from ssod.core.takeover import ITSELF, MOST_TAKEOVERS, TOO_MANY, Pause, Said, Situation, Takeover, is_recent, lasting
 from ssod.storage import schema as t
 from ssod.storage.clocks import clock
@@ -43,17 +44,26 @@ def read_said(connection: Connection) -> tuple[Said, ...]:
     return tuple(Said(row.server, row.rank, row.after, tuple(row.unfit), row.at) for row in rows)
 
 
+def _master_problems(connection: Connection, environment: Environment, now: float) -> tuple[str, ...]:
+    """What the master has reported about itself. A report from before its epoch was that of a standby, and does not count."""
+    row = connection.execute(select(t.takeover_standby).filter_by(server=environment.master)).one_or_none()
+    if row is None or row.after is None or environment.epoch_since is None:
+        return ()
+    return tuple(row.unfit) if row.at > max(environment.epoch_since.timestamp(), now - SILENT_SECONDS) else ()
+
+
 class TakeoverRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def look(self, newest_epoch: int = 0) -> Situation:
-        """Read what a standby needs to decide about a takeover. `newest_epoch` is the highest epoch that the caller has seen."""
+    def look(self, newest_epoch: int = 0, newest_master: str | None = None) -> Situation:
+        """Read what a standby needs to decide about a takeover. The arguments are the newest that the caller has seen."""
         with self._database.reads() as connection:
             environment = read_environment(connection)
             pauses = _pauses(connection)
             newest = _newest(connection)
             now = clock(connection)  # read the clock last, so that nothing in the rows above has happened after `now`
+            problems = _master_problems(connection, environment, now)
         return Situation(
             now,
             environment.master,
@@ -63,6 +73,8 @@ class TakeoverRepository:
             lasting(pauses, now),
             newest,
             newest_epoch,
+            newest_master,
+            problems,
         )
 
     def said(self) -> tuple[Said, ...]:
@@ -90,18 +102,24 @@ class TakeoverRepository:
         takeovers, also begins a pause.
 
         Returns None and changes nothing if there is a pause, or if the database has changed since `seen`: the lost master has
-        confirmed its mastership again, or the master or the secret has changed.
+        confirmed its mastership again, or the master or the secret has changed. The confirmations of an unfit master do not count.
         """
         with self._database.transaction() as connection:
             found = read_environment(connection, lock=True)
             now = clock(connection)
-            before = (seen.master, seen.epoch, seen.key_id, seen.holder.id, seen.holder.at)
-            if before != (found.master, found.epoch, _key_id(found), found.holder.id, found.holder.at):
+            if (seen.master, seen.epoch, seen.key_id, seen.holder.id) != (
+                found.master,
+                found.epoch,
+                _key_id(found),
+                found.holder.id,
+            ):
+                return None
+            if seen.holder.at != found.holder.at and not seen.is_master_unfit:
                 return None
             if lasting(_pauses(connection), now):
                 return None
-            epoch = make_master(connection, self._database.instance, server, found.epoch + 1)
-            takeover = Takeover(epoch, server, str(found.master), reason, lost_at, now)
+            epoch = make_master(connection, self._database.instance, server, max(found.epoch, seen.newest_epoch) + 1)
+            takeover = Takeover(epoch, server, str(found.master or seen.newest_master), reason, lost_at, now)
             # Delete takeovers of this epoch or a later one. They are from before somebody restored an older copy of the database.
             connection.execute(delete(t.takeover).where(t.takeover.c.epoch >= epoch))
             connection.execute(insert(t.takeover).values(takeover._asdict()))

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from typing import Literal
 
+from ssod.core.ledger import Ledger
 from ssod.service.backup import About
 from ssod.storage.changes import Kind
 from ssod.storage.records import ApplicationType, Field, Flags
@@ -71,3 +72,8 @@ class Keyring(Answer, frozen=True):
     current: KeyId
     backed_up: bool
     keys: list[KeptKey]
+
+
+class PeerLedger(Answer, frozen=True):
+    ledger: Ledger
+    keyring: Keyring | None

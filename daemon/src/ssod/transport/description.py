@@ -21,6 +21,7 @@ from ssod.errors import (
     Busy,
     CertificateRevoked,
     CiphertextRejected,
+    DatabaseRolledBack,
     DatabaseUnavailable,
     Forbidden,
     HeadTooLarge,
@@ -55,7 +56,7 @@ Problems = tuple[type[SsodError], ...]
 # Problems that several routes have in common, for use in `problems`.
 IN_APPLICATION: Final[Problems] = (ApplicationNotFound, ApplicationDisabled, SsoDisabled)
 OPENING: Final[Problems] = (NoKeyring, CiphertextRejected, UnknownKeyId)
-ENCRYPTING: Final[Problems] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp)
+ENCRYPTING: Final[Problems] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, DatabaseRolledBack)
 STORING: Final[Problems] = (*ENCRYPTING, *OPENING, StaleKey, VersionConflict, InvalidValue)
 
 _EVERY: Final[Problems] = (

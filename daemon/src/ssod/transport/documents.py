@@ -220,6 +220,10 @@ class DeactivateBody(Strict):
     dry_run: bool = False
 
 
+class RepairBody(Strict):
+    dry_run: bool = False
+
+
 class PauseBody(Strict):
     """Without `seconds`, the pause does not end by itself. A new pause replaces one with the same reason."""
 
@@ -250,6 +254,13 @@ class RevocationBody(Strict):
 
 class LookBody(Strict):
     selftest: bool = False
+
+
+class LedgerBody(Strict):
+    digest: str
+    held_key_ids: list[str]
+    wants_secrets: bool
+    call_back: bool
 
 
 class NoticeBody(Strict):

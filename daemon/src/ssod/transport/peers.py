@@ -11,8 +11,19 @@ import httpcore
 import msgspec
 
 from ssod.core.keyring import BadKeyring, Keyring
+from ssod.core.ledger import Ledger
 from ssod.errors import UNREADABLE, CertificateRevoked, NoSuchPath, NotEnrolled, NotMaster
-from ssod.service.ports import Fetched, Looked, Noticed, PeerFailed, PeerNotMaster, PeerRefused, PeerRenewed, PeerTooOld
+from ssod.service.ports import (
+    Fetched,
+    LedgerRequest,
+    Looked,
+    Noticed,
+    PeerFailed,
+    PeerNotMaster,
+    PeerRefused,
+    PeerRenewed,
+    PeerTooOld,
+)
 from ssod.storage.records import ServerRecord
 from ssod.transport.peer_pools import CONNECT_SECONDS, PeerPools
 from ssod.transport.tls import HANDSHAKE_SECONDS, key_of_peer
@@ -50,6 +61,11 @@ class LookAnswer(msgspec.Struct):
     sentence: str
     proved: bool | None
     problem: str
+
+
+class LedgerAnswer(msgspec.Struct):
+    ledger: Ledger
+    keyring: msgspec.Raw
 
 
 class _ProblemDocument(msgspec.Struct):
@@ -146,12 +162,13 @@ class HttpPeers:
             handshake=HANDSHAKE_SECONDS,
             etag=etag if etag else '"none"',
         )
+        headers = dict(response.headers)  # ssod writes its headers in lower case
         try:
-            epoch = int(dict(response.headers)[b"holdfast-epoch"])  # ssod writes its headers in lower case
+            epoch = int(headers[b"holdfast-epoch"])
             keyring = Keyring.from_document(response.content) if response.status == 200 else None
         except (KeyError, ValueError, BadKeyring) as error:
             raise PeerFailed(f"{master.name} answered with no keyring: {error}") from None
-        return Fetched(epoch, keyring)
+        return Fetched(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
 
     async def _question(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
         async with self._asking:
@@ -179,6 +196,15 @@ class HttpPeers:
         except UNREADABLE as error:
             raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
         return Looked(server.name, True, **msgspec.structs.asdict(reply))
+
+    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+        try:
+            answer = await self._question(server, "/v1/peer/ledger", timeout, request._asdict())
+            reply = msgspec.json.decode(answer, type=LedgerAnswer)
+            return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
+        except (BadKeyring, *UNREADABLE):
+            # The decoder's message can quote secrets from the answer, so drop it.
+            raise PeerFailed(f"{server.name} gave no ledger that can be read") from None
 
 
 def notice_answer(content: bytes) -> NoticeAnswer:

@@ -7,6 +7,7 @@ from typing import Literal
 from ssod.core.states import Attachment, Mastership
 from ssod.wire.answer import Answer, Hash, KeyId, Time
 from ssod.wire.master import Candidate, Pause
+from ssod.wire.rollback import Rollback
 from ssod.wire.servers import Server
 
 
@@ -123,3 +124,4 @@ class Status(Answer, frozen=True, kw_only=True):
     servers_read_at: Time | None = None
     standbys: list[Candidate] | None = None
     takeovers: Takeovers | None = None
+    rollback: Rollback | None = None

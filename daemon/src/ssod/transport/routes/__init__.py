@@ -12,6 +12,7 @@ from ssod.transport.routes.openbao_system import OpenBaoSystemRoutes
 from ssod.transport.routes.openbao_transit import OpenBaoTransitRoutes
 from ssod.transport.routes.page import PageRoutes
 from ssod.transport.routes.roles import RoleRoutes
+from ssod.transport.routes.rollback import RollbackRoutes
 from ssod.transport.routes.rotation import RotationRoutes
 from ssod.transport.routes.secret import SecretRoutes
 from ssod.transport.routes.status import StatusRoutes
@@ -33,6 +34,7 @@ __all__ = [
     "OpenBaoTransitRoutes",
     "PageRoutes",
     "RoleRoutes",
+    "RollbackRoutes",
     "RotationRoutes",
     "SecretRoutes",
     "StatusRoutes",

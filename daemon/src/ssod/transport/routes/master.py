@@ -12,6 +12,7 @@ from ssod.errors import (
     AuditUnavailable,
     InvalidValue,
     MastershipUnconfirmed,
+    NoKeyring,
     NotMaster,
     ServerIsMaster,
     ServerNotFound,
@@ -25,6 +26,7 @@ from ssod.service.membership import Membership
 from ssod.service.node import Node
 from ssod.service.offload import Offload
 from ssod.service.ports import Audit
+from ssod.service.repair import Repair
 from ssod.service.standings import Standings
 from ssod.storage.records import ServerRecord
 from ssod.storage.repository import ServerRepository
@@ -46,6 +48,7 @@ class MasterRoutes:
         node: Node,
         membership: Membership,
         mastership: MastershipService,
+        repair: Repair,
         servers: ServerRepository,
         authority: Authority,
         audit: Audit,
@@ -54,6 +57,7 @@ class MasterRoutes:
         self._node = node
         self._membership = membership
         self._mastership = mastership
+        self._repair = repair
         self._servers = servers
         self._authority = authority
         self._audit = audit
@@ -75,7 +79,7 @@ class MasterRoutes:
                     "manage master",
                     Activated,
                     d.ActivateBody,
-                    problems=(ActivationRefused, StaleEpoch, MastershipUnconfirmed, InvalidValue),
+                    problems=(ActivationRefused, StaleEpoch, MastershipUnconfirmed, InvalidValue, NoKeyring),
                 ),
             ),
             Route(
@@ -134,7 +138,7 @@ class MasterRoutes:
 
     async def activate(self, request: Request) -> Response:
         body = self._activate_body(request.body)
-        changed, noticed = await self._mastership.activate(
+        changed, noticed = await self._repair.activate(
             request.call, body.expected_epoch, dry_run=body.dry_run, after_restore=body.after_restore
         )
         return answer(
@@ -172,7 +176,7 @@ class MasterRoutes:
         name = request.path[0]
         self._audit.record(request.call, "remove server", name)
         await self._offload(self._servers.remove, name, self._node.clock.now().utc)
-        await self._membership.observe()
+        await self._membership.observe_whole()
         await self._authority.reload()
         revoked = [revocation_document(each) for each in self._authority.refused if each.name == name]
         return answer({"revoked": revoked})
@@ -184,7 +188,7 @@ class MasterRoutes:
         etag = held.etag if held is not None and held.etag in entity_tags(request) else None
         epoch, current, document = await self._mastership.keyring_for(request.call, name, etag, wait)
         await request.identified_again()  # the certificate may have been revoked during the wait
-        headers = [(b"holdfast-epoch", str(epoch).encode())]
+        headers = [(b"holdfast-epoch", str(epoch).encode()), (b"holdfast-ledger", self._node.ledger.digest.encode())]
         if current is not None:
             headers.append((b"etag", current.encode()))
         return Response(document or b"", 200 if document else 304, headers=tuple(headers))

@@ -5,8 +5,10 @@ from __future__ import annotations
 import msgspec
 
 from ssod.errors import (
+    DatabaseRolledBack,
     InvalidValue,
     MastershipUnconfirmed,
+    NoKeyring,
     NoSecret,
     NotMaster,
     RotationRefused,
@@ -25,7 +27,7 @@ from ssod.transport.response import Response, answer
 from ssod.transport.routes.shapes import backup_document, noticed_documents, time_text
 from ssod.wire import secret as w
 
-AS_MASTER = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret)
+AS_MASTER = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
 
 
 class RotationRoutes:

@@ -8,6 +8,7 @@ from ssod.errors import (
     BackupDamaged,
     BackupOfAnotherEnvironment,
     BackupTooOld,
+    DatabaseRolledBack,
     InvalidValue,
     MastershipUnconfirmed,
     NoSecret,
@@ -67,7 +68,7 @@ class SecretRoutes:
                     "manage secret",
                     w.Secret,
                     d.Empty,
-                    problems=(NotMaster, SecretExists, StaleEpoch, MastershipUnconfirmed),
+                    problems=(NotMaster, SecretExists, StaleEpoch, MastershipUnconfirmed, DatabaseRolledBack),
                 ),
             ),
             Route(
@@ -87,7 +88,7 @@ class SecretRoutes:
                     "manage secret",
                     w.BackupVerified,
                     d.VerifyBody,
-                    problems=(NoSecret, *BAD_BACKUP, NotMaster, StaleEpoch, MastershipUnconfirmed),
+                    problems=(NoSecret, *BAD_BACKUP, NotMaster, StaleEpoch, MastershipUnconfirmed, DatabaseRolledBack),
                 ),
             ),
             Route(

@@ -150,7 +150,13 @@ class StatusRoutes:
             "servers_read_at": time_text(self._standings.read_at()) if environment and self._membership.enrolled else None,
             "standbys": standbys,
             "takeovers": takeovers_document(node),
+            "rollback": self._rollback_document(),
         }
+
+    def _rollback_document(self) -> dict[str, Any] | None:
+        rollback, keyring = self._node.rollback, self._node.keyring
+        sentence = rollback.sentence(keyring)
+        return {"lost": rollback.lost, "missing_key_ids": rollback.missing(keyring), "sentence": sentence} if sentence else None
 
     def server_documents(self) -> list[dict[str, Any]]:
         return [server_document(each, self._standings, self._standings.read_at()) for each in self._membership.enrolled.values()]
