@@ -191,6 +191,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "servers_read_at": None,
             "standbys": None,
             "takeovers": None,
+            "rollback": None,
         }
 
     def this_server(self) -> dict[str, t.Any]:

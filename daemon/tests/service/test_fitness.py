@@ -83,6 +83,7 @@ def test_unfit_server_reports_the_reason(run: Run, harm: Callable[[Host], None],
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         harm(m2)
+        world.network.cut.add("m1")  # otherwise m2 would get a missing secret from it
         world.clock.seconds += 1
         verdict = await m2.fitness.verdict()
         assert verdict.score == 0

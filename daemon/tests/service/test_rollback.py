@@ -383,6 +383,22 @@ def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) 
     run(story)
 
 
+def test_ledger_of_the_first_format_is_read(run: Run) -> None:
+    async def story(world: World) -> None:
+        (world.root / "s1.ledger").write_text(
+            """{"format": "holdfast ledger 1", "ledgers": [{"environment": "e", "epoch": 7, "master": "m2",
+            "secrets": [{"key_id": "KEY", "created_at": "2026-01-01T00:00:00Z", "retired_at": "2026-01-02T00:00:00Z",
+                "backup": {"verified_at": "2026-01-01T00:00:00Z", "sha256": "0", "place": "m1:/b", "protection": "passphrase"}}],
+            "revocations": [{"name": "job", "key": "c", "serial": "9", "expires_at": "2100-01-01T00:00:00Z",
+                "revoked_at": "2026-01-01T00:00:00Z"}],
+            "records": [{"kind": "prune", "subject": "KEY", "at": "2026-01-03T00:00:00.000000Z"}]}]}""".replace("KEY", "ab" * 16)
+        )
+        s1 = world.host("s1")
+        assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authority.revoked)) == (7, {b"\xab" * 16}, ["c"])
+
+    run(story)
+
+
 @pytest.mark.parametrize("content", [b"", b"{", b'{"format": "holdfast ledger 1", "ledgers": []}', b"\xff"])
 def test_damaged_ledger_is_rebuilt(run: Run, content: bytes) -> None:
     async def story(world: World) -> None:

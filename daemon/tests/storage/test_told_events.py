@@ -128,4 +128,4 @@ def test_one_read_returns_the_state_that_events_depend_on(events: EventRepositor
     assert seen.confirmed_at is not None
     assert 0 <= seen.now - seen.confirmed_at < 30
     assert (seen.key_id, seen.created_at, seen.backed_up) == (key.hex(), NOW, True)
-    assert seen.servers == (Reported("m1", True, "1" * 32, None, NOW),)
+    assert seen.servers == (Reported("m1", True, "1" * 32, None, NOW, 1),)

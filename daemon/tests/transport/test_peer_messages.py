@@ -20,7 +20,7 @@ KEPT = Path(__file__).parents[1] / "vectors" / "peer-messages.json"
 
 def resolved(schema: Any) -> Any:
     """Returns a schema with all references replaced, and without the texts for people."""
-    if isinstance(schema, list):
+    if isinstance(schema, list | tuple):
         return [resolved(each) for each in schema]
     if not isinstance(schema, dict):
         return schema

@@ -7,7 +7,10 @@
 from __future__ import annotations
 
 import datetime
+import functools
 import pathlib
+import subprocess
+import sys
 import types
 import typing as t
 
@@ -102,9 +105,15 @@ def test_no_program_gets_a_name_of_a_server(issuer: Issuer, name: str) -> None:
     assert issuer.content() == {}
 
 
+@functools.cache
+def name_pattern_of_ssod() -> str:
+    command = [sys.executable, "-c", "from ssod.service.authority import NAME; print(NAME.pattern)"]
+    return subprocess.run(command, cwd=ROOT / "daemon/src", capture_output=True, text=True, check=True).stdout.strip()
+
+
 @pytest.mark.parametrize(("name", "is_allowed"), [("app_1", True), ("a" * 128, True), ("a" * 129, False), ("*.a", False), ("../a", False)])
 def test_programs_have_the_names_that_ssod_can_revoke(issuer: Issuer, name: str, is_allowed: bool) -> None:
-    assert f'NAME = re.compile(r"{program_certificate.NAME.pattern}")' in (ROOT / "daemon/src/ssod/service/authority.py").read_text(encoding="utf-8")
+    assert program_certificate.NAME.pattern == name_pattern_of_ssod()
     if is_allowed:
         assert issuer.run(name)["changed"]
         assert not issuer.run(name)["changed"]

@@ -27,6 +27,12 @@ def test_a_standby_is_promoted_once(rig: Rig, ssod: FakeSsod) -> None:
     assert done["master"]["mastership"] == "active"
 
 
+def test_repair_by_the_active_master_is_a_change_without_a_new_epoch(rig: Rig, ssod: FakeSsod) -> None:
+    ssod.instead["POST /v1/master/activate"] = {"changed": True, "master": "m1", "epoch": 3, "servers": []}
+    foretold = rig.run("master_server", check=True, state="active")
+    assert (foretold["changed"], foretold["master"]["epoch"]) == (True, 3)
+
+
 def test_a_master_steps_down_once(rig: Rig, ssod: FakeSsod) -> None:
     foretold, done = rig.four_ways("master_server", state="inactive")
     assert foretold["diff"] == done["diff"]
