@@ -1,6 +1,6 @@
 ---
 minor_changes:
-  - ssod - every server remembers rotations, prunes, revocations and changes of the master in C(ledger.json), and reports what a restored
+  - ssod - every server remembers rotations, prunes, revocations, removals and changes of the master in C(ledger.json), and reports what a restored
     database has lost. The status, C(ssoctl check-health), the metrics C(ssod_database_losses) and C(ssod_secrets_missing), and the alert
     C(SsoRolledBack) show it. The database gets the table C(signed_record) (schema 0011).
   - ssoctl - C(ssoctl database repair) writes back what the database has lost. C(promote_master.yml) and every activation do that too.

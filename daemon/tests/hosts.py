@@ -22,7 +22,7 @@ from ssod.core.secretbytes import SecretBytes
 from ssod.core.state_events import Announce
 from ssod.core.states import Instant, State
 from ssod.core.tenure import Instance
-from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotEnrolled, NotMaster, SsodError
+from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.seal.copy import SealedCopy
 from ssod.seal.keys import CREDENTIAL, KeyInMemory
 from ssod.service.applications import Applications
@@ -176,7 +176,7 @@ class Network:
         try:
             epoch, _, document = await self.hosts[master.name].mastership.keyring_for(ADMIN, asking, etag, 0)
         except SsodError as error:
-            failed = {NotEnrolled: PeerRefused, NotMaster: PeerNotMaster}.get(type(error), PeerFailed)
+            failed = PeerNotMaster if isinstance(error, NotMaster) else PeerFailed
             raise failed(f"{master.name} answered {error.status}: {error.detail}") from None
         digest = None if master.name in self.old else self.hosts[master.name].node.ledger.digest
         return Fetched(epoch, Keyring.from_document(document) if document else None, digest)
@@ -188,6 +188,8 @@ class Network:
         self._refuse_revoked(asking, server.name)
         if asking not in host.membership.enrolled:
             await host.membership.observe()
+        if asking not in host.membership.enrolled:
+            raise PeerFailed(f"{asking} is not enrolled")
         try:
             return host.membership.sync.answer(ADMIN, asking, request)
         except SsodError as error:
@@ -195,8 +197,10 @@ class Network:
 
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
-        if other in self.hosts[one].authority.revoked or one in self.hosts[other].authority.revoked:
-            raise PeerRefused("a certificate is revoked")
+        if one in self.hosts[other].authority.revoked:
+            raise PeerRefused(f"{other} answered 403: the certificate is revoked")
+        if other in self.hosts[one].authority.revoked:
+            raise PeerFailed(f"{other} is not believed")
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:
         if server.name in self.cut:

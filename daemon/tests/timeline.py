@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import sqlite3
 from contextlib import closing
 from datetime import timedelta
@@ -10,6 +11,7 @@ from typing import NamedTuple
 
 from hosts import ADMIN, BEGAN, Host, World
 
+from ssod.service.removal import remove_server
 from ssod.storage.certificates import CertificateRepository
 from ssod.storage.records import BackupRecord, Certificate
 
@@ -133,5 +135,5 @@ class Timeline:
         return pruned
 
     async def remove(self, name: str, by: Host) -> None:
-        by.servers.remove(name, self.world.clock.now().utc)
+        await remove_server(name, by.membership, by.servers, by.offload, os.urandom)
         await self.poll(by)

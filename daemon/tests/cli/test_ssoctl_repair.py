@@ -10,7 +10,7 @@ ROTATION = f"the rotation to secret {KEY}"
 
 
 def test_repair_that_lacks_a_secret_fails_and_says_what_it_did(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    repaired = {"changed": True, "repaired": ["the revocation of s1"], "removed_servers": []}
+    repaired = {"changed": True, "repaired": ["the revocation of s1"]}
     fake.answers["POST /v1/master/repair"] = repaired | {"lost": [ROTATION], "missing_key_ids": [KEY]}
     result = ssoctl("database", "repair")
     assert (result.code, result.out.splitlines()[0]) == (1, "wrote back the revocation of s1")

@@ -76,25 +76,26 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     today = s1.encrypt(b"today")
     s2.stop()
     m1.ok("DELETE", "/v1/servers/s2")
-    wait_for(lambda: '"s2"' in (m2.root / "ledger.json").read_text(), "m2 has stored the revocation")
+    wait_for(lambda: '"subject":"s2"' in (m2.root / "ledger.json").read_text(), "m2 has stored the revocation")
     for server in (m2, s1):
         server.stop(signal.SIGKILL)
     night.restore_disk(m1)
     night.restore_database()
     for server in (m2, m1, s1, s2):
         server.start()
-    expected = [f"the rotation to secret {new}", "the revocation of s2"]
+    expected = [f"the rotation to secret {new}", "the revocation of s2", "the removal of server s2"]
     for server in (m1, m2, s1):
         wait_for(lambda server=server: lost(server) == expected and server.status()["key_id"] == new, f"{server.name} notices it")
         assert server.decrypt(today) == b"today"
         assert server.refused("POST", "/v1/encrypt", EMPTY)["type"] == "database-rolled-back"
     assert s2.ok("POST", "/v1/refresh", {})["server"]["held_key_ids"] == []
-    assert b"\nssod_database_losses 2.0" in s1.exchange("GET", "/metrics")[1]
+    assert b"\nssod_database_losses 3.0" in s1.exchange("GET", "/metrics")[1]
     code, health = ssoctl(s1, "check-health")
     assert (code, "ssoctl database repair" in health) == (2, True)
     assert "would write back the revocation of s2" in ssoctl(m1, "database", "repair", "--dry-run")[1]
     code, output = ssoctl(m1, "database", "repair")
-    assert (code, output.splitlines()[:3]) == (0, [*(f"wrote back {each}" for each in expected), "removed the server s2 again"])
+    assert (code, output.splitlines()[:3]) == (0, [f"wrote back {each}" for each in expected])
+    assert [each["name"] for each in m1.ok("GET", "/v1/servers")["servers"]] == ["m1", "m2", "s1"]
     wait_for(lambda: s1.status()["can_encrypt"] and not lost(s1), "s1 encrypts again")
     s1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     assert list(m1.ok("GET", "/v1/secret/rotation")["values"]) == [new]

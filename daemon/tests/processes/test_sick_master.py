@@ -51,8 +51,8 @@ def takeover_reason(server: Server) -> str:
 @pytest.mark.parametrize(
     ("fault", "others", "reason"),
     [
-        pytest.param(expire_certificate, (), "its certificate expired", marks=pytest.mark.slow),
-        pytest.param(renew_without_reload, (), "systemctl reload ssod", marks=pytest.mark.slow),
+        pytest.param(expire_certificate, (), "has expired", marks=pytest.mark.slow),
+        pytest.param(renew_without_reload, (), "has expired", marks=pytest.mark.slow),
         pytest.param(move, (), "no other server reaches it", marks=pytest.mark.slow),
         (move, ("s1",), "no other server reaches it"),
     ],

@@ -12,6 +12,7 @@ from keys import counting, keyring_of, secret
 from timeline import Timeline, drain
 
 from ssod.core.ledger import PRUNE, LedgerRecord, cancellation, sign
+from ssod.core.takeover import Promotion
 from ssod.errors import ActivationRefused, DatabaseRolledBack, NoKeyring, NotMaster, RevocationNotFound
 from ssod.service.ports import LedgerRequest
 from ssod.storage.records import Certificate, Field
@@ -100,9 +101,9 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
                 await request
         with pytest.raises(NotMaster, match="that is m1"):
             await m2.repair.repair(ADMIN, dry_run=False)
-        assert await m1.repair.repair(ADMIN, dry_run=True) == (True, lost, [], [], [])
+        assert await m1.repair.repair(ADMIN, dry_run=True) == (True, lost, [], [])
         assert m1.environment.read().current_key_id != new
-        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, lost, [], [], [])
+        assert await m1.repair.repair(ADMIN, dry_run=False) == (True, lost, [], [])
         assert ("user:admin", "repair database", lost[0], "allowed") in m1.audit.lines
         assert [(host.node.can_encrypt, sentence(host)) for host in (m1, m2, s1)] == [(True, "")] * 3
         environment = m1.environment.read()
@@ -169,11 +170,11 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         timeline.restore_database(night)
         m1, m2, s1 = [await timeline.start(name) for name in ("m1", "m2", "s1")]
         assert s1.node.keyring is None
-        assert m1.node.rollback.lost == m2.node.rollback.lost == ["the revocation of s1"]
+        assert m1.node.rollback.lost == m2.node.rollback.lost == ["the revocation of s1", "the removal of server s1"]
         assert m1.node.can_encrypt
-        assert (await m1.repair.repair(ADMIN, dry_run=False)).removed_servers == ["s1"]
+        await m1.repair.repair(ADMIN, dry_run=False)
         assert [each.name for each in m1.standing.read().revoked] == ["s1"]
-        assert sorted(m1.membership.enrolled) == ["m1", "m2"]
+        assert [each.name for each in m1.servers.all()] == ["m1", "m2"]
 
     run(story)
 
@@ -192,6 +193,143 @@ def test_removed_master_does_not_act_on_a_database_that_still_names_it(run: Run)
             await timeline.promote(m1)
         await timeline.promote(m2)
         assert (m2.node.state.epoch, sorted(m2.membership.enrolled), sentence(m2)) == (3, ["m2"], "")
+
+    run(story)
+
+
+def test_removed_server_with_a_new_certificate_stays_removed(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        m1, _ = await world.servers("m1", "s1")  # no certificate is known, so none is revoked
+        night = timeline.moment()
+        await timeline.remove("s1", m1)
+        timeline.restore_database(night)
+        await timeline.poll(m1)
+        assert (await timeline.start("s1")).node.keyring is None
+        await m1.repair.repair(ADMIN, dry_run=False)
+        m1.servers.enrol("s1", "s1:7443", False, world.clock.now().utc)
+        await timeline.settle()
+        assert timeline.running["s1"].node.can_encrypt
+
+    run(story)
+
+
+def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
+    """It was switched off at its removal, and nobody tells it."""
+
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        m1, _, m3 = await timeline.begin("m1", "m2", "m3")
+        night = timeline.moment()
+        timeline.stop("m2")
+        await timeline.remove("m2", m1)
+        await timeline.settle()
+        timeline.stop("m1")
+        timeline.restore_database(night)
+        await timeline.promote(await timeline.start("m2"))
+        await timeline.poll(m3)
+        m3.node.promotion = Promotion(is_automatic=True)
+        await m3.takeovers.look()
+        assert m3.node.situation is not None
+        assert m3.node.situation.is_master_unfit
+        timeline.sql("UPDATE environment SET confirmed_at = NULL, confirmed_epoch = NULL")
+        timeline.stop("m2")
+        await m3.repair.repair(ADMIN, dry_run=False)
+        assert (m3.node.mastership, [each.name for each in m3.servers.all()]) == ("active", ["m1", "m3"])
+
+    run(story)
+
+
+def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline, world.cache_max_age = Timeline(world), 3600
+        (m1,) = await timeline.begin("m1")
+        night = timeline.moment()
+        m1.servers.enrol("s1", "s1:7443", False, BEGAN)
+        s1 = await timeline.start("s1")
+        await timeline.rotate(m1)
+        await timeline.poll(s1)
+        today = encrypt(s1)
+        timeline.stop("s1")
+        timeline.restore_database(night)
+        timeline.restore_disk("m1", night)
+        m1, s1 = await timeline.start("m1"), await timeline.start("s1")
+        assert "ssoctl servers enrol" in str(s1.node.next_step)
+        m1.servers.enrol("s1", "s1:7443", False, BEGAN)
+        assert (await m1.repair.repair(ADMIN, dry_run=False)).changed
+        assert decrypts(m1, today)
+
+    run(story)
+
+
+def test_plain_server_that_missed_a_cancellation_learns_of_it_from_a_standby(run: Run) -> None:
+    """It refuses the master, and has no keyring with which it could check the record."""
+
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        m1, m2, _ = await timeline.begin("m1", "m2", "s1")
+        await timeline.remove("m2", m1)
+        await timeline.settle()
+        timeline.stop("s1")
+        await m1.certificates.restore(ADMIN, "m2")
+        m1.servers.enrol("m2", "m2:7443", True, world.clock.now().utc)
+        await timeline.settle()
+        await timeline.promote(m2)
+        s1 = await timeline.start("s1")
+        await timeline.settle()
+        assert s1.node.can_encrypt
+
+    run(story)
+
+
+def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        (m1,) = await timeline.begin("m1")
+        night = timeline.moment()
+        new = await timeline.rotate(m1)
+        timeline.restore_database(night)
+        timeline.stop("m1")
+        (world.root / "m1.ledger").unlink()
+        m1 = await timeline.start("m1")
+        assert (m1.node.key_id, m1.node.can_encrypt, m1.node.rollback.undoes_rotation) == (new.hex(), False, True)
+
+    run(story)
+
+
+def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        m1, _ = await timeline.begin("m1", "m2")
+        night = timeline.moment()
+        await timeline.rotate(m1)
+        await timeline.prune(m1)
+        await timeline.settle()
+        timeline.stop("m2")
+        timeline.restore_database(night)
+        timeline.restore_disk("m1", night)
+        m1 = await timeline.start("m1")
+        value, m2 = encrypt(m1), await timeline.start("m2")
+        await m1.repair.repair(ADMIN, dry_run=False)
+        await timeline.settle()
+        assert decrypts(m1, value)
+        assert decrypts(m2, value)
+
+    run(story)
+
+
+def test_cluster_does_not_repair_unseen(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        m1, m2 = await timeline.begin("m1", "m2")
+        m2.mandate.managed_by, night = "cluster", timeline.moment()
+        await timeline.rotate(m1)
+        await timeline.settle()
+        timeline.restore_database(night)
+        await timeline.promote(m2)
+        assert (m2.node.mastership, m2.node.rollback.undoes_rotation) == ("active", True)
+        await timeline.promote(m2)
+        assert m2.node.can_encrypt
 
     run(story)
 

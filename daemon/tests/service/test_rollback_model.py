@@ -12,7 +12,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 import pytest
-from hosts import ADMIN, APP, BEGAN, Host, World
+from hosts import ADMIN, APP, Host, World
 from timeline import Moment, Timeline, drain
 
 from ssod.core import envelope
@@ -96,7 +96,7 @@ class Model:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
             await host.certificates.restore(ADMIN, name)
-            host.servers.enrol(name, f"{name}:7443", name.startswith("m"), BEGAN)
+            host.servers.enrol(name, f"{name}:7443", name.startswith("m"), self.timeline.world.clock.now().utc)
 
     async def stop(self) -> str:
         self.timeline.stop(name := self.chance.choice(NAMES))
@@ -162,9 +162,9 @@ class Model:
                 self.ciphertexts[key_id] = ciphertext
 
     def enrolled(self) -> list[Host]:
-        """The servers that the database names, and that nobody refuses."""
+        """The enrolled servers that nobody refuses."""
         refused = {name for host in self.running.values() for name in host.authority.revoked}
-        return [self.running[str(name)] for (name,) in self.timeline.sql("SELECT name FROM server") if name not in refused]
+        return [self.running[name] for name in self.running["m1"].membership.enrolled if name not in refused]
 
     async def recover(self) -> None:
         """Do what the runbook says. Take from the backups only secrets that no enrolled server has."""

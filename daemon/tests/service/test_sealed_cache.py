@@ -5,6 +5,7 @@ encrypt.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from datetime import timedelta
 
 import pytest
 from hosts import ADMIN, APP, BEGAN, Host, World
@@ -15,6 +16,8 @@ from ssod.seal.copy import is_cache
 from ssod.seal.keys import CREDENTIAL, KeyInMemory, SealUnavailable
 from ssod.service.ports import Fetched
 from ssod.service.sealing import sealing_of
+from ssod.storage.certificates import CertificateRepository
+from ssod.storage.records import Certificate
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -144,6 +147,11 @@ def test_sealed_cache_is_not_used_if_the_clock_was_turned_back(run: Run) -> None
     run(story)
 
 
+def remove_s1(master: Host) -> None:
+    CertificateRepository(master.database).note(Certificate("s1", "s1", "1", BEGAN + timedelta(days=9)), BEGAN)
+    master.servers.remove("s1", BEGAN)
+
+
 def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
     """A running server keeps the keyring in its memory, unless that keyring came only from the cache."""
 
@@ -152,7 +160,7 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
         assert is_cache(world.root / "s1.sealed")
         world.network.cut.add("m1")
         again = await restarted(world)
-        m1.servers.remove("s1", BEGAN)
+        remove_s1(m1)
         await s1.membership.observe()
         assert not (world.root / "s1.sealed").exists()
         assert opens(s1, sealed)
@@ -169,7 +177,7 @@ def test_server_learns_of_its_removal_from_the_master(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, s1, _ = await with_a_value(world)
-        m1.servers.remove("s1", BEGAN)
+        remove_s1(m1)
         await m1.membership.observe()
         s1.database.lost = True
         master = m1.membership.enrolled["m1"]

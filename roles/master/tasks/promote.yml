@@ -39,7 +39,7 @@
     - name: Check that the other servers have the master secret
       ansible.builtin.import_tasks: promote_distribute.yml
 
-# An activation also repairs the database. So ask for one even if the server is the master already.
+# An activation also repairs the database, unless a cluster has asked for it. So ask for one even if the server is the master already.
 - name: Write back what the database has lost in a rollback
   holdfast.sso.master_server:
     state: active
@@ -49,7 +49,7 @@
   delegate_to: "{{ _sso_candidate }}"
   run_once: true
   register: __sso_repaired
-  when: _sso_is_promoted
+  when: _sso_is_promoted or (_sso_is_cluster and not ansible_check_mode)
 
 - name: Prove that every server works
   ansible.builtin.import_tasks: promote_prove.yml

@@ -38,8 +38,6 @@ def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = Fa
 def _show(result: Repaired, *, dry_run: bool) -> None:
     for each in result.repaired:
         say(f"{'would write' if dry_run else 'wrote'} back {each}")
-    for each in result.removed_servers:
-        say(f"removed the server {each} again")
     if not result.changed and not result.lost:
         say("the SSO database has lost nothing that the servers have seen: unchanged")
     elif result.changed and not dry_run:

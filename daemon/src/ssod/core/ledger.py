@@ -20,6 +20,7 @@ from ssod.errors import Rejected
 PRUNE: Final = "prune"
 CANCEL_PRUNE: Final = "cancel prune"
 CANCEL_REVOCATION: Final = "cancel revocation"
+REMOVE_SERVER: Final = "remove server"
 
 # A revocation stays this long after its certificate has expired, in case this host's clock is ahead.
 KEEP_EXPIRED: Final = timedelta(days=30)
@@ -53,8 +54,8 @@ class LedgerRevocation(msgspec.Struct, frozen=True, order=True):
 
 
 class LedgerRecord(msgspec.Struct, frozen=True, order=True):
-    """A decision that takes something away from the ledger. `subject` is a key id, or the key of a certificate. `at` is the time
-    of the prune or revocation, so a cancellation does not apply to a later one.
+    """A decision that takes something away. `subject` is a key id, the key of a certificate, or a server's name.
+    `at` is the time of the prune, revocation or enrolment, so a record does not apply to a later one.
     """
 
     kind: str
@@ -101,6 +102,9 @@ class Ledger(msgspec.Struct, frozen=True):
         records = set(self.records)
         return [each for each in self.revocations if each.expires_at > now and cancellation(each) not in records]
 
+    def has_removed(self, server: str, enrolled_at: datetime | None) -> bool:
+        return enrolled_at is not None and removal(server, enrolled_at) in self.records
+
     def newest_secret(self, keyring: Keyring) -> LedgerSecret | None:
         """The newest secret in the keyring that has been the current one, and is not retired."""
         usable = keyring.keys.keys() - self.retired
@@ -114,6 +118,10 @@ def record_time(moment: datetime) -> str:
 
 def cancellation(revocation: LedgerRevocation) -> LedgerRecord:
     return LedgerRecord(CANCEL_REVOCATION, revocation.key, record_time(revocation.revoked_at))
+
+
+def removal(server: str, enrolled_at: datetime) -> LedgerRecord:
+    return LedgerRecord(REMOVE_SERVER, server, record_time(enrolled_at))
 
 
 def merge(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:

@@ -7,10 +7,11 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from ssod.core.keyring import Keyring
-from ssod.core.ledger import CANCEL_PRUNE, CANCEL_REVOCATION, PRUNE, Ledger, LedgerBackup, LedgerSecret
+from ssod.core.ledger import CANCEL_PRUNE, CANCEL_REVOCATION, PRUNE, REMOVE_SERVER, Ledger, LedgerBackup, LedgerSecret
 from ssod.errors import DatabaseRolledBack, NoKeyring, Unavailable
 
 REPAIR = "run `ssoctl database repair` on the master, or promote_master.yml -e sso_new_master=HOST"
+ENROL_AGAIN = "the database has lost this server too: run `ssoctl servers enrol` for it, and then `ssoctl database repair`"
 FIND_SECRET = "start a server that has the secret, or restore a backup that has it (docs/runbooks/rolled-back.md)"  # noqa: S105  advice
 
 # The database deletes the revocation of an expired certificate. Its clock may be ahead of this host's by this much.
@@ -21,6 +22,7 @@ MOST_NAMED = 5
 _RECORDS = {
     PRUNE: "the prune of secret {}",
     CANCEL_PRUNE: "the restore of the pruned secret {}",
+    REMOVE_SERVER: "the removal of server {}",
     CANCEL_REVOCATION: "the cancelled revocation of key {}",
 }
 
@@ -36,13 +38,16 @@ class Rollback(NamedTuple):
     """The result of comparing the database with the ledger.
 
     `undoes_rotation`: the database names a retired secret as the current one. `retired` are the secrets that must not encrypt, and
-    `needed` those that every keyring must have.
+    `needed` those that every keyring must have. `has_lost_this_server`: it was enrolled later, so no other server listens to it.
+    `has_unchecked_records`: the database has records that this server cannot authenticate.
     """
 
     losses: tuple[Loss, ...] = ()
     undoes_rotation: bool = False
     retired: frozenset[bytes] = frozenset()
     needed: frozenset[bytes] = frozenset()
+    has_lost_this_server: bool = False
+    has_unchecked_records: bool = False
 
     @property
     def lost(self) -> list[str]:
@@ -63,6 +68,8 @@ class Rollback(NamedTuple):
         return "; ".join(parts) or None
 
     def next_step(self, keyring: Keyring | None) -> str:
+        if self.has_lost_this_server:
+            return ENROL_AGAIN
         return REPAIR if self.repairable(keyring) or keyring is None else FIND_SECRET
 
     def _lost_text(self) -> str:
@@ -120,10 +127,12 @@ def _losses(seen: Ledger, stored: Ledger, now: datetime, *, undoes_rotation: boo
         yield Loss(_RECORDS.get(each.kind, "a record about {}").format(each.subject))
 
 
-def ledger_of_backup(keyring: Keyring, backup: LedgerBackup, current: bytes | None, listed: Collection[bytes]) -> Ledger:
-    """The rotation that a backup shows, if it is newer than the database. `current` and `listed` are the database's secrets."""
+def ledger_of_keyring(keyring: Keyring, backup: LedgerBackup | None, current: bytes | None, known: Collection[bytes]) -> Ledger:
+    """The rotation that a keyring from a backup or a disk shows, if it is newer than the database. `current` is the database's
+    current secret, and `known` are those that it lists or has pruned.
+    """
     new, old = keyring.current, keyring.keys.get(current or b"")
-    if old is None or new.id in listed or not keyring.backed_up or new.created_at < old.created_at:
+    if old is None or new.id in known or not keyring.backed_up or new.created_at < old.created_at:
         return Ledger(keyring.environment)
     rotated_at = datetime.fromisoformat(new.created_at)
     retired = LedgerSecret(old.id.hex(), datetime.fromisoformat(old.created_at), rotated_at)

@@ -59,6 +59,8 @@ class Certificates:
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
         node = self._membership.node
+        if node.removed is not None:
+            node.for_decryption()  # no other server listens to this one, so it must sign
         records = {cancellation(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
         # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.
         tags = sign(records, node.keyring, self._random) if node.keyring is not None else {}

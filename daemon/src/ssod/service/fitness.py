@@ -68,14 +68,14 @@ class Fitness:
         """Why this server cannot take over automatically. Empty if it can, or if only the database is lost."""
         return self._unfit(await self._disk_in_time())
 
-    async def serving_problems(self) -> list[str]:
-        """What prevents this server from handing out the keyring. A slow or nearly full disk does not."""
-        trouble = self._audit.trouble
-        harmless = {SILENT_DISK, trouble.what if trouble is not None and not trouble.refuses else None}
-        on_host = [each for each in await self._disk_in_time() if each not in harmless]
-        if trouble is not None and trouble.refuses and trouble.what not in on_host:
-            on_host.append(trouble.what)
-        return problems(self._facts(self._membership.last_known, on_host))
+    def serving_problems(self) -> list[str]:
+        """What prevents this server from handing out the keyring. A damaged file does not, because ssod has read it already."""
+        node, found = self._node, []
+        if node.certificate_expires is not None and node.certificate_expires < node.clock.now().utc:
+            found.append("the certificate that it uses has expired")
+        if node.trouble is not None and node.is_unaudited:
+            found.append(node.trouble.what)
+        return problems(self._facts(self._membership.last_known, found))
 
     def _unfit(self, on_host: list[str]) -> list[str]:
         node, environment = self._node, self._membership.last_known

@@ -139,8 +139,8 @@ class Holding:
         if not node.mandate.given():
             self._do_not_resume(environment, node.mandate.missing())
             return
-        if node.removed is not None:  # a restored database still names this server
-            self._do_not_resume(environment, node.removed)
+        if node.removed is not None or node.has_removed_master:
+            self._do_not_resume(environment, "the restored database names this server as the master, but it was removed since")
             return
         failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned), self._keyring_problems
         self._keyring_problems = failed

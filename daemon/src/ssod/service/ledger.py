@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ssod.core.ledger import Ledger, is_authentic, merge
-from ssod.core.rollback import Rollback, compare, needed_secrets
+from ssod.core.rollback import Rollback, compare, ledger_of_keyring, needed_secrets
 from ssod.core.states import Mastership
 from ssod.errors import UNREADABLE
 from ssod.seal.files import write_atomically
@@ -73,8 +73,8 @@ class LedgerStore:
         ours = self._node.ledger
         return other.environment == ours.environment and self._set(merge(ours, other, self._node.clock.now().utc))
 
-    def add_stored(self, stored: StoredLedger) -> None:
-        """Add what the database has, except for records that this server cannot authenticate."""
+    def add_stored(self, stored: StoredLedger, current: bytes | None) -> None:
+        """Add what the database has, except for records that this server cannot authenticate. `current` is its current secret."""
         node, environment = self._node, stored.ledger.environment
         now, keyring, ours = node.clock.now().utc, node.keyring, self._of(environment)
         if environment != node.ledger.environment:
@@ -83,17 +83,30 @@ class LedgerStore:
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
             authentic = tuple(each for each in new if is_authentic(each, stored.tags[each], keyring, ledger.retired))
             ledger = merge(ledger, Ledger(records=authentic), now)
+        if keyring is not None and keyring.environment == environment:
+            # The sealed copy can be newer than the file of the ledger.
+            known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired
+            ledger = merge(ledger, ledger_of_keyring(keyring, None, current, known), now)
         self._set(ledger)
 
-    def rollback(self, before: Ledger, stored: StoredLedger, environment: Environment) -> Rollback:
-        """Compare a read of the database with `before`, the ledger at the start of that read."""
+    def rollback(self, before: Ledger, stored: StoredLedger, environment: Environment, *, is_listed: bool) -> Rollback:
+        """Compare a read of the database with `before`, the ledger at the start of that read. `is_listed`: the database names this
+        server.
+        """
         node = self._node
         now = node.clock.now().utc
         # The records of this very read explain what it lacks. Without a keyring, this server cannot check them yet.
         records = tuple(each for each in stored.tags if node.keyring is None or each in node.ledger.records)
         seen = merge(before, Ledger(records=records), now) if before.environment == environment.id else Ledger()
         lost, undoes_rotation = compare(seen, stored.ledger, environment.current_key_id, now)
-        return Rollback(lost, undoes_rotation, node.ledger.retired, needed_secrets(node.ledger, environment.canaries))
+        return Rollback(
+            lost,
+            undoes_rotation,
+            node.ledger.retired,
+            needed_secrets(node.ledger, environment.canaries),
+            has_lost_this_server=bool(lost) and not is_listed and node.removed is None,
+            has_unchecked_records=not stored.tags.keys() <= set(node.ledger.records),
+        )
 
     async def save(self) -> None:
         """Write the file if the ledger has changed. After a failure, the next call tries again."""

@@ -133,7 +133,8 @@ class LedgerSync:
         node, now = self._node, self._node.clock.monotonic()
         missing = node.rollback.missing(node.keyring)
         lacks_keyring = node.keyring is None and bool(node.rollback.needed) and node.state.master == node.state.server
-        trouble = (node.rollback.lost, missing, lacks_keyring)
+        # A record that this server cannot check may cancel the revocation for which it refuses the master.
+        trouble = (node.rollback.lost, missing, lacks_keyring, node.rollback.has_unchecked_records and not node.attached)
         if trouble != self._trouble:
             self._trouble, self._retry_at, self._retry_pause = trouble, now, FIRST_RETRY
         if not any(trouble) or now < self._retry_at:

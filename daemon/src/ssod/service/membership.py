@@ -82,6 +82,7 @@ class Membership:
         self.last_known: Environment | None = None
         # The enrolled servers. Read them again only if `_roster` has changed, or if somebody asks for their reports.
         self.enrolled: dict[str, ServerRecord] = {}
+        self._listed: dict[str, ServerRecord] = {}
         self._roster: str | None = None
         # How far the database's clock is ahead of this host's.
         self._ahead = timedelta(0)
@@ -116,7 +117,7 @@ class Membership:
             if self._order.take(number):
                 node.lose_database(error)
                 node.environment = self._roster = None  # the database may be replaced before it is back
-            await self.sealing.mind_removal(enrolled=True)
+            await self.sealing.mind_removal()
             return None
         environment = look.environment
         if node.keyring is None and environment.current_key_id is not None:
@@ -155,18 +156,25 @@ class Membership:
         if read_at is not None:
             ahead = datetime.fromtimestamp(read_at, UTC) - node.clock.now().utc
             self._ahead = ahead if abs(ahead) > SAME_TIME else timedelta(0)
-        enrolled = {server.name: self.in_own_time(server) for server in servers}
+        self._listed = {server.name: self.in_own_time(server) for server in servers}
+        self._roster, self.reports_read = environment.roster, node.clock.monotonic()
+        self._leave_out_removed()
+
+    def _leave_out_removed(self) -> None:
+        """A restored database may list servers that were removed since."""
+        node = self.node
+        suspects = {each.subject for each in node.ledger.records} & self._listed.keys()
+        removed = {name for name in suspects if node.ledger.has_removed(name, self._listed[name].enrolled_at)}
+        enrolled = {name: server for name, server in self._listed.items() if name not in removed}
         if self.enrolled.keys() - enrolled.keys():
             node.release_waiters()  # end the request of a removed server that waits for a keyring
-        self.enrolled, self._roster, self.reports_read = enrolled, environment.roster, node.clock.monotonic()
-        node.roster = {server.name: server.may_become_master for server in servers}
+        self.enrolled, node.roster = enrolled, {name: server.may_become_master for name, server in enrolled.items()}
 
     async def _step(self, look: Look, began: Instant, seen: Ledger) -> bool:
         """Apply a read of the database. `seen` is the ledger from before that read. Returns whether this server is to be the
         master, and must first ask the others what they have seen.
         """
         node, environment = self.node, look.environment
-        await self.sealing.mind_removal(enrolled=self._roster is None or node.state.server in self.enrolled)
         node.environment = self.last_known = environment
         node.read_at = began.monotonic
         elsewhere = await self._holding.elsewhere(environment)
@@ -177,6 +185,7 @@ class Membership:
             self._warn("the keyring of this host belongs to another environment and is not used")
             node.adopt(None)
         await self._update_ledger(look, seen)
+        await self.sealing.mind_removal()
         if isinstance(outside, ResumeMastership):
             if node.mandate.given() and not self.sync.is_prepared:
                 return True
@@ -191,11 +200,13 @@ class Membership:
     async def _update_ledger(self, look: Look, seen: Ledger) -> None:
         """Add a read of the database to the ledger, fit the keyring to both, and find out what the database has lost."""
         node, environment = self.node, look.environment
-        self.ledger.add_stored(look.stored)
-        rollback, is_newest_epoch = self.ledger.rollback(seen, look.stored, environment), environment.epoch >= node.state.epoch
+        self.ledger.add_stored(look.stored, environment.current_key_id)
+        self._leave_out_removed()
+        rollback = self.ledger.rollback(seen, look.stored, environment, is_listed=node.state.server in self._listed)
+        is_believed = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
 
         def fit(keyring: Keyring) -> Keyring:
-            keyring = as_the_database_says(keyring, environment) if is_newest_epoch else keyring
+            keyring = as_the_database_says(keyring, environment) if is_believed else keyring
             return without_pruned(with_newest_current(keyring, node.ledger), node.ledger, environment.canaries)
 
         # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.

@@ -272,6 +272,11 @@ class Node:
         return mastership_at(self.state, self.clock.monotonic())
 
     @property
+    def has_removed_master(self) -> bool:
+        """Whether a restored database names a master that was removed since. That master does not know it, and may act."""
+        return bool(self.rollback.losses) and self.state.master is not None and self.state.master not in self.roster
+
+    @property
     def attached(self) -> bool:
         return is_attached(self.state, self.clock.monotonic())
 

@@ -150,7 +150,7 @@ class PeerTooOld(PeerFailed):
 
 
 class PeerRefused(PeerFailed):
-    """The other server says that this server was removed from the environment."""
+    """The other server says that this server's certificate is revoked."""
 
 
 class NotDelivered(Exception):

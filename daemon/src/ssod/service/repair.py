@@ -29,7 +29,6 @@ class Repaired(NamedTuple):
     repaired: list[str]
     lost: list[str]
     missing_key_ids: list[str]
-    removed_servers: list[str]
 
 
 def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, random: Random, now: datetime) -> RepairPlan:
@@ -40,7 +39,9 @@ def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, rand
     backup = None
     if current is not None and current != environment.current_key_id and (seen := held[current].backup) is not None:
         backup = BackupRecord(seen.sha256, current, seen.verified_at, seen.place, seen.protection)
-    return RepairPlan(keys, current, backup, ledger.pruned, ledger.revoked(now), sign(ledger.records, keyring, random))
+    # If the master has a pruned secret again, it may have encrypted with it since the rollback. So leave that to the next prune.
+    pruned = ledger.pruned.difference(keyring.keys)
+    return RepairPlan(keys, current, backup, pruned, ledger.revoked(now), sign(ledger.records, keyring, random))
 
 
 class Repair:
@@ -64,7 +65,7 @@ class Repair:
         self._random = random
 
     async def repair(self, call: Call, *, dry_run: bool) -> Repaired:
-        """If the database has lost a change of master, this server becomes the master. Otherwise, it must be the master already.
+        """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
 
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
         """
@@ -73,41 +74,42 @@ class Repair:
         await self._read()
         await self._membership.sync.ask_all()
         await self._read()
-        repairable, removed = node.rollback.repairable(node.keyring), []
-        if node.state.older_epoch is not None:
+        repairable = node.rollback.repairable(node.keyring)
+        if node.state.older_epoch is not None or node.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable:
             node.require_master()
         if not dry_run:
-            removed = await self._write(call)
+            await self._write(call)
         lost = [each for each in node.rollback.lost if not (dry_run and each in repairable)]
         repaired = [each for each in repairable if each not in lost]
-        return Repaired(bool(repaired), repaired, lost, node.rollback.missing(node.keyring), removed)
+        return Repaired(bool(repaired), repaired, lost, node.rollback.missing(node.keyring))
 
     async def activate(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
     ) -> tuple[bool, list[Noticed]]:
         """Like MastershipService.activate, and then repair the database: whoever promotes a server expects it to work."""
         changed, noticed = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
+        if changed and self._node.mandate.managed_by == "cluster":
+            return changed, noticed  # the cluster has asked, and a person must learn of the rollback first
         repairable = self._node.rollback.repairable(self._node.keyring)
         if not dry_run:
             await self._write(call)
         return changed or bool(repairable), noticed
 
-    async def _write(self, call: Call) -> list[str]:
-        """Write back what can be repaired, if anything. Returns the servers that are removed again."""
+    async def _write(self, call: Call) -> None:
+        """Write back what can be repaired, if anything."""
         node = self._node
         if not node.rollback.repairable(node.keyring):
-            return []
+            return
         environment = await self._read()
         keyring, now = node.for_decryption(), node.clock.now().utc
         plan = plan_repair(node.ledger, keyring, environment, self._random, now)
         self._audit.record(call, "repair database", ", ".join(node.rollback.repairable(keyring)), keyring.current.id.hex())
-        removed = await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
+        await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read()
         await self._authority.reload([])
         await self._membership.notices.ask(sorted(self._membership.enrolled), NOTIFY_SECONDS)
-        return removed
 
     async def _read(self) -> Environment:
         environment = await self._membership.observe_whole()

@@ -45,9 +45,13 @@ class Progress(NamedTuple):
 
     environment: Environment
     counts: dict[bytes, int]
+    is_rolled_back: bool = False
 
     @property
     def left(self) -> int:
+        """After a rollback, nothing can be re-encrypted until a repair or a new rotation."""
+        if self.is_rolled_back:
+            return 0
         return sum(count for key, count in self.counts.items() if key != self.environment.current_key_id)
 
 
@@ -115,7 +119,7 @@ class Rotation:
         self._may(call)
         before = self._tally.re_encrypted
         environment = await self._offload(self._environment.read)
-        progress = Progress(environment, await self._offload(self._repository.counts))
+        progress = Progress(environment, await self._offload(self._repository.counts), self._node.rollback.undoes_rotation)
         if environment.current_key_id is not None:
             self._tally.know(environment.current_key_id, progress.left, before)
         return progress

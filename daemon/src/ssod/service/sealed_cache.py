@@ -108,9 +108,11 @@ class SealedCache:
                 age = using.age + self._node.clock.monotonic() - using.since
                 await self._write(keyring, cached.aged(using.vouched, age))
 
-    async def mind_removal(self, *, enrolled: bool) -> None:
-        """Destroy the cache if this server was removed from the environment."""
-        if not enrolled or self._is_removed():
+    async def mind_removal(self, *, is_revoked: bool) -> None:
+        """Destroy the cache if this server's certificate is revoked. `is_revoked`: the master says so. It is not enough that the
+        database does not name this server: it may be a restored one, and the cache may have the last copy of a secret.
+        """
+        if is_revoked or self._is_removed():
             await self.forget()
 
     async def forget(self) -> None:

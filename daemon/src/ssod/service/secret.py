@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ssod.core.keyring import Keyring, Random, generate
 from ssod.core.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign
-from ssod.core.rollback import ledger_of_backup
+from ssod.core.rollback import ledger_of_keyring
 from ssod.errors import (
     BackupOfAnotherEnvironment,
     BackupTooOld,
@@ -225,7 +225,9 @@ class Secret:
         verified = LedgerBackup(
             self._node.clock.now().utc, backups.sha256(content), f"restored on {self._node.state.server}", protection
         )
-        rotation = ledger_of_backup(keyring, verified, environment.current_key_id, environment.canaries)
+        rotation = ledger_of_keyring(
+            keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired}
+        )
         keyring, held = as_the_database_says(keyring, environment), self._node.keyring
         new = keyring.keys.keys() - (held.keys.keys() if held is not None else set())
         whole, changed = as_the_database_says(keyring.with_secrets_of(held), environment), bool(new)

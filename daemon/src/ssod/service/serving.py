@@ -25,7 +25,7 @@ class Serving:
 
     async def problems(self, *, is_new_master: bool) -> list[str]:
         """`is_new_master`: this server has taken over a few minutes ago."""
-        if own := await self._fitness.serving_problems():
+        if own := self._fitness.serving_problems():
             return own
         membership, node = self._membership, self._membership.node
         await membership.look(reports=True)

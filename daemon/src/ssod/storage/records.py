@@ -106,6 +106,7 @@ class ServerRecord(NamedTuple):
     last_seen: datetime | None
     audit_sequence: int | None = None
     audit_head: str | None = None
+    enrolled_at: datetime | None = None
 
 
 class Certificate(NamedTuple):

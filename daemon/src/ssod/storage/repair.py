@@ -9,19 +9,22 @@ from typing import NamedTuple
 import msgspec
 from sqlalchemy import Connection, delete, exists, insert, select, update
 
-from ssod.core.ledger import LedgerRecord, LedgerRevocation, cancellation
+from ssod.core.ledger import LedgerRecord, LedgerRevocation, cancellation, removal
 from ssod.storage import schema as t
 from ssod.storage.changes import Change, announce
 from ssod.storage.ledger import put_records, read_ledger
 from ssod.storage.records import BackupRecord, Environment, KeyRecord
-from ssod.storage.repository import Database, acting_as_master, keep_backup
+from ssod.storage.repository import Database, acting_as_master, keep_backup, read_servers
+from ssod.storage.revoking import revoke_all_of
 from ssod.storage.rotation import TABLES, delete_secrets
 
 _CERTIFICATE = t.certificate.c
 
 
 class RepairPlan(NamedTuple):
-    """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays."""
+    """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays.
+    `pruned` are deleted, unless a value needs them.
+    """
 
     keys: Sequence[KeyRecord]
     current: bytes | None
@@ -35,8 +38,8 @@ class RepairRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> list[str]:
-        """Carry out the plan in one transaction. Returns the servers that it has removed again. Raises StaleEpoch."""
+    def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
+        """Carry out the plan in one transaction. Raises StaleEpoch."""
         with acting_as_master(self._database, server, epoch) as (connection, environment):
             _put_secrets(connection, environment, plan.keys, plan.current, now)
             if plan.backup is not None:
@@ -45,7 +48,8 @@ class RepairRepository:
             delete_secrets(connection, [key for key in unlisted if not _has_values(connection, key)])
             put_records(connection, plan.records)
             announce(connection, Change("certificate"))
-            return _put_revocations(connection, environment, plan)
+            _put_revocations(connection, environment, plan)
+            _remove_servers(connection, environment, plan, now)
 
 
 def _put_secrets(
@@ -68,7 +72,7 @@ def _has_values(connection: Connection, key_id: bytes) -> bool:
     return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in TABLES.values())
 
 
-def _put_revocations(connection: Connection, environment: Environment, plan: RepairPlan) -> list[str]:
+def _put_revocations(connection: Connection, environment: Environment, plan: RepairPlan) -> None:
     for each in read_ledger(connection, environment).ledger.revocations:
         if cancellation(each) in plan.records:
             connection.execute(update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None))
@@ -76,10 +80,10 @@ def _put_revocations(connection: Connection, environment: Environment, plan: Rep
         if not connection.scalar(select(exists().where(_CERTIFICATE.key == each.key, _CERTIFICATE.serial == each.serial))):
             connection.execute(insert(t.certificate).values(msgspec.structs.asdict(each)))
         connection.execute(update(t.certificate).filter_by(key=each.key, revoked_at=None).values(revoked_at=each.revoked_at))
-    # Only the removal of a server revokes its last certificate. So a server without a valid one had been removed.
-    has_valid = exists().where(_CERTIFICATE.name == t.server.c.name, _CERTIFICATE.revoked_at.is_(None))
-    names = {each.name for each in plan.revocations} - {environment.master}
-    removed = sorted(connection.scalars(select(t.server.c.name).where(t.server.c.name.in_(names), ~has_valid)))
-    if removed:
-        connection.execute(delete(t.server).where(t.server.c.name.in_(removed)))
-    return removed
+
+
+def _remove_servers(connection: Connection, environment: Environment, plan: RepairPlan, now: datetime) -> None:
+    for each in read_servers(connection):
+        if each.enrolled_at and removal(each.name, each.enrolled_at) in plan.records and each.name != environment.master:
+            connection.execute(delete(t.server).filter_by(name=each.name))
+            revoke_all_of(connection, each.name, now)

@@ -171,6 +171,7 @@ def _server(row: Any) -> ServerRecord:
         aware(row.last_seen) if row.last_seen else None,
         row.audit_sequence,
         row.audit_head,
+        aware(row.enrolled_at),
     )
 
 
@@ -376,14 +377,15 @@ class ServerRepository:
             announce(connection, ENVIRONMENT)
             return _server(connection.execute(select(t.server).where(t.server.c.name == name)).one())
 
-    def remove(self, name: str, now: datetime) -> None:
-        """Remove a server, and revoke its certificates. Raises ServerIsMaster, ServerNotFound."""
+    def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
+        """Remove a server, revoke its certificates, and store the signed records. Raises ServerIsMaster, ServerNotFound."""
         with self._database.transaction() as connection:
             if read_environment(connection, lock=True).master == name:
                 raise ServerIsMaster(f"{name} is the master", next_step="make another server the master first")
             if connection.execute(delete(t.server).where(t.server.c.name == name)).rowcount == 0:
                 raise ServerNotFound(f"server {name} is not enrolled")
             revoke_all_of(connection, name, now)
+            put_records(connection, records or {})
             announce(connection, ENVIRONMENT)
 
     def report(self, name: str, report: ServerReport, now: datetime | None = None) -> None:

@@ -12,7 +12,7 @@ import msgspec
 
 from ssod.core.keyring import BadKeyring, Keyring
 from ssod.core.ledger import Ledger
-from ssod.errors import UNREADABLE, CertificateRevoked, NoSuchPath, NotEnrolled, NotMaster
+from ssod.errors import UNREADABLE, CertificateRevoked, NoSuchPath, NotMaster
 from ssod.service.ports import (
     Fetched,
     LedgerRequest,
@@ -36,7 +36,6 @@ AT_ONCE = 100
 # The exception for each problem that another server may answer with. All other problems are a PeerFailed.
 _RAISED = {
     CertificateRevoked.problem: PeerRefused,
-    NotEnrolled.problem: PeerRefused,
     NotMaster.problem: PeerNotMaster,
     NoSuchPath.problem: PeerTooOld,
 }

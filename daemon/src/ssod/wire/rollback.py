@@ -17,4 +17,3 @@ class Repaired(Answer, frozen=True, kw_only=True):
     repaired: list[str]
     lost: list[str]
     missing_key_ids: list[KeyId]
-    removed_servers: list[str]

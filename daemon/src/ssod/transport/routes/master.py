@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any
 
 from ssod import __version__
@@ -26,6 +27,7 @@ from ssod.service.membership import Membership
 from ssod.service.node import Node
 from ssod.service.offload import Offload
 from ssod.service.ports import Audit
+from ssod.service.removal import remove_server
 from ssod.service.repair import Repair
 from ssod.service.standings import Standings
 from ssod.storage.records import ServerRecord
@@ -175,8 +177,7 @@ class MasterRoutes:
         self._authority.everywhere(request.call.caller, "manage servers")
         name = request.path[0]
         self._audit.record(request.call, "remove server", name)
-        await self._offload(self._servers.remove, name, self._node.clock.now().utc)
-        await self._membership.observe_whole()
+        await remove_server(name, self._membership, self._servers, self._offload, os.urandom)
         await self._authority.reload()
         revoked = [revocation_document(each) for each in self._authority.refused if each.name == name]
         return answer({"revoked": revoked})

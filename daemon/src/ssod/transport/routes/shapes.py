@@ -56,7 +56,9 @@ def server_document(server: ServerRecord, standings: Standings, read_at: datetim
     """`read_at` is when `server` was read from the database."""
     state = standings.of(server, read_at).state
     attached = server.attached and state == "attached"  # the last report of a dead server still says "attached"
-    return server._asdict() | {"attached": attached, "standing": state, "last_seen": time_text(server.last_seen)}
+    document = server._asdict() | {"attached": attached, "standing": state, "last_seen": time_text(server.last_seen)}
+    del document["enrolled_at"]
+    return document
 
 
 def revocation_document(revocation: Revocation) -> dict[str, Any]:
