@@ -17,7 +17,7 @@ from ssod.core.states import CONFIRMATION_WINDOW
 from ssod.service.takeovers import FITNESS_PAUSE
 
 # A standby would have taken over after this time (seconds).
-DUE = FITNESS_PAUSE + CONFIRMATION_WINDOW + 3
+DUE = 2 * FITNESS_PAUSE + CONFIRMATION_WINDOW + 3
 ASKS = "asks a standby to take over"
 
 
@@ -99,7 +99,7 @@ def test_master_that_accepts_no_new_connection_is_replaced(fleet: Callable[..., 
 
         _, m2, s1 = fleet("m1", "m2", "s1", prepare=prepare).servers
         s1.stop()
-        time.sleep(2 * FITNESS_PAUSE)  # the master connects to itself once, and closes this idle connection
+        time.sleep(3 * FITNESS_PAUSE)  # the master connects to itself once, and closes this idle connection
         firewalls["m1"].ignore_new_connections()
         s1.start()
         assert "accepts no new connection" in takeover_reason(m2)

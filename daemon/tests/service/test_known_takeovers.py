@@ -6,10 +6,13 @@ from collections.abc import Awaitable, Callable
 
 from hosts import World
 from sqlalchemy import delete
+from timeline import Timeline
 
 from ssod.core.takeover import Promotion
 from ssod.runtime.metrics import Metrics
+from ssod.service.serving import ATTACH_SECONDS, UNREACHED, Serving
 from ssod.storage import schema as t
+from ssod.storage.records import ServerReport
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -47,5 +50,23 @@ def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
         m2.database.lost = False
         await m2.takeovers.look()
         assert [each.server for each in m2.pauses.said()] == ["m2"]
+
+    run(story)
+
+
+def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        _, *others = await timeline.begin("m1", "m2", "s1")
+        timeline.stop("m1")
+        for host in others:
+            await timeline.poll(host)
+        m1 = await timeline.start("m1")
+        serving = Serving(m1.membership, m1.fitness)
+        for host in others:
+            host.servers.report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
+        assert await serving.problems(is_new_master=False) == []
+        await timeline.wait(ATTACH_SECONDS)
+        assert await serving.problems(is_new_master=False) == [UNREACHED]
 
     run(story)

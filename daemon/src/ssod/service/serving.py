@@ -15,6 +15,8 @@ UNREACHED = "no other server reaches it at its enrolled address"
 CLOSED = "its enrolled address accepts no new connection"
 # How long to wait for a server's answer (seconds).
 PROBE_SECONDS = 2.0
+# After a master has begun to act, the other servers have this long to attach (seconds).
+ATTACH_SECONDS = 4.0
 
 
 class Serving:
@@ -28,6 +30,8 @@ class Serving:
         if own := self._fitness.serving_problems():
             return own
         membership, node = self._membership, self._membership.node
+        if node.clock.monotonic() - node.state.since.monotonic < ATTACH_SECONDS:
+            return []
         await membership.look(reports=True)
         now = node.clock.now().utc
         others = [each for name, each in membership.enrolled.items() if name != node.state.server]
