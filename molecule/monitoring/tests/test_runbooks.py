@@ -171,8 +171,9 @@ def test_database_unreachable(env: Environment, alerts: Alerts, runbook: OpenRun
 
 
 def test_key_ids_differ(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
+    others = [host for host in env.servers if host != standby]  # a standby would get the new secret from any of them
     with alerts.causing("SsoKeyIdsDiffer"):
-        blackhole(env, standby, [master])
+        blackhole(env, standby, others)
         wait_for(lambda: env.refuses_to_encrypt(standby), f"{standby} is detached")
         rotate = f"ssoctl secret rotate --output /var/backups/without.age --passphrase-file - --without {standby} --yes"
         env.ssh(master, f"rm -f /var/backups/without.age; {rotate}", stdin=b"a passphrase of a test\n")
@@ -180,7 +181,7 @@ def test_key_ids_differ(env: Environment, master: str, standby: str, alerts: Ale
         book.run(standby)
         # The playbook asks the first server of the inventory. If that is the master, it gets no answer from the standby.
         assert re.search(rf"{standby} +(detached +passive|NO ANSWER)", book.printed)
-        heal(env, standby, [master])
+        heal(env, standby, others)
         alerts.wait_until_false("SsoKeyIdsDiffer")
         env.wait_until_healthy()
         book.run(standby)
