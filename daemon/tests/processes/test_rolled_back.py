@@ -146,7 +146,8 @@ def test_lost_change_of_master_repairs_itself(fleet: Callable[..., Fleet], postg
     wait_for(lambda: s1.status()["epoch"] == 3 and s1.status()["can_encrypt"], "s1 follows a new master")
     status = s1.ok("GET", "/v1/status")
     assert (status["server"]["master"], status["rollback"]) == (survivor, None)
-    assert status["takeovers"]["last"]["reason"] == "the SSO database had gone back from epoch 2 to epoch 1"
+    last = wait_for(lambda: s1.ok("GET", "/v1/status")["takeovers"]["last"], "s1 has read the takeover")
+    assert last["reason"] == "the SSO database had gone back from epoch 2 to epoch 1"
 
 
 def test_dump_of_the_previous_schema_can_be_migrated_again(postgres: Postgres, tmp_path: Path) -> None:
