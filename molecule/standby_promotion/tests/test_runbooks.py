@@ -14,7 +14,7 @@ from support.runbooks import runbook
 from support.waiting import wait_for
 
 pytestmark = pytest.mark.incremental
-DUMP, IMAGE = "/var/tmp/night.dump", "/root/night.tar"
+DUMP, IMAGE = "/var/tmp/night.dump", "/var/tmp/night.tar"
 VALUE = {"application": APPLICATION, "context": "today"}
 PLAINTEXT = base64.b64encode(b"acknowledged today").decode()
 # The unit of docs/units.md.
@@ -46,7 +46,7 @@ def today(env: Environment, require_promotion: Callable[[str], None]) -> Iterato
     env.ssh("s1", f"ssoctl unit-credential set {APPLICATION} job.service password job password")
     env.ssh("s1", "cat >/etc/systemd/system/job.service && systemctl enable --quiet job && sync", stdin=UNIT.encode())
     env.ssh("db1", f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
-    env.ssh(master, f"tar --create --file {IMAGE} --directory /var/lib/ssod keyring.sealed ledger.json")
+    env.ssh(master, f"umask 077 && tar --create --file {IMAGE} --directory /var/lib/ssod keyring.sealed ledger.json")
     env.run_playbook("rotate_secret")
     env.wait_until_healthy()
     ciphertext = env.api("s1", "POST", "/v1/encrypt", VALUE | {"plaintext": PLAINTEXT}, user="probe")["ciphertext"]
