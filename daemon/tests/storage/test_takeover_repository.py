@@ -61,23 +61,23 @@ def m1(start: Start) -> Server:
 def test_a_standby_takes_over(m1: Server, start: Start) -> None:
     """The standby gets the next epoch, the old master's confirmations are refused, and the database stores the details."""
     m2 = start("m2")
-    assert m2.take_over(m2.takeovers.look()) == 2
+    assert m2.take_over(m2.takeovers.read_situation()) == 2
     assert m1.environment.confirm("m1", 1) is None
     assert m2.environment.confirm("m2", 2) is not None
-    (taken,) = m1.takeovers.look().takeovers
+    (taken,) = m1.takeovers.read_situation().takeovers
     assert (taken.epoch, taken.server, taken.earlier, taken.reason, taken.acted_at) == (2, "m2", "m1", "m1 was silent", None)
     acted = m2.takeovers.acted(2)
     assert acted is not None
     assert acted.seconds is not None
     assert acted.seconds >= 10
-    assert m1.takeovers.look().takeovers == (acted,)
+    assert m1.takeovers.read_situation().takeovers == (acted,)
     assert m2.takeovers.acted(2) == acted, "it began once"
     assert m2.takeovers.acted(1) is None, "nobody took that epoch over"
 
 
 def test_only_one_of_many_standbys_takes_over(m1: Server, start: Start) -> None:
     others = [start(f"m{number}") for number in range(2, 6)]
-    seen = m1.takeovers.look()
+    seen = m1.takeovers.read_situation()
     outcomes = at_once([partial(each.take_over, seen) for each in others])
     assert sorted(map(str, outcomes)) == ["2", "None", "None", "None"]
 
@@ -85,11 +85,11 @@ def test_only_one_of_many_standbys_takes_over(m1: Server, start: Start) -> None:
 def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, start: Start) -> None:
     """This includes a master that had stopped normally and is back."""
     m2 = start("m2")
-    seen = m2.takeovers.look()
+    seen = m2.takeovers.read_situation()
     confirmation = m1.environment.confirm("m1", 1)
     assert m2.take_over(seen) is None
     m1.environment.stepped_down(1, confirmation)
-    left = m2.takeovers.look()
+    left = m2.takeovers.read_situation()
     assert left.holder.at is None
     m1.environment.confirm("m1", 1)
     assert m2.take_over(left) is None
@@ -99,7 +99,7 @@ def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, star
 def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start: Start) -> None:
     """A standby that read the state before the deactivation comes too late."""
     m2 = start("m2")
-    seen = m2.takeovers.look()
+    seen = m2.takeovers.read_situation()
     m1.environment.deactivate("m1", 1, acts=False)
     assert m2.take_over(seen) is None
 
@@ -107,10 +107,10 @@ def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start:
 def test_a_pause_prevents_a_takeover_that_was_decided_before(m1: Server, start: Start) -> None:
     """This holds until the last reason for a pause is gone, or until the pause has ended."""
     m2 = start("m2")
-    seen = m2.takeovers.look()
+    seen = m2.takeovers.read_situation()
     m1.takeovers.pause("", "user:ann", None)
     m1.takeovers.pause("upgrade", "user:bob", 3600)
-    assert [(each.reason, each.by, each.until is None) for each in m2.takeovers.look().pauses] == [
+    assert [(each.reason, each.by, each.until is None) for each in m2.takeovers.read_situation().pauses] == [
         ("", "user:ann", True),
         ("upgrade", "user:bob", False),
     ]
@@ -118,7 +118,7 @@ def test_a_pause_prevents_a_takeover_that_was_decided_before(m1: Server, start: 
     assert [each.reason for each in m1.takeovers.resume("")] == [""]
     assert m2.take_over(seen) is None
     m1.takeovers.pause("upgrade", "user:bob", 0)
-    assert m2.takeovers.look().pauses == ()
+    assert m2.takeovers.read_situation().pauses == ()
     assert m2.take_over(seen) == 2
 
 
@@ -128,18 +128,18 @@ def test_resuming_without_a_reason_ends_every_pause(m1: Server) -> None:
     assert m1.takeovers.resume("other") == ()
     assert len(m1.takeovers.resume(None)) == 2
     assert m1.takeovers.resume(None) == ()
-    assert m1.takeovers.look().pauses == ()
+    assert m1.takeovers.read_situation().pauses == ()
 
 
 def take_turns(server: Server, times: int) -> list[int | None]:
     """Take over repeatedly from the current master, even if that is the same server."""
-    return [server.take_over(server.takeovers.look()) for _ in range(times)]
+    return [server.take_over(server.takeovers.read_situation()) for _ in range(times)]
 
 
 def test_takeovers_pause_after_three_in_ten_minutes(m1: Server) -> None:
     """A person can allow them again."""
     assert take_turns(m1, MOST_TAKEOVERS + 1) == [2, 3, 4, None]
-    (pause,) = m1.takeovers.look().pauses
+    (pause,) = m1.takeovers.read_situation().pauses
     assert (pause.reason, pause.by, pause.until) == (TOO_MANY, "ssod", None)
     m1.takeovers.resume(None)
     assert take_turns(m1, 1) == [5]
@@ -158,7 +158,7 @@ def test_takeovers_are_in_order_after_the_database_clock_was_set_back(m1: Server
     with m1.database.transaction() as connection:
         connection.execute(update(t.takeover).values(at=t.takeover.c.at + 3600))
     assert take_turns(m1, 1) == [4]
-    found = m1.takeovers.look()
+    found = m1.takeovers.read_situation()
     assert ([each.epoch for each in found.takeovers], found.pauses) == ([4, 3, 2], ())
 
 

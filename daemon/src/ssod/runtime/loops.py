@@ -172,7 +172,7 @@ class SealKeeper:
         await asyncio.sleep(SEAL_PAUSE)
 
 
-class LedgerKeeper:
+class LedgerSyncLoop:
     """After a rollback, asks the other servers for what this one lacks."""
 
     def __init__(self, membership: Membership) -> None:

@@ -36,7 +36,7 @@ from ssod.runtime.loops import (
     Anchors,
     CacheKeeper,
     Follower,
-    LedgerKeeper,
+    LedgerSyncLoop,
     LogKeeper,
     SealKeeper,
     SocketKeeper,
@@ -185,7 +185,7 @@ class Daemon:
         ]
         loops += [SealKeeper(self._membership).once, TallyKeeper(self._tally).once, TakeoverKeeper(self._takeovers).once]
         loops.append(SocketKeeper([self._faces.reopen_socket, self._credentials.reopen], journal.warning).once)
-        return [*loops, LedgerKeeper(self._membership).once, LogKeeper(self._audit).once, *self._hook.loops()]
+        return [*loops, LedgerSyncLoop(self._membership).once, LogKeeper(self._audit).once, *self._hook.loops()]
 
     def _database_slow(self) -> None:
         # The database may have moved to another host. Wake the watcher, which checks this and closes the old connections.

@@ -58,7 +58,7 @@ class Following:
         except PeerFailed as error:
             problem = str(error)
             failed = MasterLeft if isinstance(error, PeerNotMaster) else MasterLost
-            await self._sealing.mind_removal(is_revoked=isinstance(error, PeerRefused))
+            await self._sealing.destroy_cache_if_removed(is_revoked=isinstance(error, PeerRefused))
         if node.state.master != master.name:
             return False  # another server became the master during the wait, so ignore this answer
         if problem is not None:

@@ -117,7 +117,7 @@ class Membership:
             if self._order.take(number):
                 node.lose_database(error)
                 node.environment = self._roster = None  # the database may be replaced before it is back
-            await self.sealing.mind_removal()
+            await self.sealing.destroy_cache_if_removed()
             return None
         environment = look.environment
         if node.keyring is None and environment.current_key_id is not None:
@@ -185,7 +185,7 @@ class Membership:
             self._warn("the keyring of this host belongs to another environment and is not used")
             node.adopt(None)
         await self._update_ledger(look, seen)
-        await self.sealing.mind_removal()
+        await self.sealing.destroy_cache_if_removed()
         if isinstance(outside, ResumeMastership):
             if node.mandate.given() and not self.sync.is_prepared:
                 return True

@@ -54,11 +54,13 @@ class Pauses:
         return frozenset(each.name for each in await self.standbys() or () if each.fit)
 
     async def _judge(self) -> tuple[Situation, list[Candidate]]:
-        situation = await self._offload(self._repository.look, self._node.state.epoch, self._node.state.master)
+        situation = await self._offload(self._repository.read_situation, self._node.state.epoch, self._node.state.master)
         servers, said = await self._offload(self._repository.servers), await self._offload(self._repository.said)
         return situation, candidates(situation, servers, said)
 
     async def _look(self) -> None:
         """Read the pauses again, so that the status of this server shows the change at once."""
         if self._node.promotion.is_automatic:
-            self._node.situation = await self._offload(self._repository.look, self._node.state.epoch, self._node.state.master)
+            self._node.situation = await self._offload(
+                self._repository.read_situation, self._node.state.epoch, self._node.state.master
+            )

@@ -108,7 +108,7 @@ class SealedCache:
                 age = using.age + self._node.clock.monotonic() - using.since
                 await self._write(keyring, cached.aged(using.vouched, age))
 
-    async def mind_removal(self, *, is_revoked: bool) -> None:
+    async def destroy_if_removed(self, *, is_revoked: bool) -> None:
         """Destroy the cache if this server's certificate is revoked. `is_revoked`: the master says so. It is not enough that the
         database does not name this server: it may be a restored one, and the cache may have the last copy of a secret.
         """

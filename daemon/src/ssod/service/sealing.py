@@ -125,9 +125,9 @@ class Sealing:
             self._problem(None)
         return kept, True
 
-    async def mind_removal(self, *, is_revoked: bool = False) -> None:
+    async def destroy_cache_if_removed(self, *, is_revoked: bool = False) -> None:
         if self.cache is not None:
-            await self.cache.mind_removal(is_revoked=is_revoked)
+            await self.cache.destroy_if_removed(is_revoked=is_revoked)
 
     async def read(self) -> Keyring | None:
         """The keyring from the sealed copy. None if there is no copy, or if it cannot be decrypted."""

@@ -108,7 +108,7 @@ class Takeovers:
     async def _read(self) -> Situation:
         self._read_at = self._node.clock.monotonic()
         state = self._node.state
-        situation = await self._offload(self._repository.look, state.epoch, state.master)
+        situation = await self._offload(self._repository.read_situation, state.epoch, state.master)
         if self._node.has_removed_master and situation.master == state.master:
             situation = situation._replace(master_problems=("it was removed before the database was rolled back",))
         self._node.situation = situation

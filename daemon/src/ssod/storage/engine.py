@@ -59,7 +59,7 @@ UNLIMITED: dict[str, Any] = {
 # The option `holdfast.session` marks the session as used. If a new connection already has this mark, it comes from a connection
 # pooler that shares sessions between its clients. ssod refuses such a connection, because ssod would miss notifications on it, for
 # example that somebody has lost access.
-_SETTLE = """
+_SET_UP_SESSION = """
 SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN set_config('idle_session_timeout', '0', false) END,
   set_config('TimeZone', 'UTC', false), set_config('DateStyle', 'ISO', false),
   coalesce(current_setting('holdfast.session', true), '') <> '', set_config('holdfast.session', 'used', false),
@@ -72,9 +72,9 @@ SERVER = "holdfast server"
 _SHARED = "a connection pooler shares its sessions: set pool_mode = session and server_reset_query = DISCARD ALL in pgbouncer.ini"
 
 
-def _settle(dialect: Dialect, options: str, restored: bool, connection: Any, record: ConnectionPoolEntry) -> None:
+def _set_up_session(dialect: Dialect, options: str, restored: bool, connection: Any, record: ConnectionPoolEntry) -> None:
     before, connection.autocommit = connection.autocommit, True
-    *_, is_shared, _, record.info[SERVER] = connection.execute(_SETTLE).fetchone()
+    *_, is_shared, _, record.info[SERVER] = connection.execute(_SET_UP_SESSION).fetchone()
     if is_shared:
         connection.close()
         raise dialect.loaded_dbapi.OperationalError(_SHARED)
@@ -267,7 +267,7 @@ def connect(url: str, password_file: str | None = None, *, patient: bool = False
             connect_args=limits,
             isolation_level="READ COMMITTED",  # the transactions of ssod need this, so do not use the database's default
         )
-        event.listen(engine, "connect", partial(_settle, engine.dialect, options, restored))
+        event.listen(engine, "connect", partial(_set_up_session, engine.dialect, options, restored))
         # Let SQLAlchemy insert many rows with one statement.
         engine.dialect.use_insertmanyvalues_wo_returning = True
         event.listen(engine, "do_connect", _knock)

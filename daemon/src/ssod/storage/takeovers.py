@@ -56,7 +56,7 @@ class TakeoverRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def look(self, newest_epoch: int = 0, newest_master: str | None = None) -> Situation:
+    def read_situation(self, newest_epoch: int = 0, newest_master: str | None = None) -> Situation:
         """Read what a standby needs to decide about a takeover. The arguments are the newest that the caller has seen."""
         with self._database.reads() as connection:
             environment = read_environment(connection)
