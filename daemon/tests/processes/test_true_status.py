@@ -40,13 +40,19 @@ def shown(server: Server, other: str) -> str:
     return next(line.split()[3] for line in ssoctl(server, "status").splitlines() if re.match(rf"\s*{other}\s+127", line))
 
 
+def wait_until_healthy(master: Server) -> None:
+    """Wait until the master's status has the report of the standby m2. The status may be half a second old."""
+    wait_for(lambda: shown(master, "m2") == "yes", "m2 has reported that it is attached")
+    wait_for(lambda: health(master).startswith("SSO OK"), "m2 has reported that it is fit")
+
+
 def automatic(server: Server) -> None:
     server.configure("master", 'promotion = "automatic"\ntakeover_after = 6')
 
 
 def test_status_is_true_during_and_after_a_takeover(fleet: Make) -> None:
     m1, m2, s1 = fleet("m1", "m2", "s1", prepare=automatic).servers
-    wait_for(lambda: health(m1).startswith("SSO OK"), "m2 has said that it is fit")
+    wait_until_healthy(m1)
     assert "operator" not in ssoctl(s1, "status") + ssoctl(s1, "master", "show")
     m2.send(signal.SIGSTOP)  # so that the takeover waits for the test
     m1.stop(signal.SIGKILL)
@@ -65,7 +71,7 @@ def test_status_is_true_during_and_after_a_takeover(fleet: Make) -> None:
 
 def test_master_notices_a_killed_standby_long_before_its_report_is_old(fleet: Make) -> None:
     m1, m2 = fleet("m1", "m2").servers
-    wait_for(lambda: health(m1).startswith("SSO OK"), "m2 has said that it is fit")
+    wait_until_healthy(m1)
     m2.stop(signal.SIGKILL)
     wait_for(lambda: m1.ok("GET", "/v1/status")["servers"][1]["standing"] == "silent", "m1 misses m2")
     assert health(m1).startswith("SSO WARNING - not heard of: m2; no standby could be promoted")
@@ -89,7 +95,7 @@ def test_frozen_master_is_shown_as_lost_and_its_loss_is_dated(fleet: Make) -> No
 def test_locked_table_of_the_servers_makes_nobody_silent(fleet: Make, postgres: Postgres) -> None:
     url = postgres.url()
     m1, _ = fleet("m1", "m2", url=url).servers
-    wait_for(lambda: health(m1).startswith("SSO OK"), "m2 has said that it is fit")
+    wait_until_healthy(m1)
     with psycopg.connect(url.replace("+psycopg", "")) as connection:
         connection.execute("LOCK TABLE server IN ACCESS EXCLUSIVE MODE")
         wait_for(lambda: "SSO database is locked" in health(m1), "the reports are old")
