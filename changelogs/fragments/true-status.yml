@@ -11,5 +11,7 @@ bugfixes:
   - ssod - "not seen for" counts from the loss of the master, and not from its last answer.
   - ssod - the next step in refusals and on the status page fits the cause, such as an expired certificate or a wrong database password, and
     the topology. The page names C(crm_mon) instead of C(pcs).
+  - ssod - the master can encrypt as soon as it has answered the verification of the first backup, also if its disk is slow.
+  - ssod - a server whose state changes while it writes its report no longer leaves the older state in the database.
   - ssoctl selftest - do not say that decryption goes on if the server cannot decrypt.
   - monitoring - the texts of alerts and events no longer promise that every server can decrypt, or advise a promotion in every topology.

@@ -7,9 +7,10 @@ import threading
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
+from typing import Any
 
 import pytest
-from hosts import ADMIN, APP, World
+from hosts import ADMIN, APP, BEGAN, World
 from keys import keyring_of, secret
 from sqlalchemy import event, text
 from waiting import LIMIT
@@ -22,11 +23,31 @@ from ssod.errors import ActivationRefused, MasterLost, MastershipUnconfirmed, No
 from ssod.service.encryption import PROBE_PAUSE
 from ssod.service.membership import LOOK_PAUSE
 from ssod.service.ports import Fetched
-from ssod.storage.records import ServerReport
+from ssod.storage.records import BackupRecord, ServerReport
 
 REPORT = ServerReport(True, "ab" * 16, None, 1, "9.9.9")
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+class HeldCall:
+    """Wraps a blocking function. Its first call waits until the test releases it."""
+
+    def __init__(self, function: Callable[..., object] = lambda: None) -> None:
+        self._function = function
+        self._held, self._released = threading.Event(), threading.Event()
+
+    def __call__(self, *arguments: object) -> Any:
+        if not self._held.is_set():
+            self._held.set()
+            self._released.wait(LIMIT)
+        return self._function(*arguments)
+
+    async def wait_until_held(self) -> None:
+        assert await asyncio.to_thread(self._held.wait, LIMIT)
+
+    def release(self) -> None:
+        self._released.set()
 
 
 def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:
@@ -342,20 +363,61 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
     async def story(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         m1.servers.report("s1", REPORT)
-        is_held, may_go_on = threading.Event(), threading.Event()
-
-        @event.listens_for(m1.database.engine, "engine_connect")
-        def hold_the_first(_connection: object) -> None:
-            if not is_held.is_set():
-                is_held.set()
-                may_go_on.wait(LIMIT)
-
+        m1.database.hold = database = HeldCall()
         slow = asyncio.create_task(m1.membership.observe(reports=True))
-        await asyncio.to_thread(is_held.wait, LIMIT)
+        await database.wait_until_held()
         await m1.membership.observe()
-        may_go_on.set()
+        database.release()
         await slow
         assert m1.membership.enrolled["s1"].version == REPORT.version
+
+    run(story)
+
+
+def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) -> None:
+    """The caller has recorded a backup, and must be able to encrypt. The later read waits for a slow disk."""
+
+    async def story(world: World) -> None:
+        m1 = world.host("m1")
+        m1.servers.enrol("m1", "m1:7443", True, BEGAN)
+        await m1.mastership.activate(ADMIN, None, dry_run=False)
+        await m1.secret.generate(ADMIN)
+        backup = BackupRecord("a" * 64, m1.node.for_decryption().current.id, BEGAN, "m1:/backup", "passphrase")
+        m1.environment.record_backup("m1", m1.node.state.epoch, backup)
+        m1.database.hold = database = HeldCall()
+        m1.sealed.write = disk = HeldCall(m1.sealed.write)  # type: ignore[method-assign]
+
+        async def read_and_check() -> bool:
+            await m1.membership.observe()
+            return m1.node.can_encrypt
+
+        overtaken = asyncio.create_task(read_and_check())
+        await database.wait_until_held()
+        later = asyncio.create_task(m1.membership.observe())
+        await disk.wait_until_held()
+        database.release()
+        await asyncio.wait([overtaken], timeout=0.3)  # time enough to return too early
+        disk.release()
+        assert await overtaken
+        await later
+
+    run(story)
+
+
+def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        s1.servers.report = database = HeldCall(s1.servers.report)  # type: ignore[method-assign]
+        world.network.cut.add("m1")
+        detaching = asyncio.create_task(s1.membership.noticed())
+        await database.wait_until_held()
+        world.network.cut.clear()
+        attaching = asyncio.create_task(s1.membership.follow(s1.membership.enrolled["m1"], 0))
+        await s1.node.wait_for_change(LIMIT)
+        database.release()
+        await asyncio.gather(detaching, attaching)
+        await m1.membership.observe(reports=True)
+        assert m1.membership.enrolled["s1"].attached
 
     run(story)
 

@@ -127,15 +127,16 @@ class Membership:
         if is_newest or environment.roster == self._roster:
             self._take_servers(number, look)
         if not is_newest:
+            await self._steps.over()  # the caller may have changed the database, and relies on the result
             return node.environment
         self.looked = node.clock.monotonic()
         with self._steps.one():
             must_prepare = await self._step(look, began, seen)
+            await self._note_backup()
         if must_prepare:
             await self.sync.prepare_mastership()
             return await self.observe()
         await self._holding.settle()
-        await self._note_backup(environment)
         await self._reports.compare_audit(self.enrolled)
         await self.report()
         return environment
@@ -252,17 +253,19 @@ class Membership:
         """Apply a change that this server has made in the database."""
         self._holding.changed(event)
 
-    async def _note_backup(self, environment: Environment) -> None:
+    async def _note_backup(self) -> None:
         """Mark the keyring as backed up if the database has a verified backup. Only the master does this. The other servers get the
         keyring from the master.
         """
-        keyring = self.node.keyring
-        if keyring is None or keyring.current.id != environment.current_key_id or self.node.mastership is not Mastership.ACTIVE:
-            return
-        backed_up = environment.backup is not None and environment.backup.key_id == keyring.current.id
-        if backed_up != keyring.backed_up:
-            of = keyring.current.id
-            await self.sealing.alter(lambda now: now.with_backup(backed_up) if now.current.id == of else now)
+
+        def mark(keyring: Keyring) -> Keyring:
+            environment = self.last_known  # the newest read, so that a slow older one cannot undo it
+            if environment is None or keyring.current.id != environment.current_key_id:
+                return keyring
+            return keyring.with_backup(environment.backup is not None and environment.backup.key_id == keyring.current.id)
+
+        if self.node.mastership is Mastership.ACTIVE:
+            await self.sealing.alter(mark)
 
     async def report(self) -> None:
         """Write this server's state to the database if it has changed, or if the last report is a minute old."""

@@ -42,6 +42,7 @@ class Reports:
         self._reported: ServerReport | None = None
         self._reported_at = float("-inf")
         self._reporting: asyncio.Task[None] | None = None
+        self._is_requested = False
         self._is_locked = False
 
     async def compare_audit(self, enrolled: Mapping[str, ServerRecord]) -> None:
@@ -63,20 +64,30 @@ class Reports:
 
     async def report(self) -> None:
         """Write this server's state to the database if it has changed, or if the last report is a minute old."""
-        node = self._node
-        if node.state.elsewhere is not None:
-            return  # another machine with this name writes the reports
-        report = ServerReport(node.attached, node.key_id, node.sealed_key_id, node.state.epoch, __version__)
-        if report == self._reported and node.clock.monotonic() - self._reported_at < REPORT_SECONDS:
+        if self._due() is None:
             return
-        if self._reporting is not None:
-            done, _ = await asyncio.wait({self._reporting}, timeout=PATIENCE)
-            if not done:
-                return  # the previous report is still being written, and the next read of the database reports again
-        reporting = self._reporting = asyncio.create_task(self._report(report))
+        if self._reporting is None or self._reporting.done():
+            self._reporting = asyncio.create_task(self._write_while_due())
+        reporting = self._reporting
         await asyncio.wait({reporting}, timeout=PATIENCE)
         if reporting.done():
             reporting.result()  # if the task failed with an unexpected exception, raise it here
+
+    def _due(self) -> ServerReport | None:
+        """The report that must be written now, if any."""
+        node = self._node
+        if node.state.elsewhere is not None:
+            return None  # another machine with this name writes the reports
+        report = ServerReport(node.attached, node.key_id, node.sealed_key_id, node.state.epoch, __version__)
+        is_recent = node.clock.monotonic() - self._reported_at < REPORT_SECONDS
+        return None if report == self._reported and is_recent and not self._is_requested else report
+
+    async def _write_while_due(self) -> None:
+        """Only this task writes, so an older report cannot replace a newer one. The state may change during a write."""
+        while (report := self._due()) is not None:
+            self._reported, self._is_requested = None, False
+            if not await self._write(report):
+                return
 
     async def report_audit(self) -> None:
         """Write the number and chain of the last audit line to the database, unless the database already has them."""
@@ -85,10 +96,10 @@ class Reports:
             await self.report_again()
 
     async def report_again(self) -> None:
-        self._reported = None
+        self._is_requested = True
         await self.report()
 
-    async def _report(self, report: ServerReport) -> None:
+    async def _write(self, report: ServerReport) -> bool:
         anchored = self._audit.anchored if self._audit_compared else None
         # Each report also has the number and chain of the last audit line. Add them only here, after `report` has checked whether
         # the state has changed. Otherwise, each new line would count as a change.
@@ -100,9 +111,11 @@ class Reports:
             if not self._is_locked:
                 self._warn(f"this server cannot report how it is: {error.detail}")
             self._is_locked = True
+            return False
         except DatabaseUnavailable as error:
             self._node.lose_database(error)
-        else:
-            self._is_locked = False
-            self._reported, self._audit_reported = report, anchored
-            self._reported_at = self._node.clock.monotonic()
+            return False
+        self._is_locked = False
+        self._reported, self._audit_reported = report, anchored
+        self._reported_at = self._node.clock.monotonic()
+        return True
