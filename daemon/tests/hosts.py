@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from keys import counting
 from prepared import create_schema
 from sqlalchemy import Connection, Engine
+from waiting import LIMIT
 
 from ssod.core.access import Caller, Grants
 from ssod.core.audit import AuditLine, Head, Trouble
@@ -148,6 +151,28 @@ class SwitchedDatabase(Database):
         self.hold()
         with super().use(engine) as connection:
             yield connection
+
+
+class HeldCall:
+    """Wraps a blocking function. The call with this number waits until the test releases it."""
+
+    def __init__(self, function: Callable[..., object] = lambda: None, number: int = 1) -> None:
+        self._function = function
+        self._number = number
+        self._calls = itertools.count(1)
+        self._held, self._released = threading.Event(), threading.Event()
+
+    def __call__(self, *arguments: object) -> Any:
+        if next(self._calls) == self._number:
+            self._held.set()
+            self._released.wait(LIMIT)
+        return self._function(*arguments)
+
+    async def wait_until_held(self) -> None:
+        assert await asyncio.to_thread(self._held.wait, LIMIT)
+
+    def release(self) -> None:
+        self._released.set()
 
 
 class Network:

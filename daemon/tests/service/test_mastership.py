@@ -5,13 +5,12 @@ time.
 from __future__ import annotations
 
 import asyncio
-import itertools
 import threading
 from collections.abc import Awaitable, Callable
 
 import pytest
-from hosts import ADMIN, APP, NOBODY, World
-from waiting import LIMIT, timed
+from hosts import ADMIN, APP, NOBODY, HeldCall, World
+from waiting import timed
 
 from ssod.core.states import HANDOVER_LIMIT, Mastership
 from ssod.errors import (
@@ -160,7 +159,8 @@ def test_two_activations_at_once_leave_one_master(run: Run) -> None:
     run(story)
 
 
-def test_activation_waits_while_a_restarted_master_resumes(run: Run) -> None:
+@pytest.mark.parametrize(("step", "number"), [("look", 3), ("confirm", 1)], ids=["reads again", "confirms"])
+def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, number: int) -> None:
     """The restarted master stays the master, and the epoch does not increase. This also holds if another regular check has
     overtaken the check that the activation started.
     """
@@ -170,23 +170,17 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run) -> None:
         m1.close()
         again = world.host("m1")
         await again.membership.sealing.open()
-        uses, (looking, resuming, goes_on) = itertools.count(1), (threading.Event() for _ in range(3))
-
-        def hold() -> None:
-            match next(uses):
-                case 1:  # the activation's check: it gets its answer while the other check, which began later, is resuming
-                    looking.set()
-                    assert resuming.wait(LIMIT)
-                case 3:  # the confirmation by the other check
-                    resuming.set()
-                    goes_on.wait(0.5)  # a waiting activation sends no request, and the test gives it this much time to prove that
-                case 4:
-                    goes_on.set()
-
-        again.database.hold = hold
+        again.database.hold = first_read = HeldCall()
+        resuming = HeldCall(getattr(again.environment, step), number)
+        setattr(again.environment, step, resuming)
         activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
-        assert await asyncio.to_thread(looking.wait, LIMIT)
-        await again.membership.observe()
+        await first_read.wait_until_held()
+        regular = asyncio.create_task(again.membership.observe())
+        await resuming.wait_until_held()
+        first_read.release()
+        await asyncio.wait([activating], timeout=0.5)  # time enough to begin a new epoch by mistake
+        resuming.release()
+        await regular
         assert await activating == (False, [])
         assert (again.node.mastership, again.node.state.epoch) == (Mastership.ACTIVE, 1)
 

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
-from typing import Any
 
 import pytest
-from hosts import ADMIN, APP, BEGAN, World
+from hosts import ADMIN, APP, BEGAN, HeldCall, World
 from keys import keyring_of, secret
 from sqlalchemy import event, text
 from waiting import LIMIT
@@ -28,26 +26,6 @@ from ssod.storage.records import BackupRecord, ServerReport
 REPORT = ServerReport(True, "ab" * 16, None, 1, "9.9.9")
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
-
-
-class HeldCall:
-    """Wraps a blocking function. Its first call waits until the test releases it."""
-
-    def __init__(self, function: Callable[..., object] = lambda: None) -> None:
-        self._function = function
-        self._held, self._released = threading.Event(), threading.Event()
-
-    def __call__(self, *arguments: object) -> Any:
-        if not self._held.is_set():
-            self._held.set()
-            self._released.wait(LIMIT)
-        return self._function(*arguments)
-
-    async def wait_until_held(self) -> None:
-        assert await asyncio.to_thread(self._held.wait, LIMIT)
-
-    def release(self) -> None:
-        self._released.set()
 
 
 def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:

@@ -158,9 +158,10 @@ class MastershipService:
     async def _read_prepared(self) -> Environment | None:
         """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
         environment = await self._membership.observe_whole()
-        if environment is None or self._node.mastership is Mastership.ACTIVE or self._membership.sync.is_prepared:
+        if environment is None or self._node.mastership is Mastership.ACTIVE:
             return environment
         await self._membership.sync.prepare_mastership(environment.master)
+        # Read again even if another task has asked them already. That task may be about to resume this server's mastership.
         return await self._membership.observe_whole()
 
     @contextmanager
