@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import bz2
 import getpass
+import grp
 import gzip
 import lzma
 import os
@@ -130,10 +131,12 @@ def test_log_stays_complete_with_any_logrotate_settings_of_the_host(tmp_path: Pa
     """Tested with the real logrotate: three days of a log, the first of them compressed."""
     program = find_program("logrotate")
     log = tmp_path / "audit.log"
+    user, group = getpass.getuser(), grp.getgrgid(os.getgid()).gr_name  # unlike ssod's account, this one may have any group
     text = jinja2.Template(TEMPLATE.read_text(), undefined=jinja2.StrictUndefined).render(
-        ansible_managed="managed", _sso_user=getpass.getuser(), sso_audit_keep_days=365
+        ansible_managed="managed", _sso_user=user, sso_audit_keep_days=365
     )
     own = text.replace("/var/log/ssod/audit.log", str(log)).replace("systemctl reload ssod.service", "true")
+    own = own.replace(f" {user} {user}\n", f" {user} {group}\n")
     assert str(log) in own
     configuration = tmp_path / "logrotate.conf"
     configuration.write_text(f"{of_the_host}\n{own}")
