@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._spelling import TextAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import TextAction
 
 
 class ActionModule(TextAction):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes and updates the files of the environment's CA, with the functions of plugin_utils/_authority.py. Only this process has the CA's
+"""Makes and updates the files of the environment's CA, with the functions of plugin_utils/_pki/ca.py. Only this process has the CA's
 key.
 """
 
@@ -12,10 +12,11 @@ import datetime
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import certificates_in
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority, _belonging
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
 def _now() -> datetime.datetime:
@@ -52,13 +53,13 @@ class ActionModule(LocalAction):
         stem = f"{options['pki_dir']}/{options['name']}"
         try:
             return getattr(self, f"_{options['act']}")(options, files, stem)
-        except _authority.AuthorityError as error:
+        except ca.AuthorityError as error:
             raise ControlFileError(f"{stem}: {error}") from None
 
     def _make(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
         """Make a CA. Never change the files of a valid CA, because every host of the environment depends on that CA."""
         certificate, key, crl = f"{stem}.pem", f"{stem}.key", f"{stem}.crl"
-        if os.path.exists(certificate) and not (options["replace_expired"] and _authority.is_expired(files.read(certificate), _now())):
+        if os.path.exists(certificate) and not (options["replace_expired"] and ca.is_expired(files.read(certificate), _now())):
             return {}
         is_replaced, like = os.path.exists(certificate), f"{options['pki_dir']}/ca.key"
         needs_key = is_replaced or not os.path.exists(key)
@@ -68,10 +69,10 @@ class ActionModule(LocalAction):
             if is_replaced:
                 _retire(files, certificate, f"{options['pki_dir']}/former.pem")
             if needs_key:
-                files.write_secret(key, _authority.new_key(), like)
-            made = _authority.new_certificate(files.read(key), options["environment"], options["days"], _now())
+                files.write_secret(key, ca.new_key(), like)
+            made = ca.new_certificate(files.read(key), options["environment"], options["days"], _now())
             if os.path.exists(crl):  # if PostgreSQL has a list for one CA, it needs a list for every CA
-                files.write_public(crl, _authority.revocation_list(_authority.load(made, files.read(key)), None, [], _now()) or b"")
+                files.write_public(crl, ca.revocation_list(ca.load(made, files.read(key)), None, [], _now()) or b"")
             files.write_public(certificate, made)
         return {"changed": True, "certificate": certificate, "key": key}
 
@@ -84,20 +85,20 @@ class ActionModule(LocalAction):
         """
         now, request, directory = _now(), (options["request"] or "").encode(), options["found_in"]
         authority = certificates_in(files.read(f"{stem}.pem"))[0]
-        wanted = _authority.Wanted(options["host"], _authority.alternative_names(options["names"]), options["days"])
-        found = _belonging.files_in(options["found"])
-        before = {name: found.get(f"{directory}/{name}", _belonging.FoundFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
-        if not request and not _authority.is_host_key(before["server.key"].content):
+        wanted = ca.Wanted(options["host"], ca.alternative_names(options["names"]), options["days"])
+        found = ownership.files_in(options["found"])
+        before = {name: found.get(f"{directory}/{name}", ownership.FoundFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
+        if not request and not ca.is_host_key(before["server.key"].content):
             return {"complete": False}
         current = next(iter(certificates_in(before["server.pem"].content)), None)
-        is_due = _authority.is_due(current, authority, request or before["server.key"].content, wanted, options["renew_days"], now)
+        is_due = ca.is_due(current, authority, request or before["server.key"].content, wanted, options["renew_days"], now)
         stays = is_due and current is not None and not os.path.exists(f"{stem}.key")
         is_due = is_due and not stays
         if is_due and not request:
             return {"complete": False}
         if is_due and not self._task.check_mode:
-            current = _authority.issue(_authority.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, wanted, now)
-        certificate = _authority.pem(current) if current else ""
+            current = ca.issue(ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, wanted, now)
+        certificate = ca.pem(current) if current else ""
         contents = {"server.pem": "" if stays else certificate, "ca.pem": options["trusted"]}
         install = [
             {"name": name, "content": content}
@@ -106,7 +107,7 @@ class ActionModule(LocalAction):
         ]
         if install and not request:
             return {"complete": False}
-        warning = _authority.warning_of(authority, options["days"], now)
+        warning = ca.warning_of(authority, options["days"], now)
         return {
             "changed": is_due,
             "complete": not is_due and not install,
@@ -118,11 +119,11 @@ class ActionModule(LocalAction):
     def _revoke(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
         """Add certificates to the list of revoked ones."""
         path = f"{stem}.crl"
-        revoked = [_authority.Revoked(int(each["serial"], 16), _moment(each["revoked_at"])) for each in options["revoked"]]
+        revoked = [ca.Revoked(int(each["serial"], 16), _moment(each["revoked_at"])) for each in options["revoked"]]
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
-        authority = _authority.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        made = _authority.revocation_list(authority, files.read(path) if os.path.exists(path) else None, revoked, _now())
+        authority = ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
+        made = ca.revocation_list(authority, files.read(path) if os.path.exists(path) else None, revoked, _now())
         if made is not None and not self._task.check_mode:
             files.write_public(path, made)
         return {"changed": made is not None}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds out which files of the environment this control node has. plugin_utils/_belonging.py decides whether they are enough."""
+"""Finds out which files of the environment this control node has. plugin_utils/_control_node/ownership.py decides whether they are enough."""
 
 from __future__ import annotations
 
@@ -10,10 +10,11 @@ import glob
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import certificates_in
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority, _belonging
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 try:
     from cryptography import x509
@@ -44,7 +45,7 @@ class ActionModule(LocalAction):
 
     def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         directory = options["control_dir"]
-        if _belonging.is_read_as_inventory(directory, filter(os.path.isdir, self._task_vars.get("ansible_inventory_sources") or [])):
+        if ownership.is_read_as_inventory(directory, filter(os.path.isdir, self._task_vars.get("ansible_inventory_sources") or [])):
             raise ControlFileError(
                 f"Ansible reads {directory} as a part of the inventory, with the passphrase in it: move it to a hidden folder, such as"
                 f" {os.path.join(os.path.dirname(directory), '.holdfast')}, and set sso_control_dir to that"
@@ -56,20 +57,20 @@ class ActionModule(LocalAction):
         hosts = [
             _host(name, each, only_watches=name in options["watching"], is_first=name in options["first"]) for name, each in found.items() if each is not None
         ]
-        verdict = _belonging.judge(node, hosts)
+        verdict = ownership.judge(node, hosts)
         if verdict.refusals:
             return {"failed": True, "msg": list(verdict.refusals)}
         return {"known": list(verdict.known)}
 
     @staticmethod
-    def _control_node(options: dict[str, t.Any], files: ControlFiles) -> _belonging.ControlNode:
+    def _control_node(options: dict[str, t.Any], files: ControlFiles) -> ownership.ControlNode:
         directory, passphrase = options["pki_dir"], options["passphrase_file"]
         wanted = [f"{directory}/{name}.{kind}" for name in options["authorities"] for kind in ("pem", "key")]
         known = {mark for name in ("ca", "ca-new", "former") for mark in _fingerprints(files, f"{directory}/{name}.pem")} | set(options["known"])
         unusable = [fault for name in options["authorities"] for fault in _faults(files, f"{directory}/{name}", options["needs_keys"])]
         if options["needs_passphrase"]:
             unusable += _unreadable(files, passphrase)
-        return _belonging.ControlNode(
+        return ownership.ControlNode(
             environment=options["environment"],
             directory=directory,
             known=known,
@@ -91,11 +92,11 @@ def _refuse_note(files: ControlFiles, path: str, environment: str) -> None:
         )
 
 
-def _host(name: str, found: t.Mapping[str, t.Any], **more: bool) -> _belonging.Host:
+def _host(name: str, found: t.Mapping[str, t.Any], **more: bool) -> ownership.Host:
     """Create a `Host` from the registered result of the task that has read the host's files."""
     if found.get("rc") != 0:
-        return _belonging.Host(name, unseen=str(found.get("msg") or "it does not answer").strip(), **more)
-    return _belonging.Host.of(name, str(found["stdout"]), **more)
+        return ownership.Host(name, unseen=str(found.get("msg") or "it does not answer").strip(), **more)
+    return ownership.Host.of(name, str(found["stdout"]), **more)
 
 
 def _fingerprints(files: ControlFiles, path: str) -> list[str]:
@@ -103,7 +104,7 @@ def _fingerprints(files: ControlFiles, path: str) -> list[str]:
     if not os.path.exists(path):
         return []
     try:
-        return [_belonging.fingerprint(each) for each in certificates_in(files.read(path))]
+        return [ownership.fingerprint(each) for each in certificates_in(files.read(path))]
     except ValueError:
         raise ControlFileError(f"{path} is damaged: put back the right version. If it is in git, see whether a conflict was left in it") from None
 
@@ -113,8 +114,8 @@ def _faults(files: ControlFiles, stem: str, needs_key: bool) -> list[str]:
     faults = _unreadable(files, f"{stem}.pem") + (_unreadable(files, f"{stem}.key") if needs_key else [])
     if not faults and needs_key:
         try:
-            _authority.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        except _authority.AuthorityError as error:
+            ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
+        except ca.AuthorityError as error:
             faults = [f"{stem}.key: {error}"]
     return faults + _faults_of_list(files, f"{stem}.crl")
 

@@ -13,7 +13,7 @@ import secrets
 import string
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
 
 LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bits

@@ -13,10 +13,10 @@ import re
 import typing as t
 
 from ansible.errors import AnsibleError
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import certificates_in, ends_at
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in, ends_at
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 # The names that ssod accepts when it revokes a certificate (NAME in its service/authority.py).
 NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
@@ -54,26 +54,26 @@ class ActionModule(LocalAction):
             )
         try:
             return self._issue(name, stem, options, files)
-        except _authority.AuthorityError as error:
+        except ca.AuthorityError as error:
             raise ControlFileError(f"{name}: {error}") from None
 
     def _issue(self, name: str, stem: str, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         """Write the files that are missing, outdated or about to expire. The key stays the same."""
         now = datetime.datetime.now(datetime.timezone.utc)
         key_file, certificate_file, ca_file = (f"{options['directory']}/{each}" for each in ("client.key", "client.pem", "ca.pem"))
-        authority = _authority.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
+        authority = ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
         new_key = None
         if options["request"]:
             request = files.read(options["request"])
         else:
-            new_key = None if os.path.exists(key_file) else _authority.new_key()
-            request = _authority.new_request(new_key or files.read(key_file))
-        wanted = _authority.Wanted(name, _authority.alternative_names([f"DNS:{name}"]), options["days"], _authority.client_usages())
+            new_key = None if os.path.exists(key_file) else ca.new_key()
+            request = ca.new_request(new_key or files.read(key_file))
+        wanted = ca.Wanted(name, ca.alternative_names([f"DNS:{name}"]), options["days"], ca.client_usages())
         current = _certificate(certificate_file, files)
-        if current is None or _authority.is_due(current, authority.certificate, request, wanted, options["renew_days"], now):
-            current = _authority.issue(authority, request, wanted, now)
+        if current is None or ca.is_due(current, authority.certificate, request, wanted, options["renew_days"], now):
+            current = ca.issue(authority, request, wanted, now)
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
-        contents = {certificate_file: _authority.pem(current).encode(), ca_file: trusted}
+        contents = {certificate_file: ca.pem(current).encode(), ca_file: trusted}
         changed = {path: content for path, content in contents.items() if not os.path.exists(path) or files.read(path) != content}
         if not self._task.check_mode:
             if new_key:
@@ -82,7 +82,7 @@ class ActionModule(LocalAction):
                 files.write_public(path, content)
         elif new_key:
             files.check_secret(key_file, like=f"{stem}.key")
-        warning = _authority.warning_of(authority.certificate, options["days"], now)
+        warning = ca.warning_of(authority.certificate, options["days"], now)
         return {
             "changed": bool(new_key or changed),
             "files": [*([] if options["request"] else [key_file]), *contents],

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks the variables of this collection's roles. plugin_utils/_spelling.py decides which values were changed."""
+"""Checks the variables of this collection's roles. plugin_utils/_yaml_checks.py decides which values were changed."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ import typing as t
 import yaml
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._spelling import Read, misread_number, misread_variable, misspelt
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Read, misread_number, misread_variable, misspelt
 
 ROLES = pathlib.Path(__file__).resolve().parents[2] / "roles"
 TEXT = {"str", "path"}

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._files import misread_mode
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
 
 

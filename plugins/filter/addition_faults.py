@@ -48,7 +48,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import addition_faults as faults
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import addition_faults as faults
 
 
 def addition_faults(host: str, groups: t.Mapping[str, t.Sequence[str]], looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[str]:

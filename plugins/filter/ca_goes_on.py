@@ -53,7 +53,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._rollover import Wishes, goes_on
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import Wishes, goes_on
 
 
 def ca_goes_on(to: str, step: str, undo: bool = False, drop: bool = False, renew: bool = False) -> bool:

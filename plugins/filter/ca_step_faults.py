@@ -69,7 +69,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._rollover import Others, step_faults
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import Others, step_faults
 
 
 def ca_step_faults(

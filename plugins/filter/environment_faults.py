@@ -74,7 +74,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._environment import Inventory, Seen, faults, incomplete
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.environment import Inventory, Seen, faults, incomplete
 
 
 def environment_faults(

@@ -57,7 +57,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import summary
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import summary
 
 
 def environment_summary(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _fencing
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import fencing
 
 
 class FilterModule:
@@ -16,8 +16,8 @@ class FilterModule:
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
         return {
-            "fence_device": _fencing.device,
-            "fence_faults": _fencing.faults,
-            "fence_packages": _fencing.packages,
-            "fence_question": _fencing.question,
+            "fence_device": fencing.device,
+            "fence_faults": fencing.faults,
+            "fence_packages": fencing.packages,
+            "fence_question": fencing.question,
         }

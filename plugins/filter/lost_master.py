@@ -59,7 +59,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import STANDBY, Inventory, answer_lost
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import STANDBY, Inventory, answer_lost
 
 
 def lost_master(

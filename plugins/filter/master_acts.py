@@ -39,7 +39,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import master_acts
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import master_acts
 
 
 class FilterModule:

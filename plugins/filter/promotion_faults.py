@@ -76,8 +76,8 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import STANDBY, Asked, Inventory
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import promotion_faults as faults
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import STANDBY, Asked, Inventory
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import promotion_faults as faults
 
 
 def promotion_faults(

@@ -76,8 +76,8 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery import Dump, Target
-from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery import recovery_faults as faults
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery import Dump, Target
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery import recovery_faults as faults
 
 
 def recovery_faults(

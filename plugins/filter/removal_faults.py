@@ -56,7 +56,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import removal_faults as faults
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import removal_faults as faults
 
 
 def removal_faults(

@@ -47,8 +47,8 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import Running
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import restart_order as order
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Running
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import restart_order as order
 
 
 def _running(host: t.Mapping[str, t.Any], written: t.Sequence[str]) -> Running:

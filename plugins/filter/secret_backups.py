@@ -46,7 +46,7 @@ _value:
 import json
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery import secret_backups as listed
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery import secret_backups as listed
 
 
 def secret_backups(paths: t.Sequence[str], contents: t.Sequence[str]) -> list[dict[str, t.Any]]:

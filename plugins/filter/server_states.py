@@ -61,7 +61,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import server_states
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import server_states
 
 
 def _server_states(look: t.Mapping[str, t.Any], proof: t.Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:

@@ -93,7 +93,7 @@ import tempfile
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible_collections.holdfast.sso.plugins.module_utils import _brought
+from ansible_collections.holdfast.sso.plugins.module_utils._pki import validate
 
 SPEC: dict[str, t.Any] = {
     "certificate": {"type": "path", "required": True},
@@ -112,17 +112,17 @@ def outcome(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) -> d
     files, unreadable = [], []
     for option in ("certificate", "key", "ca"):
         try:
-            files.append(_brought.File(options[option], read(options[option])))
+            files.append(validate.File(options[option], read(options[option])))
         except OSError as error:
             unreadable.append(f"{options[option]} cannot be read: {error.strerror}")
-    wanted = _brought.Wanted(options["server_name"], options["database_login"], options["reached_at"], options["usages"])
-    faults = unreadable or _brought.faults(*files, wanted, datetime.datetime.now(datetime.timezone.utc)) or _openssl_faults(files[0], files[2], wanted.usages)
+    wanted = validate.Wanted(options["server_name"], options["database_login"], options["reached_at"], options["usages"])
+    faults = unreadable or validate.faults(*files, wanted, datetime.datetime.now(datetime.timezone.utc)) or _openssl_faults(files[0], files[2], wanted.usages)
     if faults:
         return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you brought does not fit", *faults])}
     return {}
 
 
-def _openssl_faults(certificate: _brought.File, authorities: _brought.File, usages: t.Sequence[str]) -> list[str]:
+def _openssl_faults(certificate: validate.File, authorities: validate.File, usages: t.Sequence[str]) -> list[str]:
     """What else OpenSSL refuses, such as a name for which the CA must not issue certificates. Certificates are public, so they can be in temporary files."""
     openssl = shutil.which("openssl")
     if openssl is None:
@@ -149,7 +149,7 @@ def _read(path: str) -> bytes:
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
-    if _brought.x509 is None:
+    if validate.x509 is None:
         if module.check_mode:
             module.exit_json(changed=False, skipped=True, msg="Python's cryptography is not installed here yet: the files cannot be checked")
         module.fail_json(msg=missing_required_lib("cryptography"))

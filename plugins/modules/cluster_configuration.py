@@ -142,7 +142,7 @@ import typing as t
 import xml.etree.ElementTree as ET
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._cib import (
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.cib import (
     Change,
     Refused,
     changed_cib,
@@ -153,7 +153,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._cib import (
     read_wish,
     shown,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._cib_fit import fitted, placements
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.compat import fitted, placements
 
 SPEC: dict[str, t.Any] = {
     # `xml` contains the parameters of fence devices, so it must not be in a result or a log.

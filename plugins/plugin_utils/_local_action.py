@@ -16,8 +16,8 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._encryption import RunVault
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import RunVault
 
 
 class LocalAction(ActionBase):

@@ -14,7 +14,7 @@ import typing as t
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod, SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._spelling import misspelt
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelt
 
 SOCKET = "sso_lookup_socket"
 

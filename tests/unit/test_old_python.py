@@ -14,6 +14,6 @@ PLUGINS = pathlib.Path(__file__).resolve().parents[2] / "plugins"
 
 def test_no_module_calls_a_method_that_python_3_8_lacks() -> None:
     newer = re.compile(r"\.(removeprefix|removesuffix|is_relative_to|with_stem|bit_count)\(")
-    files = [file for folder in ("modules", "module_utils") for file in (PLUGINS / folder).glob("*.py")]
+    files = [file for folder in ("modules", "module_utils") for file in (PLUGINS / folder).rglob("*.py")]
     assert files
     assert [file.name for file in files if newer.search(file.read_text())] == []

@@ -83,7 +83,7 @@ _sso_certificate_sans: >-
 # The groups whose hosts have certificates of the environment's CA.
 _sso_certified_groups: [sso_servers, sso_database, sso_monitoring, sso_event_listener]
 
-# Prints files of a host in the form that plugin_utils/_belonging.py reads. For a private key, it prints only the public key, or nothing if
+# Prints files of a host in the form that plugin_utils/_control_node/ownership.py reads. For a private key, it prints only the public key, or nothing if
 # the host has no openssl.
 _sso_look: |
   for file in {{ _sso_looked_at | map('ansible.builtin.quote') | map('regex_replace', "^'~/", "~/'") | join(' ') }}; do

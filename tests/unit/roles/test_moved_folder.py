@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 pytestmark = pytest.mark.slow
 PROJECT = pathlib.Path(__file__).parents[3]
@@ -23,10 +23,10 @@ MOVED = ("-e", "sso_control_dir=shared")
 
 
 def make_ca(folder: pathlib.Path) -> None:
-    key = _authority.new_key()
+    key = ca.new_key()
     (folder / "pki").mkdir(parents=True)
     (folder / "pki/ca.key").write_bytes(key)
-    (folder / "pki/ca.pem").write_bytes(_authority.new_certificate(key, "prod", 3650, datetime.datetime.now(datetime.timezone.utc)))
+    (folder / "pki/ca.pem").write_bytes(ca.new_certificate(key, "prod", 3650, datetime.datetime.now(datetime.timezone.utc)))
 
 
 def run(place: pathlib.Path, tasks: str, *options: str, collections: pathlib.Path = PROJECT / "collections") -> tuple[int, str]:

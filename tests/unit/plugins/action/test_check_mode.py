@@ -12,14 +12,14 @@ import pathlib
 import subprocess
 import sys
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
 def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathlib.Path) -> None:
-    pki, key = tmp_path / "pki", _authority.new_key()
+    pki, key = tmp_path / "pki", ca.new_key()
     pki.mkdir()
     (pki / "ca.key").write_bytes(key)
-    (pki / "ca.pem").write_bytes(_authority.new_certificate(key, "e", 100, datetime.datetime.now(datetime.timezone.utc)))
+    (pki / "ca.pem").write_bytes(ca.new_certificate(key, "e", 100, datetime.datetime.now(datetime.timezone.utc)))
     tasks = [
         {"holdfast.sso.passphrase": {"path": "pki/passphrase", "encrypted_like": "pki/ca.key"}},
         {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},

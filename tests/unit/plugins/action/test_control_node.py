@@ -11,8 +11,8 @@ import pathlib
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import control_node
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 NOW = datetime.datetime(2026, 12, 1, tzinfo=datetime.timezone.utc)
 
@@ -32,9 +32,9 @@ class NoVault:
 @pytest.fixture
 def stem(tmp_path: pathlib.Path) -> str:
     """A CA that has revoked a certificate."""
-    key = _authority.new_key()
-    certificate = _authority.new_certificate(key, "e", 100, NOW)
-    revoked = _authority.revocation_list(_authority.load(certificate, key), None, [_authority.Revoked(7, NOW)], NOW)
+    key = ca.new_key()
+    certificate = ca.new_certificate(key, "e", 100, NOW)
+    revoked = ca.revocation_list(ca.load(certificate, key), None, [ca.Revoked(7, NOW)], NOW)
     for kind, content in {"pem": certificate, "key": key, "crl": revoked}.items():
         (tmp_path / f"ca.{kind}").write_bytes(content or b"")
     return str(tmp_path / "ca")

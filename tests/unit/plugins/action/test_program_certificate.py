@@ -16,9 +16,9 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import program_certificate
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import extension, public_bytes
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import extension, public_bytes
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import rsa
@@ -53,9 +53,9 @@ class Issuer:
         self.make_ca("ca")
 
     def make_ca(self, name: str) -> None:
-        key = _authority.new_key()
+        key = ca.new_key()
         (self.pki / f"{name}.key").write_bytes(key)
-        (self.pki / f"{name}.pem").write_bytes(_authority.new_certificate(key, "e", 3650, NOW))
+        (self.pki / f"{name}.pem").write_bytes(ca.new_certificate(key, "e", 3650, NOW))
 
     def run(self, program: str = "billing.example.com", check: bool = False, **options: t.Any) -> dict[str, t.Any]:
         action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
@@ -140,8 +140,8 @@ def test_a_control_node_without_the_ca_is_refused(issuer: Issuer, missing: str) 
 
 def test_a_signing_request_keeps_the_key_where_it_is(issuer: Issuer, tmp_path: pathlib.Path) -> None:
     file = tmp_path / "billing.csr"
-    key = _authority.new_key()
-    file.write_bytes(_authority.new_request(key))
+    key = ca.new_key()
+    file.write_bytes(ca.new_request(key))
     assert [pathlib.Path(path).name for path in issuer.run(request=str(file))["files"]] == ["client.pem", "ca.pem"]
     assert not issuer.run(request=str(file))["changed"]
     assert sorted(issuer.content()) == ["ca.pem", "client.pem"]

@@ -15,7 +15,7 @@ import sys
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 pytestmark = pytest.mark.slow
 TASKS = {
@@ -32,10 +32,10 @@ PROD = VaultLib([("prod", VaultSecret(b"password of prod"))])
 @pytest.fixture
 def folder(tmp_path: pathlib.Path) -> pathlib.Path:
     """Two passwords, and a CA whose key is not encrypted."""
-    key = _authority.new_key()
+    key = ca.new_key()
     (tmp_path / "pki").mkdir()
     (tmp_path / "pki/ca.key").write_bytes(key)
-    (tmp_path / "pki/ca.pem").write_bytes(_authority.new_certificate(key, "e", 3650, datetime.datetime.now(datetime.timezone.utc)))
+    (tmp_path / "pki/ca.pem").write_bytes(ca.new_certificate(key, "e", 3650, datetime.datetime.now(datetime.timezone.utc)))
     for name in ("dev", "prod"):
         (tmp_path / name).write_text(f"password of {name}")
     return tmp_path

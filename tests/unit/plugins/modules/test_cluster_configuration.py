@@ -16,7 +16,7 @@ import xml.etree.ElementTree as ET
 
 import pytest
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.holdfast.sso.plugins.module_utils import _cib as deciding
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import cib
 from ansible_collections.holdfast.sso.plugins.modules import cluster_configuration as module
 from ansible_collections.holdfast.sso.tests.unit.rig import INVOCATION, Outcome
 
@@ -79,50 +79,50 @@ WISH = """
 
 
 @pytest.fixture(params=sorted(HEADS))
-def cib(request: pytest.FixtureRequest) -> ET.Element:
+def live_cib(request: pytest.FixtureRequest) -> ET.Element:
     return ET.fromstring(CIB.format(head=HEADS[request.param], version=request.param, epoch=7))
 
 
 def wish(password: str = CANARY) -> ET.Element:
-    return deciding.read_wish(WISH.format(password=password))
+    return cib.read_wish(WISH.format(password=password))
 
 
-def within(cib: ET.Element) -> ET.Element:
-    configuration = cib.find("configuration")
+def within(live_cib: ET.Element) -> ET.Element:
+    configuration = live_cib.find("configuration")
     assert configuration is not None
     return configuration
 
 
-def added(cib: ET.Element) -> ET.Element:
+def added(live_cib: ET.Element) -> ET.Element:
     """The CIB after the change."""
-    return deciding.changed_cib(cib, deciding.plan_present(within(cib), wish(), {"stonith-enabled": True}))
+    return cib.changed_cib(live_cib, cib.plan_present(within(live_cib), wish(), {"stonith-enabled": True}))
 
 
 def refusal(plan: t.Callable[..., t.Any], *arguments: t.Any) -> str:
-    with pytest.raises(deciding.Refused) as caught:
+    with pytest.raises(cib.Refused) as caught:
         plan(*arguments)
     return "; ".join(caught.value.faults)
 
 
-def test_missing_elements_are_added_without_other_changes(cib: ET.Element) -> None:
+def test_missing_elements_are_added_without_other_changes(live_cib: ET.Element) -> None:
     """Missing sections are created with their first element. The epoch increases by one."""
-    changes = deciding.plan_present(within(cib), wish(), {"stonith-enabled": True})
+    changes = cib.plan_present(within(live_cib), wish(), {"stonith-enabled": True})
     assert [(change.action, change.section, change.id) for change in changes] == [
         ("add", "resources", "sso-fence-b1"),
         ("add", "constraints", "sso-fence-b1-not-itself"),
         ("add", "rsc_defaults", "sso-defaults"),
         ("add", "crm_config", "cib-bootstrap-options-stonith-enabled"),
     ]
-    before = deciding.canonical(cib)
-    new = deciding.changed_cib(cib, changes)
-    assert deciding.canonical(cib) == before
+    before = cib.canonical(live_cib)
+    new = cib.changed_cib(live_cib, changes)
+    assert cib.canonical(live_cib) == before
     assert (new.get("epoch"), new.get("num_updates")) == ("8", "0")
     assert [element.get("id") for element in new.iterfind("configuration/resources/*")] == ["pgsqld-clone", "vip", "sso-fence-b1"]
     pair = new.find(".//nvpair[@name='stonith-enabled']")
     assert pair is not None and pair.get("value") == "true"
 
 
-def test_owned_elements_are_removed_when_no_longer_wanted(cib: ET.Element) -> None:
+def test_owned_elements_are_removed_when_no_longer_wanted(live_cib: ET.Element) -> None:
     """They are removed in the same change that adds new elements. All other elements stay."""
     owned = ET.fromstring(
         """<configuration>
@@ -130,8 +130,8 @@ def test_owned_elements_are_removed_when_no_longer_wanted(cib: ET.Element) -> No
           <constraints><rsc_colocation id="vip-with-pgsqld"/></constraints>
         </configuration>"""
     )
-    obsolete = deciding.left_over(owned, wish())
-    changes = deciding.plan_present(within(cib), wish(), {}) + deciding.plan_absent(within(cib), obsolete)
+    obsolete = cib.left_over(owned, wish())
+    changes = cib.plan_present(within(live_cib), wish(), {}) + cib.plan_absent(within(live_cib), obsolete)
     assert [(change.action, change.id) for change in changes] == [
         ("add", "sso-fence-b1"),
         ("add", "sso-fence-b1-not-itself"),
@@ -139,20 +139,20 @@ def test_owned_elements_are_removed_when_no_longer_wanted(cib: ET.Element) -> No
         ("remove", "vip"),
         ("remove", "vip-with-pgsqld"),
     ]
-    new = deciding.changed_cib(cib, changes)
+    new = cib.changed_cib(live_cib, changes)
     assert [element.get("id") for element in new.iterfind("configuration/resources/*")] == ["pgsqld-clone", "sso-fence-b1"]
 
 
-def test_existing_elements_are_not_changed_again(cib: ET.Element) -> None:
+def test_existing_elements_are_not_changed_again(live_cib: ET.Element) -> None:
     """White space, comments and the order of attributes are not differences."""
-    again = ET.fromstring(ET.tostring(added(cib)))
-    assert deciding.plan_present(within(again), wish(), {"stonith-enabled": "true"}) == []
+    again = ET.fromstring(ET.tostring(added(live_cib)))
+    assert cib.plan_present(within(again), wish(), {"stonith-enabled": "true"}) == []
 
 
-def test_replaced_element_keeps_its_position(cib: ET.Element) -> None:
+def test_replaced_element_keeps_its_position(live_cib: ET.Element) -> None:
     """The whole element is replaced."""
-    there = added(cib)
-    new = deciding.changed_cib(there, deciding.plan_present(within(there), wish("another-password"), {}))
+    there = added(live_cib)
+    new = cib.changed_cib(there, cib.plan_present(within(there), wish("another-password"), {}))
     names = [element.get("id") for element in new.iterfind("configuration/resources/*")]
     assert names == ["pgsqld-clone", "vip", "sso-fence-b1"]
     assert [pair.get("value") for pair in new.iter("nvpair") if pair.get("name") == "password"] == ["another-password"]
@@ -162,7 +162,7 @@ def test_reordered_children_are_a_change() -> None:
     """The members of a group start in their order."""
     one = ET.fromstring('<group id="g"><primitive id="a"/><primitive id="b"/></group>')
     other = ET.fromstring('<group id="g"><primitive id="b"/><primitive id="a"/></group>')
-    assert deciding.canonical(one) != deciding.canonical(other)
+    assert cib.canonical(one) != cib.canonical(other)
 
 
 @pytest.mark.parametrize(
@@ -175,50 +175,50 @@ def test_reordered_children_are_a_change() -> None:
         ('<clone id="mine"><primitive id="pgsqld" class="ocf" provider="x" type="y"/></clone>', "id pgsqld of clone mine"),
     ],
 )
-def test_resource_is_refused_if_its_id_is_taken(cib: ET.Element, element: str, named: str) -> None:
+def test_resource_is_refused_if_its_id_is_taken(live_cib: ET.Element, element: str, named: str) -> None:
     """The existing resource has another type or agent, or is in another place of the configuration."""
-    wanted = deciding.read_wish(f"<configuration><resources>{element}</resources></configuration>")
-    text = refusal(deciding.plan_present, within(cib), wanted, {})
+    wanted = cib.read_wish(f"<configuration><resources>{element}</resources></configuration>")
+    text = refusal(cib.plan_present, within(live_cib), wanted, {})
     assert "existing resource of the same name" in text
     assert named in text
 
 
-def test_a_fence_device_may_change_its_agent(cib: ET.Element) -> None:
+def test_a_fence_device_may_change_its_agent(live_cib: ET.Element) -> None:
     """It still fences the same host, and must not be missing for a moment. So it is replaced, not removed and added."""
-    there = added(cib)
-    other = deciding.read_wish(WISH.format(password=CANARY).replace("fence_redfish", "fence_ipmilan"))
-    assert [change.action for change in deciding.plan_present(within(there), other, {})] == ["replace"]
+    there = added(live_cib)
+    other = cib.read_wish(WISH.format(password=CANARY).replace("fence_redfish", "fence_ipmilan"))
+    assert [change.action for change in cib.plan_present(within(there), other, {})] == ["replace"]
 
 
-def test_removal_restores_the_original_configuration(cib: ET.Element) -> None:
+def test_removal_restores_the_original_configuration(live_cib: ET.Element) -> None:
     """It also removes the sections that we added, and the constraints that Pacemaker stored for our resources. Cluster properties stay."""
-    there = added(cib)
+    there = added(live_cib)
     constraints = there.find("configuration/constraints")
     assert constraints is not None
     ET.SubElement(constraints, "rsc_location", {"id": "cli-prefer-sso-fence-b1", "rsc": "sso-fence-b1", "node": "b2"})
-    new = deciding.changed_cib(there, deciding.plan_absent(within(there), wish()))
-    former = ET.SubElement(cib.find("configuration/crm_config/cluster_property_set"), "nvpair")  # type: ignore[arg-type]
+    new = cib.changed_cib(there, cib.plan_absent(within(there), wish()))
+    former = ET.SubElement(live_cib.find("configuration/crm_config/cluster_property_set"), "nvpair")  # type: ignore[arg-type]
     former.attrib.update({"id": "cib-bootstrap-options-stonith-enabled", "name": "stonith-enabled", "value": "true"})
-    assert deciding.canonical(within(new)) == deciding.canonical(within(cib))
-    assert deciding.plan_absent(within(new), wish()) == []
+    assert cib.canonical(within(new)) == cib.canonical(within(live_cib))
+    assert cib.plan_absent(within(new), wish()) == []
 
 
-def test_an_id_is_enough_for_a_removal(cib: ET.Element) -> None:
+def test_an_id_is_enough_for_a_removal(live_cib: ET.Element) -> None:
     """The element's type is compared only if it is given."""
     resources = '<resources><primitive id="sso-fence-b1"/></resources>'
     constraints = '<constraints><rsc_location id="sso-fence-b1-not-itself"/></constraints>'
-    wanted = deciding.read_wish(f"<configuration>{resources}{constraints}</configuration>")
-    changes = deciding.plan_absent(within(added(cib)), wanted)
+    wanted = cib.read_wish(f"<configuration>{resources}{constraints}</configuration>")
+    changes = cib.plan_absent(within(added(live_cib)), wanted)
     assert [change.id for change in changes] == ["sso-fence-b1", "sso-fence-b1-not-itself"]
 
 
-def test_resource_with_references_is_not_removed(cib: ET.Element) -> None:
+def test_resource_with_references_is_not_removed(live_cib: ET.Element) -> None:
     """An element that has the same id but another type is not removed either."""
     clone = '<configuration><resources><clone id="pgsqld-clone"/></resources></configuration>'
-    text = refusal(deciding.plan_absent, within(cib), deciding.read_wish(clone))
+    text = refusal(cib.plan_absent, within(live_cib), cib.read_wish(clone))
     assert text == "rsc_colocation vip-with-pgsqld in section constraints still refers to pgsqld-clone"
     group = '<configuration><resources><group id="vip"/></resources></configuration>'
-    assert "not ours to remove" in refusal(deciding.plan_absent, within(cib), deciding.read_wish(group))
+    assert "not ours to remove" in refusal(cib.plan_absent, within(live_cib), cib.read_wish(group))
 
 
 @pytest.mark.parametrize(
@@ -231,13 +231,13 @@ def test_resource_with_references_is_not_removed(cib: ET.Element) -> None:
     ],
 )
 def test_invalid_configuration_xml_is_refused(xml: str, fault: str) -> None:
-    assert fault in refusal(deciding.read_wish, xml)
+    assert fault in refusal(cib.read_wish, xml)
 
 
-def test_diff_masks_secrets(cib: ET.Element) -> None:
+def test_diff_masks_secrets(live_cib: ET.Element) -> None:
     """It still shows whether a hidden value changes."""
-    there = added(cib)
-    diff = deciding.shown(deciding.plan_present(within(there), wish("another-password"), {"stonith-enabled": "false"}))
+    there = added(live_cib)
+    diff = cib.shown(cib.plan_present(within(there), wish("another-password"), {"stonith-enabled": "false"}))
     assert CANARY not in str(diff) and "another-password" not in str(diff)
     assert 'name="password" value="********"/>' in diff["before"]
     assert 'name="password" value="******** (changed)"/>' in diff["after"]
@@ -247,7 +247,7 @@ def test_diff_masks_secrets(cib: ET.Element) -> None:
 
 
 def test_secrets_are_masked_in_messages_of_tools() -> None:
-    assert deciding.masked(f"bad value {CANARY} here", wish()) == "bad value ******** here"
+    assert cib.masked(f"bad value {CANARY} here", wish()) == "bad value ******** here"
 
 
 # Replacements for Pacemaker's tools, with a CIB in a file. They support only what the module uses. A patch consists of the version that it

@@ -15,7 +15,7 @@ import typing as t
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.holdfast.sso.plugins.action.role_variables import LIMITS, OTHERS, declared, misspelt_keys, out_of_limits, similar_names
-from ansible_collections.holdfast.sso.plugins.plugin_utils._spelling import Read, misread, misread_number, misread_variable
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Read, misread, misread_number, misread_variable
 
 
 def found_in(file: pathlib.Path, text: str) -> list[str]:

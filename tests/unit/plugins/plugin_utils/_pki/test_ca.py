@@ -10,8 +10,8 @@ import datetime
 import ipaddress
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import begins_at, common_name, ends_at, extension, is_issued_by
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import begins_at, common_name, ends_at, extension, is_issued_by
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -21,9 +21,9 @@ NOW = datetime.datetime(2026, 11, 29, 13, 0, tzinfo=datetime.timezone.utc)
 DAY = datetime.timedelta(days=1)
 
 
-def authority(days: int = 3650, environment: str = "prod") -> _authority.Authority:
-    key = _authority.new_key()
-    return _authority.load(_authority.new_certificate(key, environment, days, NOW), key)
+def authority(days: int = 3650, environment: str = "prod") -> ca.Authority:
+    key = ca.new_key()
+    return ca.load(ca.new_certificate(key, environment, days, NOW), key)
 
 
 def request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
@@ -31,12 +31,12 @@ def request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
     return builder.sign(key or ec.generate_private_key(ec.SECP256R1()), hashes.SHA256()).public_bytes(Encoding.PEM)
 
 
-def wanted(days: int = 397, *names: str) -> _authority.Wanted:
-    return _authority.Wanted("m1", _authority.alternative_names(["DNS:m1", *names]), days)
+def wanted(days: int = 397, *names: str) -> ca.Wanted:
+    return ca.Wanted("m1", ca.alternative_names(["DNS:m1", *names]), days)
 
 
 def names(*written: str) -> list[str]:
-    return [str(name.value) for name in _authority.alternative_names(["DNS:m1", *written])][1:]
+    return [str(name.value) for name in ca.alternative_names(["DNS:m1", *written])][1:]
 
 
 def test_two_cas_of_one_environment_have_different_names_and_keys() -> None:
@@ -54,17 +54,17 @@ def test_ca_shortens_a_long_environment_name(environment: str) -> None:
 
 
 def test_new_certificates_are_valid_on_hosts_with_a_slow_clock() -> None:
-    ca = authority()
-    issued = _authority.issue(ca, request(), wanted(), NOW)
-    revoked = x509.load_pem_x509_crl(_authority.revocation_list(ca, None, [], NOW) or b"")
-    for begins in (begins_at(ca.certificate), begins_at(issued), revoked.last_update_utc):
+    issuer = authority()
+    issued = ca.issue(issuer, request(), wanted(), NOW)
+    revoked = x509.load_pem_x509_crl(ca.revocation_list(issuer, None, [], NOW) or b"")
+    for begins in (begins_at(issuer.certificate), begins_at(issued), revoked.last_update_utc):
         assert begins <= NOW - datetime.timedelta(hours=12)
 
 
 def test_ca_ignores_the_name_in_a_signing_request() -> None:
-    ca = authority()
-    issued = _authority.issue(ca, request(), wanted(397, "192.0.2.1"), NOW)
-    assert is_issued_by(issued, ca.certificate)
+    issuer = authority()
+    issued = ca.issue(issuer, request(), wanted(397, "192.0.2.1"), NOW)
+    assert is_issued_by(issued, issuer.certificate)
     assert common_name(issued.subject) == "m1"
     alternatives = extension(issued, x509.SubjectAlternativeName)
     assert alternatives.get_values_for_type(x509.DNSName) == ["m1"]
@@ -72,31 +72,31 @@ def test_ca_ignores_the_name_in_a_signing_request() -> None:
 
 
 def test_no_certificate_outlives_its_ca() -> None:
-    ca = authority(days=100)
-    assert ends_at(_authority.issue(ca, request(), wanted(397), NOW)) == ca.ends_at
+    issuer = authority(days=100)
+    assert ends_at(ca.issue(issuer, request(), wanted(397), NOW)) == issuer.ends_at
 
 
 def test_an_expired_ca_issues_nothing() -> None:
-    with pytest.raises(_authority.AuthorityError, match="expired"):
-        _authority.issue(authority(days=10), request(), wanted(), NOW + 11 * DAY)
+    with pytest.raises(ca.AuthorityError, match="expired"):
+        ca.issue(authority(days=10), request(), wanted(), NOW + 11 * DAY)
 
 
 @pytest.mark.parametrize(
     ("days", "later", "words"), [(3650, 0, None), (397, 0, None), (396, 0, "in 396 days"), (30, 0, "rotate_ca"), (30, 31, "expired on 2026-12-29")]
 )
 def test_warning_appears_if_the_ca_expires_before_new_certificates(days: int, later: int, words: str | None) -> None:
-    warning = _authority.warning_of(authority(days).certificate, 397, NOW + later * DAY)
+    warning = ca.warning_of(authority(days).certificate, 397, NOW + later * DAY)
     assert (warning is None) == (words is None)
     assert (words or "") in (warning or "")
 
 
 def test_certificate_is_renewed_only_if_necessary() -> None:
-    ca, asked = authority(), request()
-    issued = _authority.issue(ca, asked, wanted(), NOW)
+    issuer, asked = authority(), request()
+    issued = ca.issue(issuer, asked, wanted(), NOW)
 
     def is_due(**changes: object) -> bool:
-        arguments = {"current": issued, "authority": ca.certificate, "request": asked, "wanted": wanted(), "renew_days": 30, "now": NOW} | changes
-        return _authority.is_due(**arguments)  # type: ignore[arg-type]
+        arguments = {"current": issued, "authority": issuer.certificate, "request": asked, "wanted": wanted(), "renew_days": 30, "now": NOW} | changes
+        return ca.is_due(**arguments)  # type: ignore[arg-type]
 
     assert not is_due()
     assert is_due(current=None)
@@ -109,17 +109,17 @@ def test_certificate_is_renewed_only_if_necessary() -> None:
 
 
 def test_certificate_that_expires_with_its_ca_is_not_renewed() -> None:
-    ca, asked = authority(days=20), request()
-    issued = _authority.issue(ca, asked, wanted(), NOW)
+    issuer, asked = authority(days=20), request()
+    issued = ca.issue(issuer, asked, wanted(), NOW)
     for later in (0, 10, 21):  # also when both have expired, because then only a new CA helps
-        assert not _authority.is_due(issued, ca.certificate, asked, wanted(), 30, NOW + later * DAY)
+        assert not ca.is_due(issued, issuer.certificate, asked, wanted(), 30, NOW + later * DAY)
 
 
 def test_a_certificate_that_outlives_its_ca_is_replaced() -> None:
-    key, asked = _authority.new_key(), request()
-    long, short = (_authority.load(_authority.new_certificate(key, "prod", days, NOW), key) for days in (3650, 100))
-    issued = _authority.issue(long, asked, wanted(), NOW)
-    assert _authority.is_due(issued, short.certificate, asked, wanted(), 30, NOW)
+    key, asked = ca.new_key(), request()
+    long, short = (ca.load(ca.new_certificate(key, "prod", days, NOW), key) for days in (3650, 100))
+    issued = ca.issue(long, asked, wanted(), NOW)
+    assert ca.is_due(issued, short.certificate, asked, wanted(), 30, NOW)
 
 
 @pytest.mark.parametrize(
@@ -142,35 +142,35 @@ def test_certificate_names_are_accepted_in_common_notations(written: list[str], 
 
 
 def test_server_name_keeps_its_upper_case_letters() -> None:
-    assert [name.value for name in _authority.alternative_names(["DNS:M1.Example", "m1.example"])] == ["M1.Example", "m1.example"]
+    assert [name.value for name in ca.alternative_names(["DNS:M1.Example", "m1.example"])] == ["M1.Example", "m1.example"]
 
 
 @pytest.mark.parametrize("written", ["IP:m1", "2001:db8::zz", "10.0.0.1:7443", "DNS:"])
 def test_invalid_certificate_name_is_refused(written: str) -> None:
-    with pytest.raises(_authority.AuthorityError, match="ansible_host or sso_certificate_names"):
+    with pytest.raises(ca.AuthorityError, match="ansible_host or sso_certificate_names"):
         names(written)
 
 
 def test_revocation_list_keeps_earlier_entries() -> None:
-    ca = authority()
-    one, two = _authority.Revoked(1, NOW), _authority.Revoked(2, NOW)
-    first = _authority.revocation_list(ca, None, [one], NOW)
-    assert _authority.revocation_list(ca, first, [one], NOW) is None
-    second = x509.load_pem_x509_crl(_authority.revocation_list(ca, first, [two], NOW) or b"")
+    issuer = authority()
+    one, two = ca.Revoked(1, NOW), ca.Revoked(2, NOW)
+    first = ca.revocation_list(issuer, None, [one], NOW)
+    assert ca.revocation_list(issuer, first, [one], NOW) is None
+    second = x509.load_pem_x509_crl(ca.revocation_list(issuer, first, [two], NOW) or b"")
     assert {entry.serial_number for entry in second} == {1, 2}
-    assert second.is_signature_valid(ca.certificate.public_key())  # type: ignore[arg-type]
+    assert second.is_signature_valid(issuer.certificate.public_key())  # type: ignore[arg-type]
     assert second.next_update_utc is not None
-    assert second.next_update_utc > ca.ends_at
-    assert second.extensions.get_extension_for_class(x509.AuthorityKeyIdentifier).value == ca.identifier
+    assert second.next_update_utc > issuer.ends_at
+    assert second.extensions.get_extension_for_class(x509.AuthorityKeyIdentifier).value == issuer.identifier
 
 
 def test_revocation_list_of_another_ca_is_ignored() -> None:
     old, new = authority(), authority()
-    before = _authority.revocation_list(old, None, [_authority.Revoked(1, NOW)], NOW)
-    assert list(x509.load_pem_x509_crl(_authority.revocation_list(new, before, [], NOW) or b"")) == []
+    before = ca.revocation_list(old, None, [ca.Revoked(1, NOW)], NOW)
+    assert list(x509.load_pem_x509_crl(ca.revocation_list(new, before, [], NOW) or b"")) == []
 
 
 def test_ca_certificate_with_the_wrong_key_is_refused() -> None:
-    one, other = _authority.new_key(), _authority.new_key()
-    with pytest.raises(_authority.AuthorityError, match="belong together"):
-        _authority.load(_authority.new_certificate(one, "prod", 10, NOW), other)
+    one, other = ca.new_key(), ca.new_key()
+    with pytest.raises(ca.AuthorityError, match="belong together"):
+        ca.load(ca.new_certificate(one, "prod", 10, NOW), other)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import Groups, Looks, summary
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups, Looks, summary
 
 # For each step, the steps from which it can be reached. The step "" means that there is no rollover.
 FOLLOWS = {"trust": ("", "issue"), "issue": ("trust",), "drop": ("issue",), "undone": ("trust",)}

@@ -11,8 +11,8 @@ import ipaddress
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils import _brought
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import is_issued_by
+from ansible_collections.holdfast.sso.plugins.module_utils._pki import validate
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import is_issued_by
 from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import hashes
@@ -55,12 +55,12 @@ ISSUING = signed("Corp Issuing CA", ROOT)
 OWN = signed("m1", ISSUING, names=NAMES, usages=[OIDS.SERVER_AUTH, OIDS.CLIENT_AUTH])
 OTHER = signed("m1", ISSUING, names=NAMES)
 CHAIN = OWN.pem + ISSUING.pem
-WANTED = _brought.Wanted("m1", "m1", ["m1.example.com"], ["serverAuth", "clientAuth"])
+WANTED = validate.Wanted("m1", "m1", ["m1.example.com"], ["serverAuth", "clientAuth"])
 
 
-def faults(certificate: bytes = CHAIN, key: bytes | None = None, ca: bytes = ROOT.pem, wanted: _brought.Wanted = WANTED, later: int = 0) -> list[str]:
-    files = [_brought.File(f"/tls/{name}", content) for name, content in {"sso.pem": certificate, "sso.key": key or OWN.key_as(), "ca.pem": ca}.items()]
-    return _brought.faults(*files, wanted, NOW + later * DAY)
+def faults(certificate: bytes = CHAIN, key: bytes | None = None, ca: bytes = ROOT.pem, wanted: validate.Wanted = WANTED, later: int = 0) -> list[str]:
+    files = [validate.File(f"/tls/{name}", content) for name, content in {"sso.pem": certificate, "sso.key": key or OWN.key_as(), "ca.pem": ca}.items()]
+    return validate.faults(*files, wanted, NOW + later * DAY)
 
 
 FIT = {
@@ -70,8 +70,8 @@ FIT = {
     "the root in both": {"certificate": CHAIN + ROOT.pem},
     "lines of Windows": {"certificate": CHAIN.replace(b"\n", b"\r\n"), "ca": ROOT.pem.replace(b"\n", b"\r\n")},
     "words before the certificate": {"certificate": b"subject=CN = m1\n" + CHAIN},
-    "the server's name in another place and case": {"wanted": _brought.Wanted("M1.example.com", None, [], [])},
-    "an address in another spelling": {"wanted": _brought.Wanted("m1", "m1", ["[2001:DB8:0::1]"], [])},
+    "the server's name in another place and case": {"wanted": validate.Wanted("M1.example.com", None, [], [])},
+    "an address in another spelling": {"wanted": validate.Wanted("m1", "m1", ["[2001:DB8:0::1]"], [])},
 }
 
 
@@ -111,7 +111,7 @@ FAULTS = {
     ),
     "not valid yet": ({"later": -11}, ["m1 in /tls/sso.pem is not valid before 2026-11-19", "Corp Issuing CA"]),
     "another name": (
-        {"wanted": _brought.Wanted("m2", "m2", ["192.0.2.1"], [])},
+        {"wanted": validate.Wanted("m2", "m2", ["192.0.2.1"], [])},
         ["sso.pem is for m1, m1.example.com, and the other servers know this host as m2", "the common name in /tls/sso.pem is m1", "not for 192.0.2.1"],
     ),
 }
@@ -128,7 +128,7 @@ def test_each_certificate_fault_has_its_own_message(case: str) -> None:
 def test_server_only_certificate_is_refused_for_a_client() -> None:
     own = signed("m1", ROOT, names=NAMES, usages=[OIDS.SERVER_AUTH])
     assert ["clientAuth" in fault for fault in faults(own.pem, own.key_as())] == [True]
-    assert faults(own.pem, own.key_as(), wanted=_brought.Wanted(None, None, ["m1"], ["serverAuth"])) == []
+    assert faults(own.pem, own.key_as(), wanted=validate.Wanted(None, None, ["m1"], ["serverAuth"])) == []
 
 
 def test_a_signature_of_a_windows_ca_is_known_on_debian_12() -> None:
@@ -181,5 +181,5 @@ def test_what_openssl_finds_too_weak_is_refused() -> None:
 def test_messages_never_contain_a_private_key() -> None:
     """The repr of a `File` must not contain the key either, because a traceback could print the repr."""
     lines = [line for own in (OWN, OTHER) for line in own.key_as().decode().splitlines()[1:-1]]
-    printed = repr(_brought.File("x", OWN.key_as())) + " ".join(fault for changes, _unused in FAULTS.values() for fault in faults(**changes))
+    printed = repr(validate.File("x", OWN.key_as())) + " ".join(fault for changes, _unused in FAULTS.values() for fault in faults(**changes))
     assert [line for line in lines if line in printed] == []

@@ -10,8 +10,9 @@ import datetime
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority, _belonging
-from ansible_collections.holdfast.sso.plugins.plugin_utils._belonging import ControlNode, Host, fingerprint
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import ControlNode, Host, fingerprint
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 
 NOW = datetime.datetime(2026, 11, 29, tzinfo=datetime.timezone.utc)
@@ -19,7 +20,7 @@ SERVER, DATABASE, WATCHER = "/etc/ssod/tls/ca.pem", "/etc/postgresql/tls/ca.pem"
 
 
 def new_ca(environment: str = "prod") -> x509.Certificate:
-    return x509.load_pem_x509_certificate(_authority.new_certificate(_authority.new_key(), environment, 10, NOW))
+    return x509.load_pem_x509_certificate(ca.new_certificate(ca.new_key(), environment, 10, NOW))
 
 
 OURS, NEXT, OTHER, ELSEWHERE = new_ca(), new_ca(), new_ca(), new_ca("test")
@@ -73,20 +74,20 @@ REFUSED = {
 
 @pytest.mark.parametrize("case", ALLOWED)
 def test_control_node_may_change_new_hosts_and_its_own(case: str) -> None:
-    assert _belonging.judge(*ALLOWED[case]).refusals == []
+    assert ownership.judge(*ALLOWED[case]).refusals == []
 
 
 @pytest.mark.parametrize("case", REFUSED)
 def test_control_node_without_the_environments_files_is_refused(case: str) -> None:
     here, hosts, words = REFUSED[case]
-    refusals = _belonging.judge(here, hosts).refusals
+    refusals = ownership.judge(here, hosts).refusals
     assert "nothing was changed" in refusals[0]
     assert [word for word in words if word not in "\n".join(refusals)] == []
 
 
 def test_previous_ca_on_a_prometheus_host_counts_as_known() -> None:
     """The role that replaces the CA on this host checks no other host. So it must know both CAs."""
-    verdict = _belonging.judge(*ALLOWED["who watches still has the CA of before"])
+    verdict = ownership.judge(*ALLOWED["who watches still has the CA of before"])
     assert set(verdict.known) == {fingerprint(OURS), fingerprint(NEXT)}
 
 
@@ -95,12 +96,12 @@ def test_previous_ca_on_a_prometheus_host_counts_as_known() -> None:
     [("/inv/holdfast", True), ("/inv", True), ("/inv/.holdfast", False), ("/inv/.a/b", False), ("/inv/group_vars/holdfast", False), ("/holdfast", False)],
 )
 def test_folder_that_ansible_reads_as_inventory_is_detected(directory: str, is_read: bool) -> None:
-    assert _belonging.is_read_as_inventory(directory, ["/other", "/inv"]) is is_read
+    assert ownership.is_read_as_inventory(directory, ["/other", "/inv"]) is is_read
 
 
 def test_cas_of_the_first_release_are_recognised() -> None:
     for name in ("Holdfast prod CA", "Holdfast prod CA 2026-11-29", OURS.subject.rfc4514_string().removeprefix("CN=")):
-        found = _belonging._OURS.fullmatch(name)
+        found = ownership._OURS.fullmatch(name)
         assert found
         assert found["environment"] == "prod"
 
@@ -108,8 +109,8 @@ def test_cas_of_the_first_release_are_recognised() -> None:
 def test_certificates_are_parsed_from_the_output_of_a_host() -> None:
     pem = x509_pem(OURS)
     printed = f"== 644 root root /etc/ssod/tls/server.pem\nx\n\n== 600 root root {SERVER}\n{pem}{x509_pem(NEXT)}\n"
-    files = _belonging.files_in(printed)
-    assert files["/etc/ssod/tls/server.pem"] == _belonging.FoundFile("644 root root", b"x")
+    files = ownership.files_in(printed)
+    assert files["/etc/ssod/tls/server.pem"] == ownership.FoundFile("644 root root", b"x")
     assert files[SERVER].access == "600 root root"
     assert Host.of("m1", printed) == Host("m1", {SERVER: [OURS, NEXT]})
     assert Host.of("m1", "") == Host("m1")

@@ -15,7 +15,7 @@ import ipaddress
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import (
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
     begins_at,
     certificates_in,
     common_name,

@@ -13,7 +13,7 @@ import datetime
 import ipaddress
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import common_name, ends_at, extension, is_issued_by, public_bytes
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, ends_at, extension, is_issued_by, public_bytes
 
 try:
     from cryptography import x509

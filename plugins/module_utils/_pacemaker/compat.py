@@ -13,7 +13,7 @@ import re
 import typing as t
 import xml.etree.ElementTree as ET
 
-from ansible_collections.holdfast.sso.plugins.module_utils._cib import ROLE_ATTRIBUTES, ROLES, Refused
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.cib import ROLE_ATTRIBUTES, ROLES, Refused
 
 TRUE = ("true", "on", "yes", "y", "1")
 # The first version of the schema that has each feature. A cluster keeps its first schema until somebody runs `cibadmin --upgrade`.

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import (
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import (
     Asked,
     Inventory,
     answer_lost,

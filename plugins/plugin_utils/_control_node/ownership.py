@@ -13,7 +13,7 @@ import os
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._certificates import certificates_in, common_name
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in, common_name
 
 try:
     from cryptography import x509

@@ -11,7 +11,7 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import ControlFileError, ControlFiles, NoFittingPassword
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles, NoFittingPassword
 
 SECRET = b"a canary of a key\n"
 

@@ -10,7 +10,7 @@ import itertools
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.filter.ca_step_faults import ca_step_faults
-from ansible_collections.holdfast.sso.plugins.plugin_utils._rollover import Wishes, goes_on
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import Wishes, goes_on
 
 GROUPS = {"sso_servers": ["m1", "s1"]}
 OLD = {"authorities": ["a1"], "issuer": "a1"}

@@ -10,7 +10,7 @@ import pathlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.filter.environment_faults import environment_faults
-from ansible_collections.holdfast.sso.plugins.plugin_utils._environment import Inventory, Seen, faults
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.environment import Inventory, Seen, faults
 
 GROUPS = {
     "sso_servers": ["m1", "m2", "s1"],

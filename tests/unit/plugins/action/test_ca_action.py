@@ -12,7 +12,7 @@ import types
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.action.ca import ActionModule
-from ansible_collections.holdfast.sso.plugins.plugin_utils import _authority
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
@@ -30,7 +30,7 @@ class Files:
 
 def request(private: bytes | None = None) -> str:
     """A signing request, with a new key by default."""
-    key = serialization.load_pem_private_key(private or _authority.new_key(), None)
+    key = serialization.load_pem_private_key(private or ca.new_key(), None)
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "s1")])
     signed = x509.CertificateSigningRequestBuilder().subject_name(name).sign(key, hashes.SHA256())  # type: ignore[arg-type]
     return signed.public_bytes(serialization.Encoding.PEM).decode()
@@ -46,8 +46,8 @@ def issue(pki: pathlib.Path, found: str, *, check: bool = False, **changes: str 
 
 def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.Path) -> None:
     """The host's certificate may come from any CA, and its file may contain others. Only the list of trusted CAs changes."""
-    key = _authority.new_key()
-    (tmp_path / "ca.pem").write_bytes(_authority.new_certificate(key, "e", 100, NOW))
+    key = ca.new_key()
+    (tmp_path / "ca.pem").write_bytes(ca.new_certificate(key, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(key)
     given = issue(tmp_path, "")
     assert given["changed"] and [each["name"] for each in given["install"]] == ["server.pem", "ca.pem"]
@@ -58,8 +58,8 @@ def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.P
 
 
 def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pathlib.Path) -> None:
-    authority, key = _authority.new_key(), _authority.new_key()
-    (tmp_path / "ca.pem").write_bytes(_authority.new_certificate(authority, "e", 100, NOW))
+    authority, key = ca.new_key(), ca.new_key()
+    (tmp_path / "ca.pem").write_bytes(ca.new_certificate(authority, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(authority)
     certificate = issue(tmp_path, "", request=request(key))["certificate"]
 
@@ -73,7 +73,7 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
         return looked["complete"]
 
     assert is_complete()
-    assert not is_complete(private=_authority.new_key())
+    assert not is_complete(private=ca.new_key())
     assert not is_complete(certificate="")
     assert not is_complete(trusted="one CA")
     other = rsa.generate_private_key(65537, 2048)
@@ -83,8 +83,8 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
 
 
 def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
-    key = _authority.new_key()
-    (tmp_path / "ca.pem").write_bytes(_authority.new_certificate(key, "e", 100, NOW))
+    key = ca.new_key()
+    (tmp_path / "ca.pem").write_bytes(ca.new_certificate(key, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(key)
     foretold = issue(tmp_path, "", check=True)
     assert (foretold["changed"], foretold["certificate"]) == (True, "")

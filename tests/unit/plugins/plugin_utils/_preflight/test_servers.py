@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.filter.restart_order import restart_order
-from ansible_collections.holdfast.sso.plugins.plugin_utils._servers import addition_faults, removal_faults, summary
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import addition_faults, removal_faults, summary
 
 GROUPS = {"sso_servers": ["m1", "m2", "s1", "new"], "sso_master": ["m1"], "sso_standbys": ["m2"]}
 ENROLLED = ("m1", "m2", "s1")

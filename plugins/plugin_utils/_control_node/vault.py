@@ -13,14 +13,14 @@ import typing as t
 from ansible import constants as C
 from ansible.errors import AnsibleError
 from ansible.parsing.vault import VaultLib, match_encrypt_secret
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_files import NoFittingPassword
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import NoFittingPassword
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
 
 
 class RunVault:
-    """Implements Vault of plugin_utils/_control_files.py with Ansible's own code."""
+    """Implements Vault of plugin_utils/_control_node/files.py with Ansible's own code."""
 
     def __init__(self, loader: DataLoader) -> None:
         self._vault: VaultLib = loader._vault  # it has this run's vault passwords
