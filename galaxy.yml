@@ -18,7 +18,7 @@ dependencies:
   community.postgresql: ">=4.0.0"
 # Ansible's tools demand an address. The project has no public one, so this is a reserved example domain.
 repository: https://example.org/holdfast.sso
-# All files that are not part of the collection. tests/unit/allow_list.py writes these lines, and explains why.
+# All files that are not part of the collection. tests/project/allow_list.py writes these lines, and explains why.
 build_ignore: [
   '*/.*', '*.egg-info', '*~', '*[Vv]ault*', 'playbooks/*[!l]', '', '[!CLRScdeimoprs]*', 'C', 'C[!HO]*', 'CH', 'CH[!A]*', 'CHA', 'CHA[!N]*', 'CHAN',
   'CHAN[!G]*', 'CHANG', 'CHANG[!E]*', 'CHANGE', 'CHANGE[!L]*', 'CHANGEL', 'CHANGEL[!O]*', 'CHANGELO', 'CHANGELO[!G]*', 'CO', 'CO[!N]*', 'CON',

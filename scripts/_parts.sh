@@ -70,7 +70,7 @@ _sanity() {
   mkdir -p "${work%/*}" "$cache"
   git clone -q "$PROJECT" "$work"
   # Check only what is published. Other parts check the daemon, which is an ordinary Python package, and the tests.
-  rm -rf "$work"/{daemon,molecule,tests/hosts,tests/unit}
+  rm -rf "$work"/{daemon,molecule,tests/conftest.py,tests/hosts,tests/project,tests/unit}
   git -C "$work" -c user.name=test -c user.email=test@example.com commit -q -a -m "keep only what is published"
   # ansible-test downloads pip from the web unless its cache has get_pip.py. Our get_pip.py installs pip from the package index.
   for name in 24_2 25_2; do

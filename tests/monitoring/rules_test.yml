@@ -1,5 +1,5 @@
 ---
-# Tests for `promtool test rules`. tests/unit/roles/test_monitoring_rules.py runs them on roles/monitoring/templates/rules.yml.j2 with the
+# Tests for `promtool test rules`. tests/unit/roles/monitoring/test_alert_rules.py runs them on roles/monitoring/templates/rules.yml.j2 with the
 # role's defaults. Each series is scraped every 5 s, which is less often than by default. "_" is a failed scrape. After it, the series is
 # stale.
 rule_files: [rules.yml]

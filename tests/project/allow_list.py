@@ -1,6 +1,6 @@
 """Writes the list `build_ignore` in galaxy.yml, so that a build of the collection contains only the allowed files.
 
-Run it with `python tests/unit/allow_list.py`.
+Run it with `python tests/project/allow_list.py`.
 
 People keep inventories and passwords in a clone. Everything that is not ignored becomes part of a collection that is built there.
 

@@ -1,6 +1,6 @@
 """Lists everything that playbooks and inventories can rely on: modules, lookups, filters, roles, playbooks, alerts, and the cluster's resource agent.
 
-PYTHONPATH=collections python tests/unit/collection_surface.py   prints the list
+PYTHONPATH=collections python tests/project/collection_surface.py   prints the list
 """
 
 from __future__ import annotations

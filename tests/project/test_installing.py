@@ -108,7 +108,7 @@ def galaxy(clone: Path, home: Path, *words: str | Path) -> None:
 def test_galaxy_yml_has_the_current_build_ignore_list() -> None:
     found = allow_list.BLOCK.search(allow_list.GALAXY.read_text())
     assert found is not None
-    assert found[0] == allow_list.block(), "run: python tests/unit/allow_list.py"
+    assert found[0] == allow_list.block(), "run: python tests/project/allow_list.py"
 
 
 @pytest.mark.slow

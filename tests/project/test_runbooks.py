@@ -1,4 +1,4 @@
-"""All runbooks have the same headings, and a scenario runs every command. test_monitoring_rules.py checks that each alert has a page."""
+"""All runbooks have the same headings, and a scenario runs every command. test_alert_rules.py checks that each alert has a page."""
 
 from __future__ import annotations
 

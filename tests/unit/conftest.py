@@ -2,67 +2,31 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes `ansible_collections.holdfast.sso` importable from a checkout at any path, and gives every test a rig."""
+"""The fixtures of the modules' tests: a fake ssod, and a rig that runs modules against it."""
 
 from __future__ import annotations
 
-import contextlib
-import importlib
-import importlib.util
-import pathlib
-import sys
 import tempfile
-import types
 import typing as t
 
 import pytest
-
-NAME = "ansible_collections.holdfast.sso"
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-
-
-def make_importable() -> None:
-    """Create three packages in memory. The last one has the checkout as its directory.
-
-    ansible-test already makes the collection importable. Elsewhere, a checkout is usually not below a directory
-    ansible_collections/holdfast/sso. That is not necessary, because a package is only a name and a list of directories.
-    """
-    with_parents = [".".join(NAME.split(".")[:depth]) for depth in (1, 2, 3)]
-    try:
-        if importlib.util.find_spec(NAME) is not None:
-            return
-    except ModuleNotFoundError:
-        pass
-    for name in with_parents:
-        with contextlib.suppress(ModuleNotFoundError):
-            importlib.import_module(name)
-        package = sys.modules.setdefault(name, types.ModuleType(name))
-        if not hasattr(package, "__path__"):
-            package.__path__ = [str(ROOT)] if name == NAME else []
-        parent, _unused, child = name.rpartition(".")
-        if parent:
-            setattr(sys.modules[parent], child, package)
-
-
-make_importable()
-
-from ansible_collections.holdfast.sso.tests.unit import fake_ssod
-from ansible_collections.holdfast.sso.tests.unit import rig as rigs
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import KEY_CANARY, FakeSsod
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig, listening
 
 
 @pytest.fixture
-def rig() -> t.Iterator[rigs.Rig]:
+def rig() -> t.Iterator[Rig]:
     """Do not use tmp_path, because the path of a unix socket has at most 107 bytes."""
-    ssod = fake_ssod.FakeSsod()
+    ssod = FakeSsod()
     with tempfile.TemporaryDirectory(prefix="hf-") as directory:
         path = f"{directory}/ssod.sock"
-        with rigs.listening(ssod, path):
-            running = rigs.Rig(ssod, path)
-            yield running
+        with listening(ssod, path):
+            test_rig = Rig(ssod, path)
+            yield test_rig
         # This holds for every test: no module prints the bytes of a key.
-        assert fake_ssod.KEY_CANARY not in running.printed
+        assert KEY_CANARY not in test_rig.output
 
 
 @pytest.fixture
-def ssod(rig: rigs.Rig) -> fake_ssod.FakeSsod:
+def ssod(rig: Rig) -> FakeSsod:
     return rig.ssod

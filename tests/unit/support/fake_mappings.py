@@ -13,7 +13,7 @@ import base64
 import typing as t
 from urllib.parse import parse_qs, unquote
 
-from ansible_collections.holdfast.sso.tests.unit.fake_problem import Problem
+from ansible_collections.holdfast.sso.tests.unit.support.fake_problem import Problem
 
 FIELDS = ("external_id", "position", "disabled_by_administrator")
 
@@ -23,7 +23,7 @@ def sealed(value: str) -> str:
     return "hf1." + base64.urlsafe_b64encode(value.encode()).decode()
 
 
-def opened(body: t.Mapping[str, t.Any], member: str) -> dict[str, str] | None:
+def decode_values(body: t.Mapping[str, t.Any], member: str) -> dict[str, str] | None:
     """The values of a request body, given as plain text or as ciphertexts. None if there are none."""
     if body.get("ciphertexts") is not None:
         return {name: base64.urlsafe_b64decode(text[4:]).decode() for name, text in body["ciphertexts"].items()}
@@ -45,16 +45,16 @@ class FakeMappings:
 
     def list_mappings(self, application: str, query: str, **_unused: t.Any) -> dict[str, t.Any]:
         self.get_application(application)
-        wanted = parse_qs(query)
-        after, limit = wanted.get("after", [""])[0], int(wanted.get("limit", ["1000"])[0])
-        found = [
+        desired = parse_qs(query)
+        after, limit = desired.get("after", [""])[0], int(desired.get("limit", ["1000"])[0])
+        matches = [
             self.mapping_document(principal, mapping)
             for (owner, principal), mapping in sorted(self.state["mappings"].items())
             if owner == application and principal > after
         ]
-        if "external_id" in wanted:
-            found = [mapping for mapping in found if mapping["external_id"] == wanted["external_id"][0]]
-        page, rest = found[:limit], found[limit:]
+        if "external_id" in desired:
+            matches = [mapping for mapping in matches if mapping["external_id"] == desired["external_id"][0]]
+        page, rest = matches[:limit], matches[limit:]
         return {"mappings": page, "next": page[-1]["principal"] if rest else None}
 
     def find_mapping(self, application: str, principal: str) -> dict[str, t.Any] | None:
@@ -70,11 +70,11 @@ class FakeMappings:
     def put_mapping(
         self, application: str, principal: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any
     ) -> dict[str, t.Any]:
-        there = self.find_mapping(application, principal)
-        if body.get("if_version", there["version"] if there else 0) != (there["version"] if there else 0):
+        existing = self.find_mapping(application, principal)
+        if body.get("if_version", existing["version"] if existing else 0) != (existing["version"] if existing else 0):
             raise Problem(409, "version-conflict")
-        credentials = opened(body, "credentials")
-        old = there or {"credentials": {}, "disabled_by_user": False, "disabled_by_administrator": True, "version": 0}
+        credentials = decode_values(body, "credentials")
+        old = existing or {"credentials": {}, "disabled_by_user": False, "disabled_by_administrator": True, "version": 0}
         disabled = body["disabled_by_administrator"]
         if disabled is None:
             disabled = old["disabled_by_administrator"] and not (credentials and not old["credentials"])
@@ -85,14 +85,14 @@ class FakeMappings:
             "disabled_by_administrator": disabled,
             "credentials": old["credentials"] if credentials is None else credentials,
         }
-        given, stored = new["credentials"], old["credentials"]
+        new_values, stored = new["credentials"], old["credentials"]
         changes = {
-            "added": sorted(set(given) - set(stored)),
-            "changed": sorted(name for name in set(given) & set(stored) if given[name] != stored[name]),
-            "removed": sorted(set(stored) - set(given)),
-            "mapping": sorted(name for name in FIELDS if there and there[name] != new[name]),
+            "added": sorted(set(new_values) - set(stored)),
+            "changed": sorted(name for name in set(new_values) & set(stored) if new_values[name] != stored[name]),
+            "removed": sorted(set(stored) - set(new_values)),
+            "mapping": sorted(name for name in FIELDS if existing and existing[name] != new[name]),
         }
-        version = old["version"] + (there is None or any(changes.values()))
+        version = old["version"] + (existing is None or any(changes.values()))
         if not dry_run:
             self.state["mappings"][application, unquote(principal)] = {**new, "version": version}
         return {**self.mapping_document(unquote(principal), {**new, "version": version}), "changes": changes}
@@ -118,8 +118,8 @@ class FakeMappings:
 
     def list_unit_credentials(self, application: str, **_unused: t.Any) -> dict[str, t.Any]:
         self.get_application(application)
-        granted = [each for key, each in sorted(self.state["unit_credentials"].items()) if key[0] == application]
-        return {"unit_credentials": granted}
+        grants = [each for key, each in sorted(self.state["unit_credentials"].items()) if key[0] == application]
+        return {"unit_credentials": grants}
 
     def get_unit_credential(self, application: str, unit: str, credential: str, **_unused: t.Any) -> dict[str, t.Any]:
         self.get_application(application)
@@ -135,22 +135,22 @@ class FakeMappings:
         if body["field"] not in declared:
             raise Problem(422, "invalid-value", f"{application} has no field {body['field']}")
         key = (application, unquote(unit), unquote(credential))
-        wanted = {"application": key[0], "unit": key[1], "credential": key[2], **body}
-        changed = self.state["unit_credentials"].get(key) != wanted
+        desired = {"application": key[0], "unit": key[1], "credential": key[2], **body}
+        changed = self.state["unit_credentials"].get(key) != desired
         if not dry_run:
-            self.state["unit_credentials"][key] = wanted
-        return {**wanted, "changed": changed}
+            self.state["unit_credentials"][key] = desired
+        return {**desired, "changed": changed}
 
     def delete_unit_credential(self, application: str, unit: str, credential: str, **_unused: t.Any) -> dict[str, t.Any]:
-        granted = self.get_unit_credential(application, unit, credential)
+        grants = self.get_unit_credential(application, unit, credential)
         del self.state["unit_credentials"][application, unquote(unit), unquote(credential)]
-        return granted
+        return grants
 
     def mapping_document(self, principal: str, mapping: dict[str, t.Any]) -> dict[str, t.Any]:
-        shown = {name: value for name, value in mapping.items() if name != "credentials"}
+        public_fields = {name: value for name, value in mapping.items() if name != "credentials"}
         return {
             "principal": principal,
-            **shown,
+            **public_fields,
             "enabled": not (mapping["disabled_by_user"] or mapping["disabled_by_administrator"]),
             "fields": sorted(mapping["credentials"]),
             "key_id": self.current_key_id() if mapping["credentials"] else None,

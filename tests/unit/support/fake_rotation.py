@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.tests.unit.fake_problem import Problem
+from ansible_collections.holdfast.sso.tests.unit.support.fake_problem import Problem
 
 
 class FakeRotation:
@@ -18,13 +18,13 @@ class FakeRotation:
     new_key_id: t.Callable[[], str]
     current_key_id: t.Callable[[], str | None]
     make_current: t.Callable[[dict[str, t.Any]], None]
-    noticed: t.Callable[[str], dict[str, t.Any]]
+    notification_result: t.Callable[[str], dict[str, t.Any]]
 
     def get_rotation(self, **_unused: t.Any) -> dict[str, t.Any]:
-        coming = self.state["next"]
+        next_key = self.state["next"]
         return {
             "current_key_id": self.current_key_id(),
-            "next": coming and {"key_id": coming["key_id"], "created_at": coming["created_at"], "backup": None},
+            "next": next_key and {"key_id": next_key["key_id"], "created_at": next_key["created_at"], "backup": None},
             "values": {},
             "left": self.state["under_retired"],
         }
@@ -44,7 +44,7 @@ class FakeRotation:
         if not body["dry_run"]:
             self.make_current(self.state["next"])
             self.state.update(next=None, under_retired=2500)
-        return {"changed": True, "current_key_id": self.current_key_id(), "servers": [self.noticed(name) for name in servers]}
+        return {"changed": True, "current_key_id": self.current_key_id(), "servers": [self.notification_result(name) for name in servers]}
 
     def renew(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
         renewed = min(body["limit"], self.state["under_retired"])

@@ -19,8 +19,8 @@ import json
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.tests.unit import fake_check, fake_mappings, fake_rotation
-from ansible_collections.holdfast.sso.tests.unit.fake_problem import Problem
+from ansible_collections.holdfast.sso.tests.unit.support import fake_mappings, fake_rotation, openapi_check
+from ansible_collections.holdfast.sso.tests.unit.support.fake_problem import Problem
 
 __all__ = ["KEY_CANARY", "FakeSsod", "Problem", "Undescribed", "media_type"]
 
@@ -30,7 +30,7 @@ KEY_CANARY = "canary-key-bytes-7f3a"
 
 @dataclasses.dataclass(frozen=True)
 class Undescribed:
-    """A Problem or a document for `FakeSsod.instead` that today's ssod is not described to send. `reason` says who would send it."""
+    """A Problem or a document for `FakeSsod.overrides` that today's ssod is not described to send. `reason` says who would send it."""
 
     answer: t.Any
     reason: str
@@ -46,10 +46,10 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     def __init__(self) -> None:
         self.calls: list[tuple[str, str, t.Any]] = []
         # A test can put a Problem or a document here, which then replaces the answer: {"GET /v1/secret": Problem(...)}.
-        self.instead: dict[str, t.Any] = {}
-        self._faults: list[str] = []
+        self.overrides: dict[str, t.Any] = {}
+        self._errors: list[str] = []
         # The backups that this process made for recipients, by SHA-256. Only these can be verified without an identity.
-        self._made: dict[str, dict[str, t.Any]] = {}
+        self._backups: dict[str, dict[str, t.Any]] = {}
         self._serial = 0
         self.mastership = "active"
         self.state: dict[str, t.Any] = {
@@ -104,7 +104,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             key.update(state="retired", retired_at="2026-11-23T12:00:00Z")
         self.state["keys"].append({**new, "state": "current"})
 
-    def noticed(self, name: str) -> dict[str, t.Any]:
+    def notification_result(self, name: str) -> dict[str, t.Any]:
         """What the master reports about a server that it has notified, and that then has all keys."""
         return {
             "name": name,
@@ -118,7 +118,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "detail": None,
         }
 
-    def spread(self, *names: str) -> None:
+    def give_current_key(self, *names: str) -> None:
         for name in names or self.state["servers"]:
             self.state["servers"][name]["key_id"] = self.current_key_id()
 
@@ -128,13 +128,13 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     def current_key_id(self) -> str | None:
         return self.state["keys"][-1]["key_id"] if self.state["keys"] else None
 
-    def written(self) -> list[str]:
+    def write_requests(self) -> list[str]:
         """The requests that were meant to change something."""
-        reading = re.compile(r"GET |.*dry_run=true|POST /v1/secret/backup$")
+        read_only = re.compile(r"GET |.*dry_run=true|POST /v1/secret/backup$")
         return [
             f"{method} {target}"
             for method, target, body in self.calls
-            if not reading.match(f"{method} {target}")
+            if not read_only.match(f"{method} {target}")
             and not (isinstance(body, dict) and (body.get("dry_run") or body.get("record") is False))
         ]
 
@@ -143,30 +143,30 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
     def handle(self, method: str, target: str, content: bytes) -> tuple[int, dict[str, t.Any]]:
         body = json.loads(content) if content else None
         self.calls.append((method, target, body))
-        faults = fake_check.request_faults(method, target, body)
-        given = self.instead.get(f"{method} {target.partition('?')[0]}")
-        answer = given.answer if isinstance(given, Undescribed) else given
+        errors = openapi_check.request_errors(method, target, body)
+        override = self.overrides.get(f"{method} {target.partition('?')[0]}")
+        answer = override.answer if isinstance(override, Undescribed) else override
         if answer is None:
-            answer = Problem(400, "malformed-request") if faults else self._answer(method, target, body or {})
+            answer = Problem(400, "malformed-request") if errors else self._answer(method, target, body or {})
         status, document = (answer.status, answer.document) if isinstance(answer, Problem) else (200, answer)
-        if not isinstance(given, Undescribed):
-            faults += fake_check.answer_faults(method, target, status, media_type(status), document)
-        self._faults += [f"{method} {target}: {fault}" for fault in faults]
+        if not isinstance(override, Undescribed):
+            errors += openapi_check.response_errors(method, target, status, media_type(status), document)
+        self._errors += [f"{method} {target}: {error}" for error in errors]
         return status, document
 
-    def check(self) -> None:
+    def assert_matches_openapi(self) -> None:
         """Fail if a request or an answer since the last check was not as described. handle() runs in a thread, where it cannot fail a test."""
-        faults, self._faults = self._faults, []
-        if faults:
-            raise AssertionError("\n  ".join(["The OpenAPI description of ssod does not allow this:", *dict.fromkeys(faults)]))
+        errors, self._errors = self._errors, []
+        if errors:
+            raise AssertionError("\n  ".join(["The OpenAPI description of ssod does not allow this:", *dict.fromkeys(errors)]))
 
     def _answer(self, method: str, target: str, body: dict[str, t.Any]) -> dict[str, t.Any] | Problem:
         path, _unused, query = target.partition("?")
-        for known_method, pattern, act in ROUTES:
+        for known_method, pattern, handler in ROUTES:
             match = re.fullmatch(pattern, path)
             if match and known_method == method:
                 try:
-                    return act(self, *match.groups(), body=body, dry_run="dry_run=true" in query, query=query)
+                    return handler(self, *match.groups(), body=body, dry_run="dry_run=true" in query, query=query)
                 except Problem as problem:
                     return problem
         return Problem(404, "no-such-path", f"the fake has nothing at {path}")
@@ -256,10 +256,10 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             raise Problem(409, "no-secret")
         self._serial += 1
         key_ids = [key["key_id"] for key in self.get_secret()["keys"]]
-        inside = {"passphrase": body.get("passphrase"), "key_ids": key_ids, "nonce": self._serial, "key": KEY_CANARY}
-        sealed = b"fake age file " + base64.b64encode(json.dumps(inside).encode())
+        contents = {"passphrase": body.get("passphrase"), "key_ids": key_ids, "nonce": self._serial, "key": KEY_CANARY}
+        sealed = b"fake age file " + base64.b64encode(json.dumps(contents).encode())
         sha256 = hashlib.sha256(sealed).hexdigest()
-        self._made[sha256] = inside
+        self._backups[sha256] = contents
         about = {
             "format": "holdfast backup 1",
             "environment_id": "5e5e5e5e-0000-4000-8000-000000000001",
@@ -278,42 +278,42 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         sha256 = hashlib.sha256(sealed).hexdigest()
         if not sealed.startswith(b"fake age file "):
             raise Problem(422, "backup-damaged")
-        inside = json.loads(base64.b64decode(sealed.rpartition(b" ")[2]))
-        if inside["passphrase"] is None and not body.keys() & {"identity", "shares"} and sha256 not in self._made:
+        contents = json.loads(base64.b64decode(sealed.rpartition(b" ")[2]))
+        if contents["passphrase"] is None and not body.keys() & {"identity", "shares"} and sha256 not in self._backups:
             raise Problem(422, "wrong-passphrase")
-        if inside["passphrase"] != body.get("passphrase"):
+        if contents["passphrase"] != body.get("passphrase"):
             raise Problem(422, "wrong-passphrase")
-        return inside, sha256
+        return contents, sha256
 
     def verify_backup(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
-        inside, sha256 = self.open_backup(body)
+        contents, sha256 = self.open_backup(body)
         if body["record"]:
             self.state["backup"] = {
                 "key_id": self.current_key_id(),
                 "verified_at": "2026-11-23T12:00:00Z",
                 "place": body["place"],
                 "sha256": sha256,
-                "protection": "recipients" if inside["passphrase"] is None else "passphrase",
+                "protection": "recipients" if contents["passphrase"] is None else "passphrase",
             }
         return {
             "environment_id": "5e5e5e5e-0000-4000-8000-000000000001",
-            "current_key_id": inside["key_ids"][-1],
-            "key_ids": inside["key_ids"],
+            "current_key_id": contents["key_ids"][-1],
+            "key_ids": contents["key_ids"],
             "sha256": sha256,
         }
 
     def restore(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
-        inside, _sha256 = self.open_backup(body)
-        changed = not set(inside["key_ids"]) <= set(self.state["held"])
+        contents, _sha256 = self.open_backup(body)
+        changed = not set(contents["key_ids"]) <= set(self.state["held"])
         if changed and not body["dry_run"]:
-            self.state["held"] = list(inside["key_ids"])
-        return {"changed": changed, "current_key_id": inside["key_ids"][-1], "key_ids": inside["key_ids"]}
+            self.state["held"] = list(contents["key_ids"])
+        return {"changed": changed, "current_key_id": contents["key_ids"][-1], "key_ids": contents["key_ids"]}
 
     def distribute(self, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
         names = body["servers"] or list(self.state["servers"])
-        self.spread(*names)
-        coming = self.state["next"] or {}
-        return {"key_id": self.current_key_id(), "next_key_id": coming.get("key_id"), "servers": [self.noticed(name) for name in names]}
+        self.give_current_key(*names)
+        next_key = self.state["next"] or {}
+        return {"key_id": self.current_key_id(), "next_key_id": next_key.get("key_id"), "servers": [self.notification_result(name) for name in names]}
 
     def get_master(self, **_unused: t.Any) -> dict[str, t.Any]:
         return {
@@ -378,33 +378,33 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         version = before["version"]
         if body.get("if_version", version) != version:
             raise Problem(409, "version-conflict")
-        own = {field: body[field] for field in before if field in body}
-        wanted = {**before, **own, "flags": {**before["flags"], **body.get("flags", {})}}
-        if wanted["enabled"] and not wanted["users"] and not wanted["administrators"]:
+        given_fields = {field: body[field] for field in before if field in body}
+        desired = {**before, **given_fields, "flags": {**before["flags"], **body.get("flags", {})}}
+        if desired["enabled"] and not desired["users"] and not desired["administrators"]:
             raise Problem(422, "application-incomplete", conditions=["nobody may use it"])
         plan = {
-            "changes": [f"{field} changes" for field in wanted if _unordered(wanted[field]) != _unordered(before[field])],
-            "destroys": self.lost(before, wanted),
+            "changes": [f"{field} changes" for field in desired if _unordered(desired[field]) != _unordered(before[field])],
+            "destroys": self.data_loss(before, desired),
         }
         if not version:
             plan["changes"].append("it is created")
         if plan["destroys"] and body.get("data_loss") != "accept":
             raise Problem(409, "data-loss", conditions=plan["destroys"])
         if plan["changes"] and not dry_run:
-            wanted["version"] = version + 1
-            self.state["applications"][name] = wanted
-        return {**(wanted if plan["changes"] else before), "plan": plan}
+            desired["version"] = version + 1
+            self.state["applications"][name] = desired
+        return {**(desired if plan["changes"] else before), "plan": plan}
 
-    def lost(self, before: dict[str, t.Any], wanted: dict[str, t.Any]) -> list[str]:
-        gone = {field["name"] for field in before["fields"]} - {field["name"] for field in wanted["fields"]}
+    def data_loss(self, before: dict[str, t.Any], desired: dict[str, t.Any]) -> list[str]:
+        removed_fields = {field["name"] for field in before["fields"]} - {field["name"] for field in desired["fields"]}
         bags = [bag["properties"] for (owner, _name), bag in self.state["configs"].items() if owner == before["name"]]
-        if before["type"] != wanted["type"]:
+        if before["type"] != desired["type"]:
             return [f"{len(bags)} configurations are deleted"] if bags else []
-        return [f"field {field} is deleted" for field in sorted(gone) if any(field in bag for bag in bags)]
+        return [f"field {field} is deleted" for field in sorted(removed_fields) if any(field in bag for bag in bags)]
 
     def delete_application(self, name: str, query: str, dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         self.get_application(name)
-        destroys = [f"{len(self.configs_of(name))} configurations are deleted"] if self.configs_of(name) else []
+        destroys = [f"{len(self.config_summaries(name))} configurations are deleted"] if self.config_summaries(name) else []
         if destroys and "with_data=true" not in query:
             raise Problem(409, "application-in-use")
         if dry_run:
@@ -414,21 +414,21 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         return {"destroys": destroys}
 
     def list_roles(self, **_unused: t.Any) -> dict[str, t.Any]:
-        return {"roles": [self.role(name, members) for name, members in self.state["roles"].items()]}
+        return {"roles": [self.role_document(name, members) for name, members in self.state["roles"].items()]}
 
     @staticmethod
-    def role(name: str, members: list[str]) -> dict[str, t.Any]:
+    def role_document(name: str, members: list[str]) -> dict[str, t.Any]:
         configured = ["group:sso-admins"] if name == "sso_administrator" else []
         return {"role": name, "members": sorted(members), "configured": configured}
 
     def put_role(self, name: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
-        before, wanted = set(self.state["roles"][name]), set(body["members"])
+        before, desired = set(self.state["roles"][name]), set(body["members"])
         if not dry_run:
-            self.state["roles"][name] = sorted(wanted)
-        changes = {"added": sorted(wanted - before), "removed": sorted(before - wanted)}
-        return {**self.role(name, list(wanted)), "changes": changes}
+            self.state["roles"][name] = sorted(desired)
+        changes = {"added": sorted(desired - before), "removed": sorted(before - desired)}
+        return {**self.role_document(name, list(desired)), "changes": changes}
 
-    def configs_of(self, application: str) -> list[dict[str, t.Any]]:
+    def config_summaries(self, application: str) -> list[dict[str, t.Any]]:
         return [
             {
                 "name": name,
@@ -442,7 +442,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
 
     def list_configs(self, application: str, **_unused: t.Any) -> dict[str, t.Any]:
         self.get_application(application)
-        return {"configs": self.configs_of(application)}
+        return {"configs": self.config_summaries(application)}
 
     def get_config(self, application: str, name: str, query: str = "", **_unused: t.Any) -> dict[str, t.Any]:
         fields = {field["name"]: field["masked"] for field in self.get_application(application)["fields"]}
@@ -465,25 +465,25 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
         self, application: str, name: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any
     ) -> dict[str, t.Any]:
         declared = {field["name"] for field in self.get_application(application)["fields"]}
-        wanted = fake_mappings.opened(body, "properties") or {}
-        undeclared = sorted(set(wanted) - declared)
+        desired = fake_mappings.decode_values(body, "properties") or {}
+        undeclared = sorted(set(desired) - declared)
         if undeclared:
             conditions = [f"{field} is not declared" for field in undeclared]
             raise Problem(422, "invalid-value", f"{application} has no such fields", conditions)
-        there = self.state["configs"].get((application, name))
-        version = there["version"] if there else 0
+        existing = self.state["configs"].get((application, name))
+        version = existing["version"] if existing else 0
         if body.get("if_version", version) != version:
             raise Problem(409, "version-conflict")
-        old = there["properties"] if there else {}
+        old = existing["properties"] if existing else {}
         changes = {
-            "added": sorted(set(wanted) - set(old)),
-            "changed": sorted(field for field in set(wanted) & set(old) if wanted[field] != old[field]),
-            "removed": sorted(set(old) - set(wanted)),
+            "added": sorted(set(desired) - set(old)),
+            "changed": sorted(field for field in set(desired) & set(old) if desired[field] != old[field]),
+            "removed": sorted(set(old) - set(desired)),
         }
-        if there is None or any(changes.values()):
+        if existing is None or any(changes.values()):
             version += 1
             if not dry_run:
-                self.state["configs"][application, name] = {"properties": dict(wanted), "version": version}
+                self.state["configs"][application, name] = {"properties": dict(desired), "version": version}
         return {"version": version, "changes": changes}
 
     def delete_config(self, application: str, name: str, dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:

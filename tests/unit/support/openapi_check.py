@@ -19,7 +19,7 @@ from urllib.parse import parse_qsl
 
 from jsonschema import Draft202012Validator
 
-DAEMON = pathlib.Path(__file__).resolve().parents[2] / "daemon"
+DAEMON = pathlib.Path(__file__).resolve().parents[3] / "daemon"
 
 
 @functools.lru_cache(maxsize=None)
@@ -35,34 +35,34 @@ def description() -> dict[str, t.Any]:
     return document
 
 
-def request_faults(method: str, target: str, body: t.Any) -> list[str]:
+def request_errors(method: str, target: str, body: t.Any) -> list[str]:
     """Everything in a request that the description does not allow. `body` is None if the request has none."""
     operation = _operation(method, target)
     if operation is None:
         return ["ssod has no such route"]
-    faults = []
+    errors = []
     known = {parameter["name"]: parameter["schema"] for parameter in operation["parameters"] if parameter["in"] == "query"}
     for name, text in parse_qsl(target.partition("?")[2], keep_blank_values=True):
         if name in known:
-            faults += _faults(known[name], _query_value(known[name], text), f"query {name}")
+            errors += _schema_errors(known[name], _query_value(known[name], text), f"query {name}")
         else:
-            faults.append(f"the route has no query parameter {name}")
+            errors.append(f"the route has no query parameter {name}")
     if "requestBody" in operation:
-        faults += _faults(operation["requestBody"]["content"]["application/json"]["schema"], body, "body")
+        errors += _schema_errors(operation["requestBody"]["content"]["application/json"]["schema"], body, "body")
     elif body not in (None, {}):
-        faults.append("the route takes no body")
-    return faults
+        errors.append("the route takes no body")
+    return errors
 
 
-def answer_faults(method: str, target: str, status: int, media_type: str, document: t.Any) -> list[str]:
-    """Everything in an answer that the description does not allow. `request_faults` reports an unknown route."""
+def response_errors(method: str, target: str, status: int, media_type: str, document: t.Any) -> list[str]:
+    """Everything in an answer that the description does not allow. `request_errors` reports an unknown route."""
     operation = _operation(method, target)
     if operation is None:
         return []
     content = operation["responses"].get(str(status), {}).get("content", {})
     if media_type not in content:
         return [f"the route does not answer {status} with {media_type}"]
-    return _faults(content[media_type]["schema"], document, f"answer {status}")
+    return _schema_errors(content[media_type]["schema"], document, f"answer {status}")
 
 
 def _operation(method: str, target: str) -> dict[str, t.Any] | None:
@@ -81,7 +81,7 @@ def _query_value(schema: dict[str, t.Any], text: str) -> t.Any:
     return text
 
 
-def _faults(schema: dict[str, t.Any], value: t.Any, name: str) -> list[str]:
+def _schema_errors(schema: dict[str, t.Any], value: t.Any, name: str) -> list[str]:
     validator = Draft202012Validator({**schema, "components": description()["components"]})
-    faults = (cause for fault in validator.iter_errors(value) for cause in fault.context or [fault])
-    return [f"{name}{fault.json_path[1:]}: {fault.message}" for fault in faults]
+    errors = (cause for error in validator.iter_errors(value) for cause in error.context or [error])
+    return [f"{name}{error.json_path[1:]}: {error.message}" for error in errors]

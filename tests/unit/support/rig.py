@@ -18,8 +18,8 @@ from unittest.mock import patch
 
 from ansible.module_utils.common.parameters import PASS_VARS
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.holdfast.sso.tests.unit import fake_check
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, media_type
+from ansible_collections.holdfast.sso.tests.unit.support import openapi_check
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, media_type
 
 # From ansible-core 2.21 on, the invocation is returned only when the controller asks for it.
 INVOCATION = {"_ansible_inject_invocation": True} if "inject_invocation" in PASS_VARS else {}
@@ -28,9 +28,9 @@ INVOCATION = {"_ansible_inject_invocation": True} if "inject_invocation" in PASS
 class Outcome(t.Dict[str, t.Any]):  # noqa: UP006
     """The result of a module, with everything that it printed."""
 
-    def __init__(self, printed: str, exit_code: int) -> None:
-        super().__init__(json.loads(printed))
-        self.printed = printed
+    def __init__(self, output: str, exit_code: int) -> None:
+        super().__init__(json.loads(output))
+        self.output = output
         self.exit_code = exit_code
 
     @property
@@ -50,7 +50,7 @@ class Rig:
         self.ssod = ssod
         self.socket_path = socket_path
         # The output of all modules. It must not contain any secret.
-        self.printed = ""
+        self.output = ""
 
     def run(self, name: str, /, check: bool = False, **options: t.Any) -> Outcome:
         module = importlib.import_module(f"ansible_collections.holdfast.sso.plugins.modules.{name}")
@@ -64,38 +64,38 @@ class Rig:
         stdout = io.StringIO()
         exit_code = -1
         # An earlier test may have loaded Ansible's controller. The controller would intercept a module's warnings and print each only once.
-        on_a_host = patch("ansible.module_utils._internal.is_controller", False)
-        with on_a_host, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
+        as_managed_host = patch("ansible.module_utils._internal.is_controller", False)
+        with as_managed_host, patch_module_args(arguments), contextlib.redirect_stdout(stdout):
             try:
                 module.main()
-            except SystemExit as ending:
-                exit_code = int(ending.code or 0)
-        self.printed += stdout.getvalue()
-        self.ssod.check()
+            except SystemExit as exit_:
+                exit_code = int(exit_.code or 0)
+        self.output += stdout.getvalue()
+        self.ssod.assert_matches_openapi()
         return Outcome(stdout.getvalue(), exit_code)
 
-    def four_ways(self, name: str, /, **options: t.Any) -> tuple[Outcome, Outcome]:
+    def assert_idempotent(self, name: str, /, **options: t.Any) -> tuple[Outcome, Outcome]:
         """Run the module in check mode and then normally, and both once more. Only the first normal run changes anything, and check mode
         predicts it.
         """
         before = self.ssod.snapshot(), self.ssod.mastership
-        foretold = self.run(name, check=True, **options)
-        assert foretold.changed
+        prediction = self.run(name, check=True, **options)
+        assert prediction.changed
         assert (self.ssod.snapshot(), self.ssod.mastership) == before
-        assert self.ssod.written() == []
+        assert self.ssod.write_requests() == []
 
-        done = self.run(name, **options)
-        assert done.changed
+        result = self.run(name, **options)
+        assert result.changed
         after = self.ssod.snapshot(), self.ssod.mastership
-        written = self.ssod.written()
+        writes = self.ssod.write_requests()
 
         assert not self.run(name, check=True, **options).changed
-        again = self.run(name, **options)
-        assert not again.changed
-        assert again["diff"]["before"] == again["diff"]["after"]
+        second_result = self.run(name, **options)
+        assert not second_result.changed
+        assert second_result["diff"]["before"] == second_result["diff"]["after"]
         assert (self.ssod.snapshot(), self.ssod.mastership) == after
-        assert written
-        return foretold, done
+        assert writes
+        return prediction, result
 
 
 class _Handler(http.server.BaseHTTPRequestHandler):
@@ -130,7 +130,7 @@ class _UnixServer(socketserver.ThreadingMixIn, socketserver.UnixStreamServer):
 @contextlib.contextmanager
 def listening(ssod: FakeSsod, path: str) -> t.Iterator[None]:
     """The fake ssod behind a real unix socket."""
-    fake_check.description()  # this takes a second, which must not count for the time limit of a request
+    openapi_check.description()  # this takes a second, which must not count for the time limit of a request
     server = _UnixServer(path, ssod)
     thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
     thread.start()
@@ -140,4 +140,4 @@ def listening(ssod: FakeSsod, path: str) -> t.Iterator[None]:
         server.shutdown()
         thread.join()
         server.server_close()
-    ssod.check()
+    ssod.assert_matches_openapi()

@@ -12,9 +12,9 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils import _ssod
-from ansible_collections.holdfast.sso.tests.unit import fake_check
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import ROUTES, FakeSsod, Problem, Undescribed
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support import openapi_check
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import ROUTES, FakeSsod, Problem, Undescribed
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 MASTER = FakeSsod().get_master()
 
@@ -30,9 +30,9 @@ MASTER = FakeSsod().get_master()
         (Problem(403, "database-unavailable"), "'urn:holdfast:problem:database-unavailable' is not one of"),
     ],
 )
-def test_a_wrong_answer_fails_the_test(rig: Rig, ssod: FakeSsod, answer: t.Any, fault: str) -> None:
-    ssod.instead["GET /v1/master"] = answer
-    with pytest.raises(AssertionError, match=re.escape(fault)):
+def test_a_wrong_answer_fails_the_test(rig: Rig, ssod: FakeSsod, answer: t.Any, error: str) -> None:
+    ssod.overrides["GET /v1/master"] = answer
+    with pytest.raises(AssertionError, match=re.escape(error)):
         rig.run("master_server_info")
 
 
@@ -43,7 +43,7 @@ def test_the_own_answers_of_the_fake_are_checked_too(rig: Rig, ssod: FakeSsod) -
 
 
 def test_a_test_can_say_that_an_answer_is_not_described(rig: Rig, ssod: FakeSsod) -> None:
-    ssod.instead["POST /v1/look"] = Undescribed(Problem(404, "no-such-path"), "an older ssod")
+    ssod.overrides["POST /v1/look"] = Undescribed(Problem(404, "no-such-path"), "an older ssod")
     assert rig.run("server_info", everywhere=True)["everywhere"] is None
 
 
@@ -58,14 +58,14 @@ def test_a_test_can_say_that_an_answer_is_not_described(rig: Rig, ssod: FakeSsod
         (lambda api: api.put("servers", "s2", body={"may_become_master": False}), "'address' is a required property"),
     ],
 )
-def test_a_wrong_request_fails_the_test(rig: Rig, ssod: FakeSsod, send: t.Callable[[_ssod.Ssod], object], fault: str) -> None:
+def test_a_wrong_request_fails_the_test(rig: Rig, ssod: FakeSsod, send: t.Callable[[_ssod.Ssod], object], error: str) -> None:
     with contextlib.suppress(_ssod.SsodRefusal):
         send(_ssod.Ssod(rig.socket_path))
-    with pytest.raises(AssertionError, match=re.escape(fault)):
-        ssod.check()
+    with pytest.raises(AssertionError, match=re.escape(error)):
+        ssod.assert_matches_openapi()
 
 
 def test_the_real_ssod_has_every_route_of_the_fake() -> None:
-    paths = fake_check.description()["paths"]
+    paths = openapi_check.description()["paths"]
     described = {(method.upper(), re.sub(r"\{\w+\}", "([^/]+)", path)) for path, methods in paths.items() for method in methods}
     assert {(method, pattern) for method, pattern, _act in ROUTES} <= described

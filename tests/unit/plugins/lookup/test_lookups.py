@@ -17,8 +17,8 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-5ad0 {{ lookup('env', 'HOME') }}"
 ROOT = pathlib.Path(__file__).resolve().parents[4]

@@ -15,8 +15,8 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils import _ssod
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem, Undescribed
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
 @pytest.fixture
@@ -45,7 +45,7 @@ def test_name_with_invalid_unicode_is_refused(api: _ssod.Ssod, ssod: FakeSsod) -
 )
 def test_404_for_an_object_means_absent(api: _ssod.Ssod, ssod: FakeSsod, path: str, answer: Problem | Undescribed) -> None:
     """The problem in the answer must say that this object was not found."""
-    ssod.instead[f"GET /v1/{path}"] = answer
+    ssod.overrides[f"GET /v1/{path}"] = answer
     assert api.find(*path.split("/")) is None
 
 
@@ -53,7 +53,7 @@ def test_404_for_an_object_means_absent(api: _ssod.Ssod, ssod: FakeSsod, path: s
 def test_other_errors_do_not_mean_absent(api: _ssod.Ssod, ssod: FakeSsod, status: int, name: str) -> None:
     """An unknown path, a refused caller or any other problem is an error. It never means "absent"."""
     problem = Problem(status, name)
-    ssod.instead["GET /v1/applications/a"] = Undescribed(problem, "an older ssod") if name == "no-such-path" else problem
+    ssod.overrides["GET /v1/applications/a"] = Undescribed(problem, "an older ssod") if name == "no-such-path" else problem
     with pytest.raises(_ssod.SsodRefusal) as raised:
         api.find("applications", "a")
     assert raised.value.problem == name
@@ -69,7 +69,7 @@ def test_names_are_escaped_in_urls(api: _ssod.Ssod, ssod: FakeSsod) -> None:
 def test_error_message_includes_conditions_and_next_step(api: _ssod.Ssod, ssod: FakeSsod) -> None:
     """One line contains the problem, every failed condition, and the next step."""
     conditions = ["no keyring", "not a standby."]
-    ssod.instead["POST /v1/master/activate"] = Problem(409, "activation-refused", "m2 cannot be active", conditions)
+    ssod.overrides["POST /v1/master/activate"] = Problem(409, "activation-refused", "m2 cannot be active", conditions)
     with pytest.raises(_ssod.SsodRefusal) as raised:
         api.post("master", "activate", body={})
     assert raised.value.sentence() == ("m2 cannot be active. (1) no keyring. (2) not a standby. Next: mend activation-refused.")

@@ -9,8 +9,8 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 PAYROLL: dict[str, t.Any] = {
     "name": "payroll",
@@ -31,7 +31,7 @@ def payroll(rig: Rig, ssod: FakeSsod) -> None:
 
 def test_an_application_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     """Options that are not given get their defaults."""
-    foretold, done = rig.four_ways("application", **PAYROLL)
+    foretold, done = rig.assert_idempotent("application", **PAYROLL)
     assert foretold["application"] == {**done["application"], "version": 0}
     assert done["application"]["version"] == 1
     assert done["application"]["type"] == "config_store"
@@ -64,7 +64,7 @@ def test_an_application_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
 def test_unset_options_are_kept(rig: Rig, ssod: FakeSsod, changes: dict[str, t.Any]) -> None:
     """An empty value is also a change. The module sends the version that it has read, so that ssod can refuse to overwrite a newer one."""
     before = ssod.state["applications"]["payroll"]
-    _foretold, done = rig.four_ways("application", name="payroll", **changes)
+    _foretold, done = rig.assert_idempotent("application", name="payroll", **changes)
     kept = {"description", "contact", "enabled", "administrators", "users", "fields", "type", "flags"} - set(changes)
     assert {name: done["application"][name] for name in kept} == {name: before[name] for name in kept}
     assert done["application"]["version"] == 2
@@ -104,7 +104,7 @@ def test_change_that_deletes_stored_data_must_be_confirmed(rig: Rig, ssod: FakeS
 
 @pytest.mark.usefixtures("payroll")
 def test_an_application_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
-    _foretold, done = rig.four_ways("application", name="payroll", state="absent")
+    _foretold, done = rig.assert_idempotent("application", name="payroll", state="absent")
     assert done["application"] == {"name": "payroll", "state": "absent"}
     assert ssod.state["applications"] == {}
 
@@ -116,14 +116,14 @@ def test_an_application_with_configuration_is_not_deleted(rig: Rig, ssod: FakeSs
     ssod.state["configs"]["payroll", "gateway"] = {"properties": {"host": "h"}, "version": 4}
     outcome = rig.run("application", check=check, name="payroll", state="absent")
     assert outcome["problem"] == "application-in-use"
-    assert ssod.written() == []
+    assert ssod.write_requests() == []
 
 
 @pytest.mark.usefixtures("payroll")
 def test_confirmed_deletion_includes_the_configuration(rig: Rig, ssod: FakeSsod) -> None:
     """`data_loss: accept` confirms it."""
     ssod.state["configs"]["payroll", "gateway"] = {"properties": {"host": "h"}, "version": 4}
-    rig.four_ways("application", name="payroll", state="absent", data_loss="accept")
+    rig.assert_idempotent("application", name="payroll", state="absent", data_loss="accept")
     assert ssod.state["configs"] == {}
 
 
@@ -132,18 +132,18 @@ def test_version_conflict_fails_the_task(rig: Rig, ssod: FakeSsod) -> None:
     """Somebody else has changed the application after the module read it. Their change stays, and the task can be run again."""
     read = ssod.state["applications"]["payroll"]
     theirs = ssod.state["applications"]["payroll"] = {**read, "description": "theirs", "version": 2}
-    ssod.instead["GET /v1/applications/payroll"] = read
+    ssod.overrides["GET /v1/applications/payroll"] = read
     assert rig.run("application", name="payroll", enabled=False)["problem"] == "version-conflict"
     assert ssod.state["applications"]["payroll"] == theirs
-    ssod.instead.clear()
+    ssod.overrides.clear()
     assert rig.run("application", name="payroll", enabled=False)["application"]["description"] == "theirs"
 
 
 def test_forbidden_application_does_not_count_as_absent(rig: Rig, ssod: FakeSsod) -> None:
     """If the caller may not read an application, the module does not try to create it."""
-    ssod.instead["GET /v1/applications/payroll"] = Problem(403, "forbidden")
+    ssod.overrides["GET /v1/applications/payroll"] = Problem(403, "forbidden")
     assert rig.run("application", **PAYROLL)["problem"] == "forbidden"
-    assert ssod.written() == []
+    assert ssod.write_requests() == []
 
 
 @pytest.mark.usefixtures("payroll")

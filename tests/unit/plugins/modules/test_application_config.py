@@ -9,8 +9,8 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-c04e"
 GATEWAY: dict[str, t.Any] = {"application": "payroll", "name": "gateway"}
@@ -35,32 +35,32 @@ def gateway(rig: Rig, ssod: FakeSsod, payroll: None) -> None:
 @pytest.mark.usefixtures("payroll")
 def test_a_configuration_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode uses the daemon's dry run, and no value is in any output."""
-    foretold, done = rig.four_ways("application_config", **GATEWAY, properties=PROPERTIES)
+    foretold, done = rig.assert_idempotent("application_config", **GATEWAY, properties=PROPERTIES)
     assert foretold["config"] == done["config"]
     assert done["config"] == {**GATEWAY, "state": "present", "version": 1, "fields": ["host", "password"]}
     assert done["changes"] == {"added": ["host", "password"], "changed": [], "removed": []}
     assert ssod.state["configs"]["payroll", "gateway"]["properties"] == PROPERTIES
-    assert CANARY not in rig.printed
-    assert "gw.example.com" not in rig.printed
+    assert CANARY not in rig.output
+    assert "gw.example.com" not in rig.output
 
 
 @pytest.mark.usefixtures("gateway")
 def test_diff_shows_field_names_but_no_values(rig: Rig, ssod: FakeSsod) -> None:
     """It marks the fields that were added or changed, and leaves out those that were removed."""
     properties = {"password": CANARY + "-new", "port": "8443"}
-    foretold, done = rig.four_ways("application_config", **GATEWAY, properties=properties)
+    foretold, done = rig.assert_idempotent("application_config", **GATEWAY, properties=properties)
     assert foretold["diff"] == done["diff"]
     assert done["diff"]["before"]["fields"] == ["host", "password"]
     assert done["diff"]["after"]["fields"] == ["password (changed)", "port (added)"]
     assert done["diff"]["after"]["version"] == 2
     assert done["changes"] == {"added": ["port"], "changed": ["password"], "removed": ["host"]}
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("gateway")
 def test_a_configuration_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
     """A deletion needs no properties."""
-    _foretold, done = rig.four_ways("application_config", **GATEWAY, state="absent")
+    _foretold, done = rig.assert_idempotent("application_config", **GATEWAY, state="absent")
     assert done["config"] == {**GATEWAY, "state": "absent"}
     assert done["changes"]["removed"] == ["host", "password"]
     assert ssod.state["configs"] == {}
@@ -69,7 +69,7 @@ def test_a_configuration_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
 @pytest.mark.usefixtures("payroll")
 def test_configuration_without_properties_can_be_created(rig: Rig) -> None:
     """An empty configuration is not the same as an absent one."""
-    rig.four_ways("application_config", **GATEWAY, properties={})
+    rig.assert_idempotent("application_config", **GATEWAY, properties={})
 
 
 @pytest.mark.usefixtures("gateway")
@@ -84,7 +84,7 @@ def test_update_does_not_overwrite_a_newer_version(rig: Rig, ssod: FakeSsod) -> 
     """The module sends the version that it has read. If somebody else has written meanwhile, the task fails."""
     rig.run("application_config", **GATEWAY, properties={"host": "h"})
     assert ssod.calls[-1][2]["if_version"] == 1
-    ssod.instead["PUT /v1/applications/payroll/config/gateway"] = Problem(409, "version-conflict")
+    ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = Problem(409, "version-conflict")
     assert rig.run("application_config", **GATEWAY, properties={"host": "i"})["problem"] == "version-conflict"
 
 
@@ -112,8 +112,8 @@ def test_invocation_hides_property_values(rig: Rig) -> None:
         "host": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER",
         "password": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER",
     }
-    assert "x9y8z7" not in rig.printed
-    assert "h7" not in rig.printed
+    assert "x9y8z7" not in rig.output
+    assert "h7" not in rig.output
     assert outcome["config"]["version"] == 1
 
 
@@ -121,10 +121,10 @@ def test_invocation_hides_property_values(rig: Rig) -> None:
 def test_value_in_a_daemon_error_is_masked(rig: Rig, ssod: FakeSsod) -> None:
     """Additional protection: longer values are removed from all messages."""
     leak = Problem(422, "invalid-value", f"password cannot be {CANARY}")
-    ssod.instead["PUT /v1/applications/payroll/config/gateway"] = leak
+    ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = leak
     outcome = rig.run("application_config", **GATEWAY, properties=PROPERTIES)
     assert "password cannot be ****" in outcome["msg"]
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("payroll")
@@ -140,7 +140,7 @@ def test_booleans_decimals_and_empty_values_are_refused(rig: Rig, ssod: FakeSsod
 @pytest.mark.usefixtures("payroll")
 def test_whole_numbers_are_stored_as_text(rig: Rig, ssod: FakeSsod) -> None:
     """People usually write a port without quotes."""
-    rig.four_ways("application_config", **GATEWAY, properties={"port": 8443})
+    rig.assert_idempotent("application_config", **GATEWAY, properties={"port": 8443})
     assert ssod.state["configs"]["payroll", "gateway"]["properties"] == {"port": "8443"}
 
 
@@ -148,7 +148,7 @@ def test_an_absent_application_is_an_error_except_in_check_mode(rig: Rig, ssod: 
     """In check mode, an earlier task may have only predicted the application. So the module only warns."""
     foretold = rig.run("application_config", check=True, **GATEWAY, properties=PROPERTIES)
     assert foretold.changed
-    assert "payroll is absent" in foretold.printed
+    assert "payroll is absent" in foretold.output
     assert rig.run("application_config", **GATEWAY, properties=PROPERTIES)["problem"] == "application-not-found"
     assert not rig.run("application_config", **GATEWAY, state="absent").changed
 
@@ -161,7 +161,7 @@ def test_info_omits_masked_values(rig: Rig, ssod: FakeSsod) -> None:
         assert found["properties"] == {"host": "gw.example.com"}
         assert found["masked"] == ["password"]
         assert found["state"] == "present"
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("gateway")
@@ -169,10 +169,10 @@ def test_info_removes_masked_values_that_the_daemon_sends(rig: Rig, ssod: FakeSs
     """A masked value is removed even if the daemon sends it."""
     there = ssod.get_config("payroll", "gateway")
     there["properties"]["password"] = CANARY
-    ssod.instead["GET /v1/applications/payroll/config/gateway"] = there
+    ssod.overrides["GET /v1/applications/payroll/config/gateway"] = there
     (found,) = rig.run("application_config_info", **GATEWAY)["configs"]
     assert found["properties"] == {"host": "gw.example.com"}
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("gateway")
@@ -188,5 +188,5 @@ def test_ssh_key_is_stored_as_given_with_a_warning_if_its_line_end_is_lost(rig: 
     key = f"first\r\n{CANARY}\n-----END OPENSSH PRIVATE KEY-----{end}"
     assert rig.run("application_config", **GATEWAY, properties={"password": key}).changed
     assert ssod.state["configs"]["payroll", "gateway"]["properties"] == {"password": key}
-    assert ("rstrip=false" in rig.printed) is warned
-    assert CANARY not in rig.printed
+    assert ("rstrip=false" in rig.output) is warned
+    assert CANARY not in rig.output

@@ -18,7 +18,7 @@ import pytest
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import cib
 from ansible_collections.holdfast.sso.plugins.modules import cluster_configuration as module
-from ansible_collections.holdfast.sso.tests.unit.rig import INVOCATION, Outcome
+from ansible_collections.holdfast.sso.tests.unit.support.rig import INVOCATION, Outcome
 
 CANARY = "canary-fence-password"
 # Answers of `cibadmin --query` on Debian 12 and on Debian 13, with an external database cluster.

@@ -9,9 +9,9 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_mappings import sealed
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_mappings import sealed
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-91bd"
 ALICE: dict[str, t.Any] = {"application": "gateway", "principal": "user:alice"}
@@ -34,7 +34,7 @@ def alice(rig: Rig, ssod: FakeSsod, gateway: None) -> None:
 @pytest.mark.usefixtures("gateway")
 def test_a_mapping_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode uses the daemon's dry run, and no value is in any output."""
-    foretold, done = rig.four_ways("credential_mapping", **ACCOUNT)
+    foretold, done = rig.assert_idempotent("credential_mapping", **ACCOUNT)
     assert foretold["mapping"] == done["mapping"]
     assert done["mapping"] == {
         **ALICE,
@@ -50,7 +50,7 @@ def test_a_mapping_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     assert done["changes"] == {"added": ["password"], "changed": [], "removed": [], "mapping": []}
     assert done["diff"]["before"] == {**ALICE, "state": "absent"}
     assert ssod.state["mappings"]["gateway", "user:alice"]["credentials"] == {"password": CANARY}
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("alice")
@@ -70,14 +70,14 @@ def test_unset_options_are_kept(rig: Rig, ssod: FakeSsod, options: dict[str, t.A
     overwrite a newer one.
     """
     before = dict(ssod.state["mappings"]["gateway", "user:alice"])
-    foretold, done = rig.four_ways("credential_mapping", **ALICE, **options)
+    foretold, done = rig.assert_idempotent("credential_mapping", **ALICE, **options)
     assert foretold["diff"] == done["diff"]
     assert done["changes"] == {"added": [], "changed": [], "removed": [], "mapping": [], **changes}
     assert done["diff"]["after"]["fields"] == fields
     after = ssod.state["mappings"]["gateway", "user:alice"]
     assert {name for name in before if before[name] != after[name]} == {*options, "version"}
     assert next(body for method, _target, body in ssod.calls if method == "PUT")["if_version"] == 1
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("alice")
@@ -90,7 +90,7 @@ def test_module_does_not_read_stored_values(rig: Rig, ssod: FakeSsod) -> None:
 
 @pytest.mark.usefixtures("alice")
 def test_a_mapping_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
-    _foretold, done = rig.four_ways("credential_mapping", **ALICE, state="absent")
+    _foretold, done = rig.assert_idempotent("credential_mapping", **ALICE, state="absent")
     assert done["mapping"] == {**ALICE, "state": "absent"}
     assert done["changes"]["removed"] == ["password"]
     assert ssod.state["mappings"] == {}
@@ -119,14 +119,14 @@ def test_new_mapping_needs_an_external_id(rig: Rig, ssod: FakeSsod) -> None:
     outcome = rig.run("credential_mapping", **ALICE, credentials={"password": CANARY})
     assert outcome["problem"] == "invalid-value"
     assert "needs external_id" in outcome["msg"]
-    assert ssod.written() == []
+    assert ssod.write_requests() == []
 
 
 @pytest.mark.usefixtures("gateway")
 def test_exported_ciphertexts_can_be_imported(rig: Rig, ssod: FakeSsod) -> None:
     """They create the same mapping, so a later run with the plain values changes nothing. Ciphertexts and plain values together are refused."""
     options = {**ALICE, "external_id": "A4711", "ciphertexts": {"password": sealed(CANARY)}}
-    rig.four_ways("credential_mapping", **options)
+    rig.assert_idempotent("credential_mapping", **options)
     assert not rig.run("credential_mapping", **ACCOUNT).changed
     assert rig.run("credential_mapping", **ACCOUNT, ciphertexts={"password": "x"}).failed
 
@@ -144,19 +144,19 @@ def test_an_absent_application_is_an_error_except_in_check_mode(rig: Rig) -> Non
     foretold = rig.run("credential_mapping", check=True, **ACCOUNT)
     assert foretold.changed
     assert foretold["mapping"]["enabled"] is True
-    assert "gateway is absent" in foretold.printed
+    assert "gateway is absent" in foretold.output
     assert rig.run("credential_mapping", **ACCOUNT)["problem"] == "application-not-found"
     assert not rig.run("credential_mapping", **ALICE, state="absent").changed
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("alice")
 def test_value_in_a_daemon_error_is_masked(rig: Rig, ssod: FakeSsod) -> None:
     """Additional protection: longer values are removed from all messages."""
     leak = Problem(422, "invalid-value", f"password cannot be {CANARY}")
-    ssod.instead["PUT /v1/applications/gateway/mappings/user%3Aalice"] = leak
+    ssod.overrides["PUT /v1/applications/gateway/mappings/user%3Aalice"] = leak
     assert "password cannot be ****" in rig.run("credential_mapping", **ACCOUNT)["msg"]
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("alice")
@@ -165,7 +165,7 @@ def test_info_returns_field_names_but_no_values(rig: Rig) -> None:
     for options in (ALICE, {"application": "gateway"}, {"application": "gateway", "external_id": "A4711"}):
         (found,) = rig.run("credential_mapping_info", **options)["mappings"]
         assert {**ALICE, "external_id": "A4711", "fields": ["password"], "state": "present"}.items() <= found.items()
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("alice")

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import datetime
 
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
 def test_a_missing_secret_is_generated_once(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode cannot predict the key id."""
-    foretold, done = rig.four_ways("master_secret")
+    foretold, done = rig.assert_idempotent("master_secret")
     assert foretold["secret"]["state"] == "present"
     assert foretold["secret"]["current_key_id"] is None
     assert done["secret"]["current_key_id"] == ssod.current_key_id()
@@ -22,7 +22,7 @@ def test_a_missing_secret_is_generated_once(rig: Rig, ssod: FakeSsod) -> None:
         "before": {"state": "absent", "current_key_id": None, "next_key_id": None},
         "after": {"state": "present", "current_key_id": ssod.current_key_id(), "next_key_id": None},
     }
-    assert ssod.written() == ["POST /v1/secret/generate"]
+    assert ssod.write_requests() == ["POST /v1/secret/generate"]
 
 
 def test_standby_leaves_an_existing_secret_unchanged(rig: Rig, ssod: FakeSsod) -> None:
@@ -40,17 +40,17 @@ def test_standby_cannot_generate_a_secret(rig: Rig, ssod: FakeSsod) -> None:
     assert outcome["problem"] == "not-master"
     assert outcome["next"] == "mend not-master"
     assert outcome["tracking_id"] == "t-1"
-    assert "Traceback" not in outcome.printed
+    assert "Traceback" not in outcome.output
 
 
 def test_a_next_secret_is_prepared_once(rig: Rig, ssod: FakeSsod) -> None:
     """The current secret does not change yet."""
     current = ssod.generate()
-    foretold, done = rig.four_ways("master_secret", state="prepared")
+    foretold, done = rig.assert_idempotent("master_secret", state="prepared")
     assert foretold["secret"]["next_key_id"] is None
     assert done["secret"]["current_key_id"] == current
     assert done["diff"]["after"] == {"state": "present", "current_key_id": current, "next_key_id": ssod.state["next"]["key_id"]}
-    assert ssod.written() == ["POST /v1/secret/rotation/prepare"]
+    assert ssod.write_requests() == ["POST /v1/secret/rotation/prepare"]
 
 
 def test_secret_younger_than_max_age_is_not_rotated(rig: Rig, ssod: FakeSsod) -> None:
@@ -68,7 +68,7 @@ def test_rotation_makes_the_next_secret_current(rig: Rig, ssod: FakeSsod) -> Non
     ssod.generate()
     ssod.prepare_rotation()
     coming = ssod.state["next"]["key_id"]
-    foretold, done = rig.four_ways("master_secret", state="rotated")
+    foretold, done = rig.assert_idempotent("master_secret", state="rotated")
     assert foretold["secret"]["current_key_id"] == done["secret"]["current_key_id"] == coming
     assert [server["name"] for server in done["rotation"]["servers"]] == ["m1", "m2", "s1"]
     assert done["rotation"]["left"] == 2500
@@ -88,10 +88,10 @@ def test_values_are_renewed_in_batches_until_none_is_left(rig: Rig, ssod: FakeSs
     """The second run finds nothing to do."""
     ssod.generate()
     ssod.state["under_retired"] = 2500
-    foretold, done = rig.four_ways("master_secret", state="renewed")
+    foretold, done = rig.assert_idempotent("master_secret", state="renewed")
     assert foretold["rotation"]["left"] == done["rotation"]["left"] == 0
     assert done["rotation"]["renewed"] == 2500
-    assert ssod.written() == ["POST /v1/secret/rotation/renew"] * 11
+    assert ssod.write_requests() == ["POST /v1/secret/rotation/renew"] * 11
 
 
 def test_renewal_stops_between_batches_at_its_time_limit(rig: Rig, ssod: FakeSsod) -> None:
@@ -132,8 +132,8 @@ def test_missing_socket_is_reported(rig: Rig) -> None:
 
 def test_unauthorized_caller_is_refused(rig: Rig, ssod: FakeSsod) -> None:
     """A forbidden request is an error. It must not look like a missing secret, which would then be generated."""
-    ssod.instead["GET /v1/secret"] = Problem(403, "forbidden", "user nobody is not an SSO administrator")
+    ssod.overrides["GET /v1/secret"] = Problem(403, "forbidden", "user nobody is not an SSO administrator")
     outcome = rig.run("master_secret")
     assert outcome["problem"] == "forbidden"
     assert "user nobody is not an SSO administrator" in outcome["msg"]
-    assert ssod.written() == []
+    assert ssod.write_requests() == []

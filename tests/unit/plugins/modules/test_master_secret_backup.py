@@ -12,8 +12,8 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem, Undescribed
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-passphrase-81c2"
 RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
@@ -33,14 +33,14 @@ def options(ssod: FakeSsod, tmp_path: pathlib.Path) -> dict[str, t.Any]:
 
 def test_a_backup_is_made_verified_and_recorded_once(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The recorded backup is the file on disk."""
-    foretold, done = rig.four_ways("master_secret_backup", **options, place="m1:/backup")
+    foretold, done = rig.assert_idempotent("master_secret_backup", **options, place="m1:/backup")
     assert foretold["backup"]["reasons"][0] == "there is no file"
     assert foretold["backup"]["sha256"] is None
     assert ssod.state["backup"]["sha256"] == done["backup"]["sha256"]
     assert ssod.state["backup"]["place"] == "m1:/backup"
     assert done["backup"]["current_key_id"] == ssod.current_key_id()
     assert done["diff"]["before"]["sha256"] is None
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 def test_backup_is_verified_before_it_replaces_the_old_file(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
@@ -75,22 +75,22 @@ def test_passphrase_option_appears_in_no_output(rig: Rig, ssod: FakeSsod, option
     """This includes the invocation, the diff, and an error that contains the passphrase."""
     del options["passphrase_file"]
     assert rig.run("master_secret_backup", **options, passphrase=CANARY).changed
-    ssod.instead["GET /v1/secret"] = Undescribed(Problem(500, "internal", f"the daemon leaks {CANARY}"), "an ssod with a defect")
+    ssod.overrides["GET /v1/secret"] = Undescribed(Problem(500, "internal", f"the daemon leaks {CANARY}"), "an ssod with a defect")
     assert rig.run("master_secret_backup", **options, passphrase=CANARY).failed
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 def test_passphrase_from_a_file_appears_in_no_output(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The passphrase from a file on the managed host is also masked, in case a daemon repeats it."""
-    ssod.instead["POST /v1/secret/backup"] = Undescribed(Problem(500, "internal", f"the daemon leaks {CANARY}"), "an ssod with a defect")
+    ssod.overrides["POST /v1/secret/backup"] = Undescribed(Problem(500, "internal", f"the daemon leaks {CANARY}"), "an ssod with a defect")
     assert rig.run("master_secret_backup", **options).failed
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 def test_backup_for_recipients_is_verified_without_an_identity(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The ssod process that made the backup can verify it."""
     del options["passphrase_file"]
-    _foretold, done = rig.four_ways("master_secret_backup", **options, recipients=[RECIPIENT])
+    _foretold, done = rig.assert_idempotent("master_secret_backup", **options, recipients=[RECIPIENT])
     assert done["backup"]["protection"] == "recipients"
     assert ssod.state["backup"]["protection"] == "recipients"
 
@@ -124,7 +124,7 @@ def test_changed_passphrase_causes_a_new_backup(rig: Rig, ssod: FakeSsod, option
 def test_daemon_error_during_verification_causes_no_new_backup(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """If the daemon cannot verify the backup, the passphrase may still be right. The error is reported, and the backup stays."""
     sha256 = rig.run("master_secret_backup", **options)["backup"]["sha256"]
-    ssod.instead["POST /v1/secret/backup/verify"] = Problem(503, "database-unavailable")
+    ssod.overrides["POST /v1/secret/backup/verify"] = Problem(503, "database-unavailable")
     assert rig.run("master_secret_backup", **options)["problem"] == "database-unavailable"
     assert ssod.state["backup"]["sha256"] == sha256
 
@@ -180,7 +180,7 @@ def test_failed_backup_keeps_the_old_one(rig: Rig, ssod: FakeSsod, options: dict
     old = pathlib.Path(options["path"]).read_bytes()
     recorded = ssod.state["backup"]
     ssod.generate()
-    ssod.instead["POST /v1/secret/backup/verify"] = Problem(422, "backup-damaged")
+    ssod.overrides["POST /v1/secret/backup/verify"] = Problem(422, "backup-damaged")
     outcome = rig.run("master_secret_backup", **options)
     assert outcome["problem"] == "backup-damaged"
     assert pathlib.Path(options["path"]).read_bytes() == old
@@ -192,7 +192,7 @@ def test_backup_with_a_wrong_checksum_is_refused(rig: Rig, ssod: FakeSsod, optio
     """The file on disk is compared with the checksum from the daemon."""
     made = ssod.make_backup({"passphrase": CANARY, "reminder": "in the safe"})
     made["about"]["sha256"] = "0" * 64
-    ssod.instead["POST /v1/secret/backup"] = made
+    ssod.overrides["POST /v1/secret/backup"] = made
     outcome = rig.run("master_secret_backup", **options)
     assert outcome["problem"] == "backup-damaged"
     assert "nothing has been recorded" in outcome["next"]
@@ -218,7 +218,7 @@ def test_a_passphrase_file_that_others_can_read_is_refused(rig: Rig, ssod: FakeS
     outcome = rig.run("master_secret_backup", **options)
     assert outcome["next"] == f"chmod 0600 {options['passphrase_file']}"
     assert not os.path.exists(options["path"])
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 def test_exactly_one_protection_is_required(rig: Rig, options: dict[str, t.Any]) -> None:
@@ -232,4 +232,4 @@ def test_check_mode_works_before_there_is_a_secret(rig: Rig, ssod: FakeSsod, tmp
     """On a new host, an earlier task would generate the secret."""
     outcome = rig.run("master_secret_backup", check=True, path=str(tmp_path / "s.age"), passphrase=CANARY)
     assert outcome.changed
-    assert ssod.written() == []
+    assert ssod.write_requests() == []

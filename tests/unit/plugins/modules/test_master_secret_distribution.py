@@ -9,17 +9,17 @@ servers that do not, with the reasons.
 from __future__ import annotations
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
 def test_server_with_an_old_key_gets_the_current_one(rig: Rig, ssod: FakeSsod) -> None:
     """The result shows the key that each server holds, and the diff shows key ids."""
     old = ssod.generate()
-    ssod.spread()
+    ssod.give_current_key()
     new = ssod.generate()
-    ssod.spread("m1", "m2")
-    foretold, done = rig.four_ways("master_secret_distribution")
+    ssod.give_current_key("m1", "m2")
+    foretold, done = rig.assert_idempotent("master_secret_distribution")
     assert foretold["diff"]["before"] == done["diff"]["before"] == {"m1": new, "m2": new, "s1": old}
     assert foretold["diff"]["after"] == done["diff"]["after"] == {"m1": new, "m2": new, "s1": new}
     assert done["distribution"]["key_id"] == new
@@ -35,7 +35,7 @@ def test_check_mode_only_reads(rig: Rig, ssod: FakeSsod) -> None:
 def test_only_named_servers_are_asked(rig: Rig, ssod: FakeSsod) -> None:
     """The names and the time limit are passed to the daemon."""
     ssod.generate()
-    ssod.spread("m2")
+    ssod.give_current_key("m2")
     assert not rig.run("master_secret_distribution", servers=["m2"], timeout=3).changed
     assert ssod.calls[-1][2] == {"servers": ["m2"], "timeout": 3}
 
@@ -45,12 +45,12 @@ def test_error_names_every_server_without_the_current_secret(rig: Rig, ssod: Fak
     current = ssod.generate()
     other = ssod.new_key_id()
     servers = [
-        ssod.noticed("m1"),
-        {**ssod.noticed("m2"), "reachable": False, "key_id": None, "held_key_ids": [], "detail": "no answer within 10 s"},
-        {**ssod.noticed("s1"), "key_id": other, "held_key_ids": [other]},
-        {**ssod.noticed("s2"), "key_id": None, "held_key_ids": []},
+        ssod.notification_result("m1"),
+        {**ssod.notification_result("m2"), "reachable": False, "key_id": None, "held_key_ids": [], "detail": "no answer within 10 s"},
+        {**ssod.notification_result("s1"), "key_id": other, "held_key_ids": [other]},
+        {**ssod.notification_result("s2"), "key_id": None, "held_key_ids": []},
     ]
-    ssod.instead["POST /v1/secret/distribute"] = {"key_id": current, "next_key_id": None, "servers": servers}
+    ssod.overrides["POST /v1/secret/distribute"] = {"key_id": current, "next_key_id": None, "servers": servers}
     outcome = rig.run("master_secret_distribution")
     assert outcome.failed
     assert outcome["conditions"] == [
@@ -68,13 +68,13 @@ def test_server_without_the_next_secret_is_an_error(rig: Rig, ssod: FakeSsod) ->
     coming = ssod.prepare_rotation()["next_key_id"]
     answer = ssod.distribute({"servers": ["m2", "s1"]})
     answer["servers"][1]["held_key_ids"] = [current]
-    ssod.instead["POST /v1/secret/distribute"] = answer
+    ssod.overrides["POST /v1/secret/distribute"] = answer
     assert rig.run("master_secret_distribution")["conditions"] == [f"s1 does not hold the next secret {coming}"]
 
 
 def test_server_missing_from_the_answer_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """A missing answer does not prove that a server holds the secret."""
-    ssod.instead["POST /v1/secret/distribute"] = {"key_id": ssod.generate(), "next_key_id": None, "servers": []}
+    ssod.overrides["POST /v1/secret/distribute"] = {"key_id": ssod.generate(), "next_key_id": None, "servers": []}
     assert rig.run("master_secret_distribution", servers=["s1"])["conditions"] == ["s1 was not asked"]
 
 
@@ -85,13 +85,13 @@ def test_unknown_server_names_are_refused(rig: Rig, ssod: FakeSsod, check: bool)
     outcome = rig.run("master_secret_distribution", check=check, servers=["s9", "m1", "s8"])
     assert outcome["problem"] == "server-not-found"
     assert outcome["conditions"] == ["s8 is not enrolled", "s9 is not enrolled"]
-    assert ssod.written() == []
+    assert ssod.write_requests() == []
 
 
 def test_unreachable_database_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """An unknown list of servers must not look like a list of servers that all hold the secret."""
     database = {"reachable": False, "kind": "postgresql", "detail": "db1 refuses the connection"}
-    ssod.instead["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
+    ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
     outcome = rig.run("master_secret_distribution")
     assert outcome["problem"] == "database-unavailable"
     assert "db1 refuses the connection" in outcome["msg"]
@@ -100,7 +100,7 @@ def test_unreachable_database_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
 def test_daemon_errors_are_reported(rig: Rig, ssod: FakeSsod) -> None:
     """In this example, the server is not the master."""
     ssod.generate()
-    ssod.instead["POST /v1/secret/distribute"] = Problem(409, "not-master")
+    ssod.overrides["POST /v1/secret/distribute"] = Problem(409, "not-master")
     assert rig.run("master_secret_distribution")["problem"] == "not-master"
 
 
@@ -110,4 +110,4 @@ def test_missing_secret_is_an_error(rig: Rig, ssod: FakeSsod, check: bool) -> No
     outcome = rig.run("master_secret_distribution", check=check)
     assert outcome.failed
     assert outcome["problem"] == "no-secret"
-    assert ssod.written() == []
+    assert ssod.write_requests() == []

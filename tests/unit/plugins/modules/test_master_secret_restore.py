@@ -11,8 +11,8 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem, Undescribed
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-passphrase-52d0"
 IDENTITY = "AGE-SECRET-KEY-1CANARY00000000000000000000000000000000000000000000000000"
@@ -30,16 +30,16 @@ def options(ssod: FakeSsod, tmp_path: pathlib.Path) -> dict[str, t.Any]:
 
 def test_a_secret_is_restored_once(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """Check mode uses the daemon's dry run."""
-    foretold, done = rig.four_ways("master_secret_restore", **options)
+    foretold, done = rig.assert_idempotent("master_secret_restore", **options)
     assert foretold["restored"] == done["restored"]
     assert ssod.state["held"] == done["restored"]["key_ids"] == [ssod.current_key_id()]
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 def test_a_refusal_lists_every_condition(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """An operator can then solve all problems at once."""
     conditions = ["m1 may not become master", "the canary of key 01ab does not open"]
-    ssod.instead["POST /v1/secret/restore"] = Problem(409, "restore-refused", "the backup cannot be restored here", conditions)
+    ssod.overrides["POST /v1/secret/restore"] = Problem(409, "restore-refused", "the backup cannot be restored here", conditions)
     for check in (True, False):
         outcome = rig.run("master_secret_restore", check=check, **options)
         assert outcome["problem"] == "restore-refused"
@@ -60,7 +60,7 @@ def test_shares_are_sent_but_never_printed(rig: Rig, ssod: FakeSsod, tmp_path: p
     rig.run("master_secret_restore", path=str(backup), share_files=[str(file) for file in files])
     sent = [body["shares"] for _method, target, body in ssod.calls if target == "/v1/secret/restore"]
     assert sent == [[CANARY + "alice", CANARY + "bob"]]
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
     files[1].chmod(0o640)
     refused = rig.run("master_secret_restore", path=str(backup), share_files=[str(file) for file in files])
     assert refused["problem"] == "credential-unusable"
@@ -70,7 +70,7 @@ def test_wrong_passphrase_is_reported_but_not_printed(rig: Rig, options: dict[st
     """The error names the problem. The passphrase is in no output."""
     outcome = rig.run("master_secret_restore", **{**options, "passphrase": "canary-wrong-passphrase"})
     assert outcome["problem"] == "wrong-passphrase"
-    assert "canary-wrong" not in rig.printed
+    assert "canary-wrong" not in rig.output
 
 
 @pytest.mark.parametrize("ending", ["\r\n", "\n\n", "\nsecond line\n"])
@@ -84,7 +84,7 @@ def test_old_backup_opens_with_its_original_passphrase_file(
     file.touch(0o600)
     file.write_bytes((CANARY + ending).encode())
     assert rig.run("master_secret_restore", path=options["path"], passphrase_file=str(file)).changed
-    assert CANARY not in rig.printed
+    assert CANARY not in rig.output
 
 
 def test_missing_backup_file_error_says_where_to_look(rig: Rig, options: dict[str, t.Any]) -> None:
@@ -104,9 +104,9 @@ def test_an_identity_is_read_from_a_private_file(rig: Rig, ssod: FakeSsod, tmp_p
     outcome = rig.run("master_secret_restore", path=options["path"], identity_file=str(identity))
     assert outcome.changed
     assert ssod.calls[-1][2]["identity"] == IDENTITY
-    ssod.instead["POST /v1/secret/restore"] = Undescribed(Problem(500, "internal", f"the daemon leaks {IDENTITY}"), "an ssod with a defect")
+    ssod.overrides["POST /v1/secret/restore"] = Undescribed(Problem(500, "internal", f"the daemon leaks {IDENTITY}"), "an ssod with a defect")
     assert rig.run("master_secret_restore", path=options["path"], identity_file=str(identity)).failed
-    assert IDENTITY not in rig.printed
+    assert IDENTITY not in rig.output
 
 
 @pytest.mark.parametrize(("content", "why"), [(f"{IDENTITY}\n{IDENTITY}2\n", "holds 2 identities"), ("# created: 2026\n", "is empty")])
@@ -116,7 +116,7 @@ def test_identity_file_must_have_one_identity(rig: Rig, tmp_path: pathlib.Path, 
     identity.write_text(content)
     identity.chmod(0o600)
     assert why in rig.run("master_secret_restore", path=options["path"], identity_file=str(identity))["msg"]
-    assert IDENTITY not in rig.printed
+    assert IDENTITY not in rig.output
 
 
 def test_an_empty_passphrase_is_refused(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:

@@ -7,15 +7,15 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
 def test_a_standby_is_promoted_once(rig: Rig, ssod: FakeSsod) -> None:
     """The expected epoch applies only to the promotion, and not to later runs."""
     ssod.mastership = "passive"
     ssod.state["master"] = "m9"
-    foretold, done = rig.four_ways("master_server", state="active", expected_epoch=3)
+    foretold, done = rig.assert_idempotent("master_server", state="active", expected_epoch=3)
     assert (
         foretold["diff"]
         == done["diff"]
@@ -28,13 +28,13 @@ def test_a_standby_is_promoted_once(rig: Rig, ssod: FakeSsod) -> None:
 
 
 def test_repair_by_the_active_master_is_a_change_without_a_new_epoch(rig: Rig, ssod: FakeSsod) -> None:
-    ssod.instead["POST /v1/master/activate"] = {"changed": True, "master": "m1", "epoch": 3, "servers": []}
+    ssod.overrides["POST /v1/master/activate"] = {"changed": True, "master": "m1", "epoch": 3, "servers": []}
     foretold = rig.run("master_server", check=True, state="active")
     assert (foretold["changed"], foretold["master"]["epoch"]) == (True, 3)
 
 
 def test_a_master_steps_down_once(rig: Rig, ssod: FakeSsod) -> None:
-    foretold, done = rig.four_ways("master_server", state="inactive")
+    foretold, done = rig.assert_idempotent("master_server", state="inactive")
     assert foretold["diff"] == done["diff"]
     assert done["diff"]["after"] == {"state": "inactive", "master": None, "epoch": 4}
 
@@ -71,7 +71,7 @@ def test_a_refusal_lists_every_condition(rig: Rig, ssod: FakeSsod, check: bool) 
     """Check mode fails with the same conditions as the promotion."""
     ssod.mastership = "passive"
     conditions = ["m1 holds no keyring", "m1 may not become master", "the database is at epoch 7"]
-    ssod.instead["POST /v1/master/activate"] = Problem(409, "activation-refused", "m1 cannot become the master", conditions)
+    ssod.overrides["POST /v1/master/activate"] = Problem(409, "activation-refused", "m1 cannot become the master", conditions)
     outcome = rig.run("master_server", check=check, state="active")
     assert outcome.failed
     assert outcome["problem"] == "activation-refused"

@@ -12,7 +12,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.modules import original_import as module
-from ansible_collections.holdfast.sso.tests.unit.rig import Outcome
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Outcome
 
 DONE = {"changes": 2, "equal": 1, "plan": ["Quay: new, group, disabled"], "tables": ["/t/Quay.csv"]}
 

@@ -7,13 +7,13 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
 def test_a_server_is_enrolled_once(rig: Rig, ssod: FakeSsod) -> None:
     """A new server is not a standby by default."""
-    foretold, done = rig.four_ways("server", name="s2", address="10.0.0.9:7443")
+    foretold, done = rig.assert_idempotent("server", name="s2", address="10.0.0.9:7443")
     assert foretold["server"] == done["server"]
     assert done["server"] == {"name": "s2", "state": "enrolled", "address": "10.0.0.9:7443", "may_become_master": False}
     assert ssod.calls[-1][1] == "/v1/servers"
@@ -21,7 +21,7 @@ def test_a_server_is_enrolled_once(rig: Rig, ssod: FakeSsod) -> None:
 
 def test_a_server_is_removed_once(rig: Rig, ssod: FakeSsod) -> None:
     """A removal needs no address, and revokes the server's certificate."""
-    _foretold, done = rig.four_ways("server", name="s1", state="removed")
+    _foretold, done = rig.assert_idempotent("server", name="s1", state="removed")
     (revoked,) = done["server"].pop("revoked")
     assert done["server"] == {"name": "s1", "state": "removed"}
     assert revoked["name"] == "s1"
@@ -31,7 +31,7 @@ def test_a_server_is_removed_once(rig: Rig, ssod: FakeSsod) -> None:
 
 @pytest.mark.parametrize("changes", [{"address": "10.0.0.2:7443"}, {"may_become_master": False}])
 def test_changed_address_or_standby_role_updates_the_server(rig: Rig, changes: dict) -> None:
-    rig.four_ways("server", **{"name": "m2", "address": "m2.example.com:7443", "may_become_master": True, **changes})
+    rig.assert_idempotent("server", **{"name": "m2", "address": "m2.example.com:7443", "may_become_master": True, **changes})
 
 
 def test_server_keeps_its_standby_role_by_default(rig: Rig) -> None:
@@ -52,10 +52,10 @@ def test_the_master_is_not_removed(rig: Rig, ssod: FakeSsod, check: bool) -> Non
 
 def test_unreachable_database_is_not_an_empty_server_list(rig: Rig, ssod: FakeSsod) -> None:
     """If the list of servers cannot be read, no server is enrolled, and none counts as removed."""
-    ssod.instead["GET /v1/servers"] = Problem(503, "database-unavailable")
+    ssod.overrides["GET /v1/servers"] = Problem(503, "database-unavailable")
     for options in ({"state": "removed"}, {"address": "a:1"}):
         assert rig.run("server", name="s1", **options)["problem"] == "database-unavailable"
-    assert ssod.written() == []
+    assert ssod.write_requests() == []
 
 
 def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:
@@ -72,14 +72,14 @@ def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:
 def test_info_returns_the_server_status_unchanged(rig: Rig, ssod: FakeSsod) -> None:
     """So a play can check what manages the mastership, and why a member is unfit to be the master."""
     member = {**ssod.this_server(), "managed_by": "cluster", "mandate": False, "unfit": ["its certificate expired"]}
-    ssod.instead["GET /v1/status"] = {**ssod.get_status(), "server": member}
+    ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "server": member}
     assert rig.run("server_info")["server"] == member
 
 
 def test_info_returns_none_if_the_servers_are_unknown(rig: Rig, ssod: FakeSsod) -> None:
     """The last known servers are not returned as the current ones."""
     database = {"reachable": False, "kind": "postgresql", "detail": "away"}
-    ssod.instead["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
+    ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
     found = rig.run("server_info")
     assert found["servers"] is None
     assert found["environment"] is None
@@ -88,14 +88,14 @@ def test_info_returns_none_if_the_servers_are_unknown(rig: Rig, ssod: FakeSsod) 
 def test_server_that_does_not_answer_cannot_become_the_master(rig: Rig, ssod: FakeSsod) -> None:
     """The database still has its last report. Otherwise a playbook would choose a standby that was lost together with the master."""
     state = {"state": "attached", "mastership": "passive", "epoch": 3, "key_id": ssod.generate(), "version": "0.1.0", "proved": None}
-    ssod.instead["POST /v1/look"] = {
+    ssod.overrides["POST /v1/look"] = {
         "servers": [
             {"name": "m2", "answers": False, "problem": "no route to host", "sentence": "", **dict.fromkeys(state)},
             {"name": "m3", "answers": True, "problem": "", "sentence": "attached", **state},
         ]
     }
     candidates = [{"name": name, "fit": True, "after": 10.0, "reasons": []} for name in ("m2", "m3")]
-    ssod.instead["GET /v1/master/candidates"] = {"master": "m1", "epoch": 3, "prevented": [], "candidates": candidates}
+    ssod.overrides["GET /v1/master/candidates"] = {"master": "m1", "epoch": 3, "prevented": [], "candidates": candidates}
     lost, fit = rig.run("server_info", everywhere=True)["everywhere"]["candidates"]
     assert lost == {"name": "m2", "fit": False, "after": None, "reasons": ["it does not answer: no route to host"]}
     assert fit["fit"]

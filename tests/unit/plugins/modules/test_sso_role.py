@@ -7,14 +7,14 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod, Problem
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 
 @pytest.mark.parametrize("members", [["user:eve", "group:audit"], ["user:eve"], []])
 def test_given_members_replace_the_whole_list(rig: Rig, members: list[str]) -> None:
     """An empty list removes all members."""
-    foretold, done = rig.four_ways("sso_role", role="sso_auditor", members=members)
+    foretold, done = rig.assert_idempotent("sso_role", role="sso_auditor", members=members)
     assert foretold["role"] == done["role"] == {"role": "sso_auditor", "members": sorted(members), "configured": []}
     assert done["diff"]["before"]["members"] == ["group:audit"]
 
@@ -34,7 +34,7 @@ def test_reordered_members_are_not_a_change(rig: Rig) -> None:
 @pytest.mark.parametrize("check", [False, True])
 def test_change_that_locks_out_the_caller_is_refused(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     """Check mode fails too, because the daemon sees which user sends the request."""
-    ssod.instead["PUT /v1/roles/sso_administrator"] = Problem(409, "would-lock-out")
+    ssod.overrides["PUT /v1/roles/sso_administrator"] = Problem(409, "would-lock-out")
     outcome = rig.run("sso_role", check=check, role="sso_administrator", members=["user:a"])
     assert outcome["problem"] == "would-lock-out"
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.tests.unit.fake_ssod import FakeSsod
-from ansible_collections.holdfast.sso.tests.unit.rig import Rig
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod
+from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 NAMED: dict[str, t.Any] = {"application": "payroll", "unit": "sftp@.service", "credential": "password"}
 GRANT: dict[str, t.Any] = {**NAMED, "config": "gateway", "field": "password"}
@@ -26,7 +26,7 @@ def payroll(ssod: FakeSsod) -> None:
 def test_grant_is_created_changed_and_removed_once(rig: Rig, ssod: FakeSsod) -> None:
     for options, state in ((GRANT, "present"), ({**GRANT, "config": "other"}, "present"), ({**NAMED, "state": "absent"}, "absent")):
         ssod.calls.clear()
-        foretold, done = rig.four_ways("unit_credential", **options)
+        foretold, done = rig.assert_idempotent("unit_credential", **options)
         assert foretold["unit_credential"] == done["unit_credential"] == {**options, "state": state}
     assert ssod.state["unit_credentials"] == {}
 
@@ -42,7 +42,7 @@ def test_an_absent_application_is_an_error_except_in_check_mode(rig: Rig) -> Non
     """In check mode, an earlier task may have only predicted the application. So the module only warns."""
     foretold = rig.run("unit_credential", check=True, **GRANT)
     assert foretold.changed
-    assert "payroll is absent" in foretold.printed
+    assert "payroll is absent" in foretold.output
     assert rig.run("unit_credential", **GRANT)["problem"] == "application-not-found"
     assert not rig.run("unit_credential", **NAMED, state="absent").changed
 

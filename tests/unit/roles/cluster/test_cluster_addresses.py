@@ -14,7 +14,7 @@ import typing as t
 
 import pytest
 
-VARIABLES = pathlib.Path(__file__).resolve().parents[3] / "roles/cluster/vars/main.yml"
+VARIABLES = pathlib.Path(__file__).resolve().parents[4] / "roles/cluster/vars/main.yml"
 
 
 @pytest.mark.slow

@@ -16,7 +16,7 @@ from ansible.plugins.filter.core import FilterModule
 from ansible.plugins.test import core as jinja_tests
 from ansible_collections.holdfast.sso.plugins.filter.as_dict import as_dict
 
-CLUSTER = pathlib.Path(__file__).parents[3] / "roles/cluster"
+CLUSTER = pathlib.Path(__file__).parents[4] / "roles/cluster"
 CANARY = "canary-31fe"
 # From fence_redfish of Debian 12.
 WARNING = f"2026-01-02 03:04:05,678 WARNING: Parse error: Ignoring unknown option 'pasword={CANARY}'\n\n"

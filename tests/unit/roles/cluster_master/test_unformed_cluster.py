@@ -13,7 +13,7 @@ import sys
 
 import pytest
 
-VARIABLES = pathlib.Path(__file__).resolve().parents[3] / "roles/cluster_master/vars/main.yml"
+VARIABLES = pathlib.Path(__file__).resolve().parents[4] / "roles/cluster_master/vars/main.yml"
 
 
 @pytest.mark.slow

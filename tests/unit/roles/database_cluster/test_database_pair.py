@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-TOOL = Path(__file__).parents[3] / "roles/database_cluster/files/sso-database-pair"
+TOOL = Path(__file__).parents[4] / "roles/database_cluster/files/sso-database-pair"
 
 
 def load() -> ModuleType:

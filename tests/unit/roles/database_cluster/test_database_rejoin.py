@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-TOOL = Path(__file__).parents[3] / "roles/database_cluster/files/sso-database-rejoin"
+TOOL = Path(__file__).parents[4] / "roles/database_cluster/files/sso-database-rejoin"
 LEFT = 0x5000000  # the end of timeline 1
 
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-ROLES = Path(__file__).parents[3] / "roles"
+ROLES = Path(__file__).parents[4] / "roles"
 TOOL = ROLES / "database_cluster/files/sso-database-settings"
 # Fakes of PostgreSQL's programs. They print German text on a host with a German locale.
 CONTROLDATA = """#!/bin/sh

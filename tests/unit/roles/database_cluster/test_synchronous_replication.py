@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from jinja2 import ChainableUndefined, Environment
 
-TEMPLATE = Path(__file__).parents[3] / "roles" / "database_cluster" / "templates" / "holdfast-cluster.conf.j2"
+TEMPLATE = Path(__file__).parents[4] / "roles" / "database_cluster" / "templates" / "holdfast-cluster.conf.j2"
 
 
 @pytest.mark.parametrize("members", [2, 3, 4, 5, 7])

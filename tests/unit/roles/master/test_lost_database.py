@@ -14,7 +14,7 @@ import sys
 import pytest
 import yaml
 
-ROLE = pathlib.Path(__file__).resolve().parents[3] / "roles/master"
+ROLE = pathlib.Path(__file__).resolve().parents[4] / "roles/master"
 
 
 @pytest.mark.slow

@@ -16,7 +16,7 @@ import time
 import pytest
 import yaml
 
-ROLE = pathlib.Path(__file__).resolve().parents[3] / "roles/master"
+ROLE = pathlib.Path(__file__).resolve().parents[4] / "roles/master"
 
 
 @pytest.mark.slow

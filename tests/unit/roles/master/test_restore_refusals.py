@@ -15,7 +15,7 @@ import typing as t
 import pytest
 import yaml
 
-ROLE = pathlib.Path(__file__).resolve().parents[3] / "roles/master"
+ROLE = pathlib.Path(__file__).resolve().parents[4] / "roles/master"
 NO_DATABASE = {"server": {"name": "m1"}, "environment": None, "database": {"reachable": False, "detail": "connection refused"}}
 NO_BACKUP = {"server": {"name": "m1"}, "environment": {"current_key_id": "k1"}, "database": {"reachable": True}}
 LOST = "m1 cannot reach the SSO database, which decides whether a backup fits (connection refused)"

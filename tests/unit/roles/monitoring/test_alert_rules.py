@@ -53,7 +53,7 @@ SERIES = {
     "SsoSecretOld": {'ssod_secret_created_timestamp_seconds{environment="%s",server="m1"}': ("0", "-40000000")},
 }
 
-PROJECT = Path(__file__).parents[3]
+PROJECT = Path(__file__).parents[4]
 TEMPLATE = PROJECT / "roles/monitoring/templates/rules.yml.j2"
 STORY = PROJECT / "tests/monitoring/rules_test.yml"
 

@@ -15,7 +15,7 @@ import typing as t
 import pytest
 import yaml
 
-ROLE = pathlib.Path(__file__).resolve().parents[3] / "roles/monitoring"
+ROLE = pathlib.Path(__file__).resolve().parents[4] / "roles/monitoring"
 SECRET = "https://hooks.example.com/canary"
 NAMES = ("Configure Alertmanager", "Refuse a receiver that Alertmanager does not accept")
 

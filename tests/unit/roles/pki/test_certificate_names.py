@@ -14,7 +14,7 @@ import typing as t
 
 import pytest
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+ROOT = pathlib.Path(__file__).resolve().parents[4]
 SERVER = {"sso_certificate_directory": "/etc/ssod/tls", "sso_certificate_takes_crl": False}
 POSTGRESQL = {"sso_certificate_directory": "/etc/postgresql/tls", "sso_certificate_takes_crl": True}
 HOSTS: dict[str, dict[str, t.Any]] = {

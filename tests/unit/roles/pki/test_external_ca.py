@@ -14,7 +14,7 @@ import sys
 import pytest
 import yaml
 
-ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
+ROLES = pathlib.Path(__file__).resolve().parents[4] / "roles"
 NAME = "Refuse the next step of the CA"
 
 

@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 pytestmark = pytest.mark.slow
-PROJECT = pathlib.Path(__file__).parents[3]
+PROJECT = pathlib.Path(__file__).parents[4]
 DEFAULT = "home/.config/holdfast/prod"
 MOVED = ("-e", "sso_control_dir=shared")
 

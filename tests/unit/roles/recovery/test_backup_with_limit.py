@@ -12,7 +12,7 @@ import sys
 
 import pytest
 
-PLAYBOOK = pathlib.Path(__file__).resolve().parents[3] / "playbooks/backup_environment.yml"
+PLAYBOOK = pathlib.Path(__file__).resolve().parents[4] / "playbooks/backup_environment.yml"
 
 
 @pytest.mark.parametrize("host", ["m1", "db1"])

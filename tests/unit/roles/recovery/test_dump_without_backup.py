@@ -13,7 +13,7 @@ import sys
 
 import yaml
 
-PLAYBOOK = pathlib.Path(__file__).resolve().parents[3] / "playbooks/backup_environment.yml"
+PLAYBOOK = pathlib.Path(__file__).resolve().parents[4] / "playbooks/backup_environment.yml"
 
 
 def test_a_dump_without_a_backup_is_removed(tmp_path: pathlib.Path) -> None:

@@ -13,7 +13,7 @@ import sys
 
 import pytest
 
-ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
+ROLES = pathlib.Path(__file__).resolve().parents[4] / "roles"
 UTF8 = "CREATE DATABASE sso_recovery OWNER ssod TEMPLATE template0 ENCODING 'UTF8'"
 
 

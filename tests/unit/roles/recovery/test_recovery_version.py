@@ -19,7 +19,7 @@ from importlib.machinery import SourceFileLoader
 
 import pytest
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+ROOT = pathlib.Path(__file__).resolve().parents[4]
 # The first bytes of a dump from pg_dump --format=custom, for both versions and an empty database named sso.
 FROM_17 = bytes.fromhex(
     "5047444d5001100004080101001a000000003800000000100000000017000000000b000000007e0000000000000000000300000073736f000500000031372e31"

@@ -14,7 +14,7 @@ import subprocess
 import jinja2
 import pytest
 
-TEMPLATES = pathlib.Path(__file__).parents[3] / "roles/server/templates"
+TEMPLATES = pathlib.Path(__file__).parents[4] / "roles/server/templates"
 OLDER, NEWER = "0.2.0+ffffffffffff-py3.13", "0.2.0+000000000000-py3.13"
 
 

@@ -12,7 +12,7 @@ import jinja2
 import pytest
 import yaml
 
-TASKS = pathlib.Path(__file__).resolve().parents[3] / "roles/server/tasks/import_original.yml"
+TASKS = pathlib.Path(__file__).resolve().parents[4] / "roles/server/tasks/import_original.yml"
 NEW = "accounts.yml: 2 new accounts, 2 in all\nnext: write into it who each of them is here"
 
 
