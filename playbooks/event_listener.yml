@@ -1,6 +1,6 @@
 ---
 # ansible-playbook holdfast.sso.event_listener -i INVENTORY
-# Prepares the control node to react to a lost master (docs/events.md). The control node is the host in the group sso_event_listener.
+# Prepares the control node to react to a lost master (docs/operations/event-driven-promotion.md). The control node is the host in the group sso_event_listener.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:

@@ -1,6 +1,6 @@
 ---
 # ansible-playbook holdfast.sso.issue_certificate -i INVENTORY -e sso_program=NAME [-e sso_program_request=FILE]
-# Issues a certificate for a program on another host, or renews it (docs/program-certificates.md). NAME is a DNS name, such as
+# Issues a certificate for a program on another host, or renews it (docs/operations/certificates.md). NAME is a DNS name, such as
 # billing.example.com. The playbook runs only on this control node, and connects to no host.
 - name: Issue a certificate for a program
   hosts: sso_servers

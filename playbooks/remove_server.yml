@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.remove_server -i INVENTORY -e sso_removed_server=HOST -e sso_rotate=yes|no [-e sso_server_is_gone=true]
 # Removes HOST from the environment. All other servers refuse its certificate at once. If HOST can be reached, its secrets are wiped. No
-# other server is restarted. docs/servers.md says how to undo the removal.
+# other server is restarted. docs/operations/servers.md says how to undo the removal.
 - name: Refuse a control node without the environment's files
   ansible.builtin.import_playbook: control_node.yml
   vars:

@@ -10,4 +10,4 @@ bugfixes:
   - ssoctl mapping load - accept CSV cells as long as a value, keep the end of a quoted cell, and accept every character that JSON allows.
   - ssoctl import, ssoctl mapping load - refuse YAML that would lose a ``!`` or an unusual line break.
   - ssoctl import - refuse a file that begins with ``*`` without a traceback.
-  - docs/api.md - names have at most 128 characters, not 256.
+  - docs/reference/api.md - names have at most 128 characters, not 256.

@@ -10,5 +10,5 @@ all:
     sso_quorum_device: {}
     # With sso_topology: cluster, name the PostgreSQL host. With sso_topology: database_cluster, name the hosts of sso_cluster.
     sso_database: {}
-    # Optional: one host for Prometheus and Alertmanager (docs/monitoring.md).
+    # Optional: one host for Prometheus and Alertmanager (docs/operations/monitoring.md).
     sso_monitoring: {}

@@ -3,5 +3,5 @@
 all:
   children:
     sso_servers: {}
-    # Optional: one host for Prometheus and Alertmanager (docs/monitoring.md).
+    # Optional: one host for Prometheus and Alertmanager (docs/operations/monitoring.md).
     sso_monitoring: {}

@@ -1,6 +1,6 @@
 ---
 # Everything on one host: master, SSO server and an SQLite database. Replace the name and the address.
-# You can add a database host and more servers later: docs/topologies.md, "From one server to several".
+# You can add a database host and more servers later: docs/operations/topologies.md, "From one server to several".
 all:
   children:
     sso_servers:

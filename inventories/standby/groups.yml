@@ -9,7 +9,7 @@ all:
         sso_standbys: {}
     # The PostgreSQL host. If others run the database, leave this group empty, and set sso_database_engine and sso_database_url.
     sso_database: {}
-    # Optional: one host for Prometheus and Alertmanager (docs/monitoring.md).
+    # Optional: one host for Prometheus and Alertmanager (docs/operations/monitoring.md).
     sso_monitoring: {}
-    # Optional: the control node, if it should react to a lost master (docs/events.md).
+    # Optional: the control node, if it should react to a lost master (docs/operations/event-driven-promotion.md).
     sso_event_listener: {}

@@ -50,7 +50,7 @@ class ActionModule(LocalAction):
         if missing:
             raise ControlFileError(
                 f"this control node does not have the environment's CA (missing: {', '.join(missing)}). Bring the folder from the control node that made"
-                " the environment, or set sso_control_dir to the folder that your team shares (docs/control-node.md)"
+                " the environment, or set sso_control_dir to the folder that your team shares (docs/operations/control-node.md)"
             )
         try:
             return self._issue(name, stem, options, files)

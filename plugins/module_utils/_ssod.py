@@ -41,7 +41,7 @@ ABSENT = frozenset(
 # SsodError
 #  +-- SsodUnreachable     no answer: ssod does not listen, or this user may not connect
 #  +-- SsodAnswerLost      the request was sent, but the answer did not arrive
-#  +-- SsodAnswerUnknown   an answer that is not described in docs/api.md
+#  +-- SsodAnswerUnknown   an answer that is not described in docs/reference/api.md
 #  +-- SsodRefusal         a problem document: the daemon refuses, and gives the reason
 class SsodError(Exception):
     """An error for people: what is wrong and with which object (detail), what to do next, and every failed condition."""

@@ -132,7 +132,7 @@ def test_install_from_a_clone_puts_the_collection_into_the_home_directory(clone:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", ["README.md", "docs/tutorial.md", "docs/upgrade.md"])
+@pytest.mark.parametrize("page", ["README.md", "docs/guide/tutorial.md", "docs/operations/upgrade.md"])
 def test_first_commands_of_a_page_work_in_a_clone_of_the_last_commit(page: str, tmp_path: Path) -> None:
     clone, installed = tmp_path / "my clone", tmp_path / ".ansible/collections/ansible_collections/holdfast/sso"
     subprocess.run(["git", "clone", "--quiet", PROJECT, clone], check=True)

@@ -41,6 +41,6 @@ def test_links_lead_to_existing_files_and_headings(page: str) -> None:
 
 
 def test_the_tests_that_show_the_promises_exist() -> None:
-    named = re.findall(r"`(\S+\.py)::(\w+)`", text_of(PROJECT / "docs" / "tests.md"))
+    named = re.findall(r"`(\S+\.py)::(\w+)`", text_of(PROJECT / "docs" / "internals" / "testing.md"))
     assert named
     assert [name for file, name in named if f"def {name}(" not in (PROJECT / "daemon" / "tests" / file).read_text(encoding="utf-8")] == []

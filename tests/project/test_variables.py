@@ -1,4 +1,4 @@
-"""docs/variables.md lists every public variable of the roles and playbooks, with its default, and no others."""
+"""docs/reference/variables.md lists every public variable of the roles and playbooks, with its default, and no others."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-PAGE = PROJECT / "docs/variables.md"
+PAGE = PROJECT / "docs/reference/variables.md"
 ROW = re.compile(r"^\| `(sso_\w+)` \| (.*?) ?\| .+ \|$", re.MULTILINE)
 
 
@@ -43,7 +43,7 @@ def is_one_of(cell: Any, defaults: list[Any]) -> bool:
 def test_every_variable_is_documented_once() -> None:
     names = [name for name, _default in documented()]
     public = specified().keys() | of_playbooks()
-    assert public - set(names) == set(), "missing in docs/variables.md"
+    assert public - set(names) == set(), "missing in docs/reference/variables.md"
     assert set(names) - public == set(), "no such variable"
     assert len(names) == len(set(names))
 

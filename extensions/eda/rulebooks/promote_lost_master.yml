@@ -1,6 +1,6 @@
 ---
 # Receives events from Alertmanager, or from ssod's own webhook, when the master is lost, and runs a playbook that reacts. See
-# docs/events.md.
+# docs/operations/event-driven-promotion.md.
 # Only clients with a certificate of the environment's CA are accepted. The playbook also checks every report itself.
 - name: React to a lost master
   hosts: all

@@ -1,4 +1,4 @@
-"""Moves the environment of one server from SQLite to PostgreSQL, as docs/topologies.md describes."""
+"""Moves the environment of one server from SQLite to PostgreSQL, as docs/operations/topologies.md describes."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def test_site_refuses_to_create_a_second_environment(with_database: Environment)
 def test_password_survives_the_move(env: Environment, with_database: Environment, read_password: Callable[[], str], password: str) -> None:
     env.run_playbook("backup_environment")
     backup = max((env.state / "control" / "backup").rglob("database.sqlite")).parent
-    (removal,) = re.findall(r"## On every SSO server\n```\n(.*?)```", (PROJECT / "docs" / "removal.md").read_text(encoding="utf-8"), re.DOTALL)
+    (removal,) = re.findall(r"## On every SSO server\n```\n(.*?)```", (PROJECT / "docs" / "operations" / "removal.md").read_text(encoding="utf-8"), re.DOTALL)
     env.ssh("sso1", f"set -e\n{removal}")
     with_database.run_playbook("recover", "-e", f"sso_recover_dump={backup}/database.sqlite", "-e", f"sso_recover_secret={backup}/secret.age")
     assert env.status("sso1")["database"]["kind"] == "postgresql"

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.incremental
 DUMP, IMAGE = "/var/tmp/night.dump", "/var/tmp/night.tar"
 VALUE = {"application": APPLICATION, "context": "today"}
 PLAINTEXT = base64.b64encode(b"acknowledged today").decode()
-# The unit of docs/units.md.
+# The unit of docs/guide/systemd-credentials.md.
 UNIT = """[Unit]
 Wants=ssod.service
 After=ssod.service

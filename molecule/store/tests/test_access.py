@@ -1,4 +1,4 @@
-"""Tries each action with each role, on both interfaces. The table in docs/access.md says which requests must be refused."""
+"""Tries each action with each role, on both interfaces. The table in docs/guide/access-control.md says which requests must be refused."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from support.environment import Environment
 from support.hosts import PROJECT
 from support.people import EVERYBODY, PEOPLE, Person, Request
 
-DOCUMENT = PROJECT / "docs" / "access.md"
+DOCUMENT = PROJECT / "docs" / "guide" / "access-control.md"
 
 
 def allowed_people() -> dict[str, set[str]]:

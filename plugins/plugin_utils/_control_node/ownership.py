@@ -151,11 +151,11 @@ def _foreign(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certifi
     if not any(_environment(authority) for _unused, _unused, authority in foreign):
         refusals.append(
             "if the CA is your own, set sso_certificate_source to files, as before. To change to a CA of the environment, see"
-            " docs/servers.md#certificates-of-your-own-ca"
+            " docs/operations/servers.md#certificates-of-your-own-ca"
         )
     refusals.append(
         "next: bring the folder from the control node that made the environment (~/.config/holdfast/ENVIRONMENT there), or set sso_control_dir"
-        " to the folder that your team shares. docs/control-node.md says how, and what to do if it is lost"
+        " to the folder that your team shares. docs/operations/control-node.md says how, and what to do if it is lost"
     )
     return refusals
 
@@ -165,7 +165,7 @@ def _unknown(node: ControlNode, unseen: t.Sequence[Host]) -> list[str]:
         f"refused, and nothing was changed: this control node has no CA for environment {node.environment}, and a host that does not answer may have one",
         *(f"{host.name}: {host.unseen}" for host in unseen),
         *_missing(node),
-        "next: if the environment exists, bring its folder or set sso_control_dir (docs/control-node.md). If it is new, bring the host up, or say so"
+        "next: if the environment exists, bring its folder or set sso_control_dir (docs/operations/control-node.md). If it is new, bring the host up, or say so"
         " with -e sso_environment_is_new=true",
     ]
 
@@ -173,5 +173,5 @@ def _unknown(node: ControlNode, unseen: t.Sequence[Host]) -> list[str]:
 def _incomplete(node: ControlNode) -> list[str]:
     refusals = [f"refused, and nothing was changed: this control node cannot use all files of environment {node.environment}", *node.unusable]
     if node.missing:
-        refusals.append("next: bring what is missing from your copy. docs/control-node.md says what to do if it is lost")
+        refusals.append("next: bring what is missing from your copy. docs/operations/control-node.md says what to do if it is lost")
     return refusals

@@ -179,7 +179,7 @@ def _other_environment(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
     for server, name in sorted(renamed.items()):
         yield (
             f"the server on host {name} is {server}: call it that in the inventory, where ansible_host has its address; to give it another name, "
-            "remove it and add it (docs/servers.md)"
+            "remove it and add it (docs/operations/servers.md)"
         )
     unknown = [name for name in seen.enrolled if name not in inventory.hosts("sso_servers") and name not in renamed]
     # site.yml writes the list of servers that PostgreSQL lets in, but only if it manages PostgreSQL.
@@ -204,7 +204,7 @@ def _new_database(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
         yield (
             f"{', '.join(strays)} {'has' if len(strays) == 1 else 'have'} an environment already, and the SSO database of this inventory is a new "
             "one: the run would begin an empty environment there. To keep the data, run backup_environment.yml with the inventory as it was, then "
-            "recover.yml with the new one (docs/topologies.md, From one server to several); to delete it, see docs/removal.md"
+            "recover.yml with the new one (docs/operations/topologies.md, From one server to several); to delete it, see docs/operations/removal.md"
         )
 
 

@@ -73,10 +73,10 @@ def _target_faults(target: Target) -> t.Iterator[str]:
     if target.topology != "standby_promotion":
         yield (
             f"sso_topology is {target.topology}: recover to standby_promotion first, which needs one host; then make the cluster with"
-            " site.yml (docs/topologies.md)"
+            " site.yml (docs/operations/topologies.md)"
         )
     if target.engine == "external":
-        yield "sso_database_engine is external: ask the people who run the database to restore the dump; docs/recovery.md has the steps"
+        yield "sso_database_engine is external: ask the people who run the database to restore the dump; docs/operations/recovery.md has the steps"
 
 
 def _dump_faults(dump: Dump, target: Target) -> t.Iterator[str]:
@@ -99,7 +99,7 @@ def _holding(dump: Dump, target: Target) -> t.Iterator[str]:
     """Hosts that already have an environment, unless it comes from an interrupted recovery of the same dump."""
     for name, parts in target.holds.items():
         if parts and not (dump.sha256 and dump.sha256 in parts):
-            yield f"{name} holds an environment already ({', '.join(parts)}): name empty hosts, or remove it there first (docs/removal.md)"
+            yield f"{name} holds an environment already ({', '.join(parts)}): name empty hosts, or remove it there first (docs/operations/removal.md)"
 
 
 def secret_backups(abouts: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[dict[str, t.Any]]:

@@ -37,7 +37,7 @@ argument_specs:
         default: root
       sso_control_dir:
         description:
-          - Directory on the control node with the environment's files, such as its CA and its backups (docs/control-node.md).
+          - Directory on the control node with the environment's files, such as its CA and its backups (docs/operations/control-node.md).
           - To share the files with other people, set it to C({{ inventory_dir }}/.holdfast).
           - By default C(~/.config/holdfast/ENVIRONMENT), where ENVIRONMENT is O(sso_environment).
         type: path

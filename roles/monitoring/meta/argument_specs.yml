@@ -3,7 +3,7 @@ argument_specs:
   main:
     short_description: Monitor an environment with Prometheus and Alertmanager
     description:
-      - Scrapes every SSO server over mutual TLS, with a certificate of its own, and installs alert rules (docs/monitoring.md).
+      - Scrapes every SSO server over mutual TLS, with a certificate of its own, and installs alert rules (docs/operations/monitoring.md).
       - Also uses the variables of the role C(pki).
     author: Holdfast maintainers
     options:

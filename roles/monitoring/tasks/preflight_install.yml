@@ -24,6 +24,6 @@
     that: __sso_configured_by_others.stdout == ''
     fail_msg: >-
       {{ inventory_hostname }} has a Prometheus or Alertmanager that somebody has configured, and this role would replace that configuration: set
-      sso_monitoring_install to false, and include {{ sso_monitoring_directory }}/rules.yml and scrape.yml in it (docs/monitoring.md).
+      sso_monitoring_install to false, and include {{ sso_monitoring_directory }}/rules.yml and scrape.yml in it (docs/operations/monitoring.md).
       Found there: {{ __sso_configured_by_others.stdout_lines | map('trim') | join('; ') }}
     quiet: true

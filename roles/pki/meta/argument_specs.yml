@@ -13,7 +13,7 @@ argument_specs:
         default: default
       sso_control_dir:
         description:
-          - Directory on the control node with the environment's files, such as its CA and its backups (docs/control-node.md).
+          - Directory on the control node with the environment's files, such as its CA and its backups (docs/operations/control-node.md).
           - To share the files with other people, set it to C({{ inventory_dir }}/.holdfast).
           - By default C(~/.config/holdfast/ENVIRONMENT), where ENVIRONMENT is O(sso_environment).
         type: path
@@ -32,7 +32,7 @@ argument_specs:
         type: int
         default: 3650
       sso_ca_key_is_lost:
-        description: Whether to continue without the CA's private key. C(rotate_ca.yml) can replace the CA then (docs/control-node.md).
+        description: Whether to continue without the CA's private key. C(rotate_ca.yml) can replace the CA then (docs/operations/control-node.md).
         type: bool
         default: false
       sso_certificate_source:

@@ -21,7 +21,7 @@
       ansible.builtin.copy:
         content: |
           This is no certificate. The CA of this environment is in {{ _sso_pki_dir }}
-          This file stops playbooks that would make a second CA here. See docs/control-node.md of the collection holdfast.sso.
+          This file stops playbooks that would make a second CA here. See docs/operations/control-node.md of the collection holdfast.sso.
         dest: "{{ _sso_default_pki_dir }}/ca.pem"
         mode: "0644"
         force: false

@@ -25,7 +25,7 @@ PROMETHEUS_OWN = {"up", "ALERTS"}
 
 def documented() -> set[str]:
     """The documented metrics. daemon/tests/processes/test_metrics.py compares them with those of a real ssod."""
-    table = (PROJECT / "docs/monitoring.md").read_text().partition("## The metrics")[2]
+    table = (PROJECT / "docs/operations/monitoring.md").read_text().partition("## The metrics")[2]
     cells = "".join(row.split("|")[1] for row in table.splitlines() if row.startswith("| `"))
     return set(re.findall(r"`(ssod_[a-z_]+)", cells))
 

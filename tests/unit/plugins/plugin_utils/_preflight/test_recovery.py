@@ -53,7 +53,7 @@ def test_missing_files_are_named(refuse: Refuse) -> None:
 
 def test_dump_of_an_unknown_or_other_database_is_refused(refuse: Refuse) -> None:
     assert "is neither a dump of PostgreSQL" in only(refuse(kind=""))
-    assert "restore the dump; docs/recovery.md has the steps" in only(refuse(kind="sqlite", engine="external"))
+    assert "restore the dump; docs/operations/recovery.md has the steps" in only(refuse(kind="sqlite", engine="external"))
 
 
 def test_a_dump_from_a_newer_postgresql_is_refused(refuse: Refuse) -> None:
@@ -65,7 +65,7 @@ def test_a_dump_from_a_newer_postgresql_is_refused(refuse: Refuse) -> None:
 def test_recovery_to_an_unsuitable_inventory_is_refused(refuse: Refuse) -> None:
     assert "group sso_servers is empty" in only(refuse(groups={}))
     assert "recover to standby_promotion first" in only(refuse(topology="cluster"))
-    assert "restore the dump; docs/recovery.md has the steps" in refuse(engine="external")[0]
+    assert "restore the dump; docs/operations/recovery.md has the steps" in refuse(engine="external")[0]
 
 
 def test_a_limit_without_the_database_or_the_master_is_refused(refuse: Refuse) -> None:
