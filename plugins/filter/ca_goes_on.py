@@ -13,7 +13,7 @@ version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:
-  - Compares the next step with the current one, and with what the operator wants. C(docs/operations/servers.md) describes the steps.
+  - Compares the next step with the current one, and with what the operator wants. C(docs/operations/certificates.md) describes the steps.
 positional: _input
 options:
   _input:

@@ -13,7 +13,7 @@ version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)
 description:
-  - Checks that every server has completed the previous step. Each reason includes a solution. C(docs/operations/servers.md) describes the steps.
+  - Checks that every server has completed the previous step. Each reason includes a solution. C(docs/operations/certificates.md) describes the steps.
 positional: _input
 options:
   _input:

@@ -151,7 +151,7 @@ def _foreign(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certifi
     if not any(_environment(authority) for _unused, _unused, authority in foreign):
         refusals.append(
             "if the CA is your own, set sso_certificate_source to files, as before. To change to a CA of the environment, see"
-            " docs/operations/servers.md#certificates-of-your-own-ca"
+            " docs/operations/certificates.md#certificates-of-your-own-ca"
         )
     refusals.append(
         "next: bring the folder from the control node that made the environment (~/.config/holdfast/ENVIRONMENT there), or set sso_control_dir"

@@ -46,7 +46,7 @@ def step_faults(to: str, groups: Groups, looks: Looks, shown: t.Mapping[str, t.A
     """Every reason against this step. `shown` is what each server's certificate must show before the step. `new_ca` is the file of the new CA."""
     faults = []
     if others.certificates:
-        faults.append("sso_certificate_source is files: the CA is yours; roll it over by the steps of docs/operations/servers.md")
+        faults.append("sso_certificate_source is files: the CA is yours; roll it over by the steps of docs/operations/certificates.md")
     if others.database and to == "issue":
         faults.append(
             "the SSO database is run by others, and refuses servers whose CA it does not trust: ask them to trust"
