@@ -20,7 +20,7 @@ MASTER = FakeSsod().get_master()
 
 
 @pytest.mark.parametrize(
-    ("answer", "fault"),
+    ("answer", "error"),
     [
         ({**MASTER, "colour": "red"}, "'colour' was unexpected"),
         ({name: value for name, value in MASTER.items() if name != "managed_by"}, "'managed_by' is a required property"),
@@ -48,7 +48,7 @@ def test_a_test_can_say_that_an_answer_is_not_described(rig: Rig, ssod: FakeSsod
 
 
 @pytest.mark.parametrize(
-    ("send", "fault"),
+    ("send", "error"),
     [
         (lambda api: api.get("nothing"), "no such route"),
         (lambda api: api.delete("master"), "no such route"),
