@@ -42,7 +42,7 @@ def nspawn(release: str) -> tuple[list[str], list[str]]:
 @cache
 def _wheelhouse(release: str) -> dict[str, str]:
     """The same wheelhouse that the role builds, in the same cache."""
-    script = [sys.executable, str(PROJECT / "scripts" / "wheelhouse"), "--cache", "~/.cache/holdfast/wheelhouse"]
+    script = [sys.executable, str(PROJECT / "roles/server/files/wheelhouse"), "--cache", "~/.cache/holdfast/wheelhouse"]
     with lock("wheelhouse", "it builds the wheelhouse"):
         done = run([*script, "--python", PYTHONS[release], "--architecture", platform.machine()])
     found: dict[str, str] = json.loads(done.stdout)

@@ -22,6 +22,7 @@ import yaml
 
 PROJECT = Path(__file__).parents[2]
 NAME = "holdfast.sso."
+AGENT = PROJECT / "roles/cluster_master/files/sso-master"
 sys.path.append(str(PROJECT / "daemon/tests/released"))
 
 from comparison import Surface, needs, written  # noqa: E402
@@ -174,7 +175,7 @@ def _agent() -> Iterator[str]:
     with tempfile.TemporaryDirectory() as functions:
         (Path(functions) / "ocf-shellfuncs").write_text("OCF_SUCCESS=0 __OCF_ACTION=$1\n")  # the agent needs nothing else from Pacemaker for this
         environment = {**os.environ, "OCF_FUNCTIONS_DIR": functions}
-        told = subprocess.run(["sh", PROJECT / "ocf/sso-master", "meta-data"], env=environment, stdout=subprocess.PIPE, check=True)
+        told = subprocess.run(["sh", AGENT, "meta-data"], env=environment, stdout=subprocess.PIPE, check=True)
     described = ElementTree.fromstring(told.stdout)
     for parameter in described.iter("parameter"):
         name, content = parameter.attrib["name"], parameter.find("content")

@@ -1,4 +1,4 @@
-"""scripts/wheelhouse gives each build its own name, and the same name on every control node."""
+"""The wheelhouse builder gives each build its own name, and the same name on every control node."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def build(home: Path, *options: str | Path, content: str = "") -> dict[str, t.An
     pip = home / "pip"
     pip.write_text(PIP.replace("{bytes}", content))
     pip.chmod(0o755)
-    command = [sys.executable, PROJECT / "scripts/wheelhouse", "--cache", home / "cache", "--pip-python", pip, *options]
+    command = [sys.executable, PROJECT / "roles/server/files/wheelhouse", "--cache", home / "cache", "--pip-python", pip, *options]
     return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)
 
 
@@ -107,7 +107,7 @@ def test_only_its_own_unused_directories_are_removed(tmp_path: Path) -> None:
 
 
 def test_a_python_without_pip_is_explained(tmp_path: Path) -> None:
-    """Debian's ansible-core and `uv tool install` bring no pip."""
+    """Debian's ansible-core and `uv tool install` bring no pip. This test also uses the link in scripts/."""
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
     command = [tmp_path / "venv/bin/python", PROJECT / "scripts/wheelhouse", "--cache", tmp_path / "cache"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)

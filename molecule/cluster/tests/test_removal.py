@@ -45,7 +45,7 @@ def test_removal_removes_only_the_master(env: Environment) -> None:
 
 def test_resource_agent_passes_ocf_tester(env: Environment) -> None:
     agent = "/usr/lib/ocf/resource.d/holdfast/sso-master"
-    env.ssh("c1", f"cat >{agent} && chmod 755 {agent}", stdin=(PROJECT / "ocf" / "sso-master").read_bytes())
+    env.ssh("c1", f"cat >{agent} && chmod 755 {agent}", stdin=(PROJECT / "roles/cluster_master/files/sso-master").read_bytes())
     assert "passed all tests" in env.ssh("c1", f"ocf-tester -n sso-master {agent} 2>&1; rm {agent}", check=False)
 
 

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from .hosts import PROJECT
 
-# The parts of a release that playbooks need.
-PARTS = ("galaxy.yml", "meta", "ocf", "extensions", "playbooks", "plugins", "roles", "scripts", "daemon")
+# The parts of this checkout that playbooks need.
+PARTS = ("galaxy.yml", "meta", "extensions", "playbooks", "plugins", "roles", "daemon")
 
 MIGRATION = '''"""A column that only the next release has."""
 
@@ -100,14 +100,20 @@ def from_git(commit: str, directory: Path) -> Release:
     """An earlier release, created in an empty directory."""
     made = directory / "ansible_collections" / "holdfast" / "sso"
     made.mkdir(parents=True)
-    subprocess.run(["tar", "-x"], cwd=made, input=subprocess.check_output(["git", "archive", commit, *PARTS], cwd=PROJECT), check=True)
+    subprocess.run(["tar", "-x"], cwd=made, input=subprocess.check_output(["git", "archive", commit], cwd=PROJECT), check=True)
     return Release(made)
 
 
 @cache
 def _wheelhouse(collection: Path, python: str) -> dict[str, str]:
-    found: dict[str, str] = json.loads(subprocess.check_output([sys.executable, collection / "scripts" / "wheelhouse", "--python", python]))
+    script = _first_existing(collection, "roles/server/files/wheelhouse", "scripts/wheelhouse")
+    found: dict[str, str] = json.loads(subprocess.check_output([sys.executable, script, "--python", python]))
     return found
+
+
+def _first_existing(directory: Path, *names: str) -> Path:
+    """Find a file that has another path in earlier releases."""
+    return next(directory / name for name in names if (directory / name).exists())
 
 
 def _replace(file: Path, old: str, new: str) -> None:

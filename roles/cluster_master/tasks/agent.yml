@@ -9,7 +9,7 @@
 
 - name: Install the resource agent ocf:holdfast:sso-master
   ansible.builtin.copy:
-    src: "{{ role_path }}/../../ocf/sso-master"
+    src: sso-master
     dest: "{{ _sso_agent_directory }}/sso-master"
     owner: root
     group: root

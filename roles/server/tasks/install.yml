@@ -2,7 +2,7 @@
 - name: Build the wheelhouse on the control node
   ansible.builtin.command:
     argv: >-
-      {{ [sso_wheelhouse_python, role_path ~ '/../../scripts/wheelhouse', '--cache', sso_wheelhouse | holdfast.sso.full_path,
+      {{ [sso_wheelhouse_python, role_path ~ '/files/wheelhouse', '--cache', sso_wheelhouse | holdfast.sso.full_path,
           '--python', item.split()[0], '--architecture', item.split()[1]]
          + (['--without-dependencies'] if sso_install_from == 'index' else []) }}
   loop: "{{ _sso_platforms }}"
