@@ -21,3 +21,27 @@ action_groups:
     - sso_role_info
     - unit_credential
     - unit_credential_info
+plugin_routing:
+  filter:
+    addition_faults:
+      redirect: holdfast.sso.addition_errors
+    ca_goes_on:
+      redirect: holdfast.sso.ca_step_is_due
+    ca_step_faults:
+      redirect: holdfast.sso.ca_step_errors
+    environment_faults:
+      redirect: holdfast.sso.environment_errors
+    fence_faults:
+      redirect: holdfast.sso.fence_errors
+    fence_question:
+      redirect: holdfast.sso.fence_status_input
+    lost_master:
+      redirect: holdfast.sso.failover_plan
+    master_acts:
+      redirect: holdfast.sso.master_is_active
+    promotion_faults:
+      redirect: holdfast.sso.promotion_errors
+    recovery_faults:
+      redirect: holdfast.sso.recovery_errors
+    removal_faults:
+      redirect: holdfast.sso.removal_errors

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The filters about fence agents for the role cluster."""
+"""The filters for fence agents. Each is documented in the YAML file with its name."""
 
 from __future__ import annotations
 
@@ -12,12 +12,10 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import fen
 
 
 class FilterModule:
-    """Filters. The YAML file with a filter's name describes it."""
-
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
         return {
-            "fence_device": fencing.device,
-            "fence_faults": fencing.faults,
-            "fence_packages": fencing.packages,
-            "fence_question": fencing.question,
+            "fence_device": fencing.fence_device,
+            "fence_errors": fencing.fence_errors,
+            "fence_packages": fencing.fence_packages,
+            "fence_status_input": fencing.fence_status_input,
         }

@@ -12,125 +12,130 @@ Each sentence that it returns is one reason against the run, with a solution.
 
 from __future__ import annotations
 
+import dataclasses
+import functools
 import os
 import typing as t
 
-STANDBY = "standby_promotion"
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups, ServerInfos
+
 # Hosts of these groups are SSO servers too.
 SERVER_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
 
 
-class Inventory(t.NamedTuple):
-    """The content of the inventory. `topologies` has the sso_topology of each host of the run. `sources` are the values of -i."""
+@dataclasses.dataclass(frozen=True)
+class Environment:
+    """The arguments of the filter environment_errors. plugins/filter/environment_errors.yml describes them."""
 
-    groups: t.Mapping[str, t.Sequence[str]]
-    topologies: t.Mapping[str, str]
+    groups: Groups
+    looks: ServerInfos | None = None
+    topologies: t.Mapping[str, str] | None = None
+    managed: t.Sequence[str] = ()
     engine: str = "postgresql"
     database_address: str = ""
-    sources: t.Sequence[str] = ()
+    sources: t.Sequence[str] | None = None
+    parts: t.Mapping[str, t.Sequence[str]] | None = None
 
     def hosts(self, group: str) -> list[str]:
         return list(self.groups.get(group, ()))
 
     @property
     def topology(self) -> str:
-        return next(iter(self.topologies.values()), STANDBY)
+        return next(iter((self.topologies or {}).values()), STANDBY)
 
     @property
     def first_master(self) -> str:
         """The master of a new environment."""
         return next(iter(self.hosts("sso_master") or self.hosts("sso_servers")), "")
 
-
-class Seen(t.NamedTuple):
-    """What was found on the hosts. `looks` has the results of server_info on SSO servers. `managed` lists the hosts on which Pacemaker
-    manages the master. `silent` lists all hosts that did not answer. `parts` lists what each host has: "keyring" for a sealed copy of the
-    master secret, "sqlite" for an SSO database that its ssod uses, and "postgresql" for any PostgreSQL.
-    """
-
-    looks: t.Mapping[str, t.Mapping[str, t.Any]]
-    managed: t.Sequence[str] = ()
-    silent: t.Sequence[str] = ()
-    parts: t.Mapping[str, t.Sequence[str]] = {}
-
     @property
-    def environments(self) -> dict[str, t.Mapping[str, t.Any]]:
+    def host_parts(self) -> t.Mapping[str, t.Sequence[str]]:
+        return self.parts or {}
+
+    @functools.cached_property
+    def unreachable(self) -> list[str]:
+        return [name for name, info in (self.looks or {}).items() if info.get("unreachable")]
+
+    @functools.cached_property
+    def server_infos(self) -> ServerInfos:
+        return {name: info for name, info in (self.looks or {}).items() if name in self.groups.get("sso_servers", ())}
+
+    @functools.cached_property
+    def server_environments(self) -> dict[str, t.Mapping[str, t.Any]]:
         """The environment of each server that reaches the SSO database."""
-        return {name: look["environment"] for name, look in self.looks.items() if look.get("environment")}
+        return {name: info["environment"] for name, info in self.server_infos.items() if info.get("environment")}
 
     @property
     def master(self) -> str:
-        return next((each["master"] for each in self.environments.values() if each.get("master")), "")
+        return next((each["master"] for each in self.server_environments.values() if each.get("master")), "")
 
-    @property
+    @functools.cached_property
     def enrolled(self) -> list[str]:
-        return sorted({server["name"] for look in self.looks.values() for server in look.get("servers") or ()})
+        return sorted({server["name"] for info in self.server_infos.values() for server in info.get("servers") or ()})
 
     @property
-    def members(self) -> list[str]:
+    def secret_holders(self) -> list[str]:
         """The servers that hold a master secret, even if their ssod does not run."""
         return sorted(
-            {name for name, look in self.looks.items() if (look.get("server") or {}).get("key_id")}
-            | {name for name, parts in self.parts.items() if "keyring" in parts}
+            {name for name, info in self.server_infos.items() if (info.get("server") or {}).get("key_id")}
+            | {name for name, parts in self.host_parts.items() if "keyring" in parts}
         )
 
     @property
     def is_new(self) -> bool:
         """Whether no server that answers has ever had a master secret."""
-        return not any(each.get("current_key_id") for each in self.environments.values()) and not any(
-            (look.get("server") or {}).get("key_id") for look in self.looks.values()
+        return not any(each.get("current_key_id") for each in self.server_environments.values()) and not any(
+            (info.get("server") or {}).get("key_id") for info in self.server_infos.values()
         )
 
 
-def faults(inventory: Inventory, seen: Seen) -> list[str]:
+def environment_errors(env: Environment) -> list[str]:
     """Every reason not to start. If groups are incomplete, only that is returned, because the other reasons may follow from it."""
-    return incomplete(inventory) or [
-        *_topology(inventory, seen),
-        *_other_environment(inventory, seen),
-        *_new_database(inventory, seen),
-        *_silent(inventory, seen),
-    ]
+    errors = _group_errors(env)
+    if errors or env.looks is None:
+        return errors
+    return [*_check_topology(env), *_check_membership(env), *_check_database(env), *_check_reachability(env)]
 
 
-def incomplete(inventory: Inventory) -> list[str]:
-    """Faults of the groups. If a group is missing or not part of sso_servers, lists made from the groups would lack servers."""
-    servers = inventory.hosts("sso_servers")
-    strays = {group: [name for name in inventory.hosts(group) if name not in servers] for group in SERVER_GROUPS}
-    found = [f"{_names(names)} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
-    if not found and servers:
+def _group_errors(env: Environment) -> list[str]:
+    """Errors in the groups. If a group is missing or not part of sso_servers, lists made from the groups would lack servers."""
+    servers = env.hosts("sso_servers")
+    strays = {group: [name for name in env.hosts(group) if name not in servers] for group in SERVER_GROUPS}
+    errors = [f"{_names_are(names)} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
+    if not errors and servers:
         return []
-    return [f"{'; '.join(found) or 'no host is in group sso_servers'}. {_way_to_groups(inventory.sources)}"]
+    return [f"{'; '.join(errors) or 'no host is in group sso_servers'}. {_group_hint(env.sources or ())}"]
 
 
-def _way_to_groups(sources: t.Sequence[str]) -> str:
+def _group_hint(sources: t.Sequence[str]) -> str:
     for source in sources:
         directory = os.path.dirname(source)
-        beside = os.path.join(directory, "groups.yml")
-        if os.path.isfile(source) and os.path.isfile(beside) and not any(os.path.realpath(beside) == os.path.realpath(each) for each in sources):
-            return f"{beside} says which group is part of which, and was not read: name the folder, -i {directory or '.'}, and not the file {source}"
+        groups_file = os.path.join(directory, "groups.yml")
+        if os.path.isfile(source) and os.path.isfile(groups_file) and not any(os.path.realpath(groups_file) == os.path.realpath(each) for each in sources):
+            return f"{groups_file} says which group is part of which, and was not read: name the folder, -i {directory or '.'}, and not the file {source}"
     return "Make these groups children of sso_servers, as groups.yml in the collection's inventories does, and name the inventory's folder with -i"
 
 
-def _topology(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
-    topology, members, databases = inventory.topology, inventory.hosts("sso_cluster"), inventory.hosts("sso_database")
-    others = sorted(set(inventory.topologies.values()) - {topology})
+def _check_topology(env: Environment) -> t.Iterator[str]:
+    topology, members, databases = env.topology, env.hosts("sso_cluster"), env.hosts("sso_database")
+    others = sorted(set((env.topologies or {}).values()) - {topology})
     if others:
         yield (
             f"sso_topology is {topology} on some hosts and {', '.join(others)} on others: an environment has one way to be available; set it "
             "once, for all hosts"
         )
     if topology == STANDBY:
-        yield from _standby(inventory, seen)
+        yield from _check_standby_topology(env)
         return
-    named = sorted({*inventory.hosts("sso_master"), *inventory.hosts("sso_standbys")})
+    named = sorted({*env.hosts("sso_master"), *env.hosts("sso_standbys")})
     if named:
         yield (
-            f"sso_topology is {topology}, and {_names(named)} in group sso_master or sso_standbys: in a cluster every member of sso_cluster can "
+            f"sso_topology is {topology}, and {_names_are(named)} in group sso_master or sso_standbys: in a cluster every member of sso_cluster can "
             "be master; empty both groups"
         )
     if len(members) < 2:
         yield f"sso_topology is {topology}, and group sso_cluster has {len(members)} hosts: name two members and a quorum device, or three"
-    if topology != "database_cluster" or inventory.engine == "external":
+    if topology != "database_cluster" or env.engine == "external":
         return
     different = sorted(set(databases) ^ set(members))
     if different:
@@ -138,25 +143,25 @@ def _topology(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
             f"sso_topology is database_cluster: the groups sso_cluster and sso_database name the same hosts, and differ in {', '.join(different)}. "
             "For a database cluster that others run, set sso_database_engine to external and sso_cluster_database_resource"
         )
-    if not inventory.database_address:
+    if not env.database_address:
         yield "sso_topology is database_cluster: give the database an address of its own with sso_database_address, such as 192.0.2.40/24"
 
 
-def _standby(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
-    members, masters = inventory.hosts("sso_cluster"), inventory.hosts("sso_master")
-    if seen.managed:
+def _check_standby_topology(env: Environment) -> t.Iterator[str]:
+    members, masters = env.hosts("sso_cluster"), env.hosts("sso_master")
+    if env.managed:
         yield (
-            f"sso_topology is standby_promotion, and Pacemaker still manages the master on {', '.join(seen.managed)}: remove it from the cluster first "
+            f"sso_topology is standby_promotion, and Pacemaker still manages the master on {', '.join(env.managed)}: remove it from the cluster first "
             "(remove_cluster_master.yml, with the topology as it was), or set sso_topology back"
         )
     if members:
         yield (f"group sso_cluster has {len(members)} hosts, and sso_topology is standby_promotion: set it to cluster or database_cluster, or empty the group")
-    if len(masters) == 1 or (not masters and len(inventory.hosts("sso_servers")) == 1):
+    if len(masters) == 1 or (not masters and len(env.hosts("sso_servers")) == 1):
         return
-    if seen.master:
+    if env.master:
         yield (
-            f"group sso_master has {len(masters)} hosts, but must have exactly one. {seen.master} is the master of this environment: write it there"
-            f"{', and take it out of group sso_standbys' if seen.master in inventory.hosts('sso_standbys') else ''}"
+            f"group sso_master has {len(masters)} hosts, but must have exactly one. {env.master} is the master of this environment: write it there"
+            f"{', and take it out of group sso_standbys' if env.master in env.hosts('sso_standbys') else ''}"
         )
     else:
         yield (
@@ -164,9 +169,9 @@ def _standby(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
         )
 
 
-def _other_environment(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
+def _check_membership(env: Environment) -> t.Iterator[str]:
     members: dict[str, list[str]] = {}
-    for name, environment in sorted(seen.environments.items()):
+    for name, environment in sorted(env.server_environments.items()):
         members.setdefault(str(environment.get("id")), []).append(name)
     if len(members) > 1:
         yield (
@@ -174,32 +179,32 @@ def _other_environment(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
             "one environment in this inventory; to move a server, remove it from its environment first (remove_server.yml)"
         )
         return
-    called = {name: look["server"]["name"] for name, look in seen.looks.items() if name in seen.environments}
-    renamed = {server: name for name, server in called.items() if server != name and server in seen.enrolled}
+    server_names = {name: info["server"]["name"] for name, info in env.server_infos.items() if name in env.server_environments}
+    renamed = {server: name for name, server in server_names.items() if server != name and server in env.enrolled}
     for server, name in sorted(renamed.items()):
         yield (
             f"the server on host {name} is {server}: call it that in the inventory, where ansible_host has its address; to give it another name, "
             "remove it and add it (docs/operations/servers.md)"
         )
-    unknown = [name for name in seen.enrolled if name not in inventory.hosts("sso_servers") and name not in renamed]
+    unknown = [name for name in env.enrolled if name not in env.hosts("sso_servers") and name not in renamed]
     # site.yml writes the list of servers that PostgreSQL lets in, but only if it manages PostgreSQL.
-    if unknown and inventory.engine == "postgresql":
+    if unknown and env.engine == "postgresql":
         yield (
-            f"{_names(unknown)} enrolled in this environment and not in group sso_servers, and this run would lock out every server that the "
+            f"{_names_are(unknown)} enrolled in this environment and not in group sso_servers, and this run would lock out every server that the "
             f"inventory does not name. Add {'it' if len(unknown) == 1 else 'them'} to the inventory; or remove what is gone: "
             f"remove_server.yml -e sso_removed_server={unknown[0]}"
         )
 
 
-def _new_database(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
-    """A fault if the run would begin a new, empty environment, although these servers already have one."""
-    looked_at = [name for name in seen.members if name in seen.parts]
-    in_sqlite = [name for name in looked_at if "sqlite" in seen.parts[name]]
-    if inventory.engine == "sqlite":
-        strays = [] if in_sqlite else looked_at
+def _check_database(env: Environment) -> t.Iterator[str]:
+    """An error if the run would begin a new, empty environment, although these servers already have one."""
+    holders = [name for name in env.secret_holders if name in env.host_parts]
+    in_sqlite = [name for name in holders if "sqlite" in env.host_parts[name]]
+    if env.engine == "sqlite":
+        strays = [] if in_sqlite else holders
     else:
-        databases = [seen.parts[name] for name in inventory.hosts("sso_database") if name in seen.parts]
-        strays = in_sqlite or (looked_at if databases and not any("postgresql" in parts for parts in databases) else [])
+        databases = [env.host_parts[name] for name in env.hosts("sso_database") if name in env.host_parts]
+        strays = in_sqlite or (holders if databases and not any("postgresql" in parts for parts in databases) else [])
     if strays:
         yield (
             f"{', '.join(strays)} {'has' if len(strays) == 1 else 'have'} an environment already, and the SSO database of this inventory is a new "
@@ -208,28 +213,25 @@ def _new_database(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
         )
 
 
-def _silent(inventory: Inventory, seen: Seen) -> t.Iterator[str]:
-    databases = [name for name in inventory.hosts("sso_database") if name in seen.silent]
-    members = [name for name in (*inventory.hosts("sso_cluster"), *inventory.hosts("sso_quorum_device")) if name in seen.silent]
+def _check_reachability(env: Environment) -> t.Iterator[str]:
+    databases = [name for name in env.hosts("sso_database") if name in env.unreachable]
+    members = [name for name in (*env.hosts("sso_cluster"), *env.hosts("sso_quorum_device")) if name in env.unreachable]
     if members:
-        yield f"{_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first"
-    elif databases and inventory.engine == "postgresql":
-        yield f"{_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first"
-    if inventory.topology == STANDBY and inventory.first_master in seen.silent and seen.is_new:
-        yield (
-            f"{inventory.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in "
-            "group sso_master"
-        )
+        yield f"{_names_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first"
+    elif databases and env.engine == "postgresql":
+        yield f"{_names_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first"
+    if env.topology == STANDBY and env.first_master in env.unreachable and env.is_new:
+        yield (f"{env.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in group sso_master")
 
 
-def _listed(names: t.Sequence[str], most: int = 10) -> str:
+def _abbreviate(names: t.Sequence[str], limit: int = 10) -> str:
     """The first names, and the number of the others, because an environment can have hundreds of servers."""
-    return ", ".join(names) if len(names) <= most else f"{', '.join(names[:most])} and {len(names) - most} more"
+    return ", ".join(names) if len(names) <= limit else f"{', '.join(names[:limit])} and {len(names) - limit} more"
 
 
-def _names(names: t.Sequence[str]) -> str:
-    return f"{_listed(names)} {'is' if len(names) == 1 else 'are'}"
+def _names_are(names: t.Sequence[str]) -> str:
+    return f"{_abbreviate(names)} {'is' if len(names) == 1 else 'are'}"
 
 
-def _do_not(names: t.Sequence[str]) -> str:
-    return f"{_listed(names)} {'does' if len(names) == 1 else 'do'} not"
+def _names_do_not(names: t.Sequence[str]) -> str:
+    return f"{_abbreviate(names)} {'does' if len(names) == 1 else 'do'} not"

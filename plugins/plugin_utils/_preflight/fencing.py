@@ -64,7 +64,7 @@ PORT = ("port", "plug")
 Parameters = t.Mapping[str, t.Any]
 
 
-def packages(agents: t.Iterable[str], release: int) -> list[str]:
+def fence_packages(agents: t.Iterable[str], release: int) -> list[str]:
     """Debian's packages with these agents and with what they need. `release` is 12 or later."""
     found = set()
     for agent in agents:
@@ -102,7 +102,7 @@ def arguments(parameters: Parameters, member: str) -> dict[str, str]:
     return {"nodename": member, **given}
 
 
-def device(parameters: Parameters, member: str) -> dict[str, str]:
+def fence_device(parameters: Parameters, member: str) -> dict[str, str]:
     """The instance attributes of the device that fences this member. The user's values have priority over ours."""
     ours = {"pcmk_host_list": member, "pcmk_off_timeout": "60s", "pcmk_reboot_timeout": "90s"}
     # Tell Pacemaker to use the given `plug`. Otherwise it would also add a `port`, and it is undefined which one the agent uses.
@@ -111,13 +111,13 @@ def device(parameters: Parameters, member: str) -> dict[str, str]:
     return ours | {name: text(value) for name, value in parameters.items()}
 
 
-def question(parameters: Parameters, member: str) -> str:
+def fence_status_input(parameters: Parameters, member: str) -> str:
     """The standard input that asks the agent whether this member is on."""
     lines = {**arguments(parameters, member), "action": text(parameters.get("pcmk_status_action", "status"))}
     return "".join(f"{name}={value}\n" for name, value in lines.items())
 
 
-def faults(devices: t.Mapping[str, tuple[str, Parameters]]) -> list[str]:
+def fence_errors(devices: t.Mapping[str, tuple[str, Parameters]]) -> list[str]:
     """Why these devices cannot fence their members, one reason for each. `devices` has the agent and its parameters for each member."""
     found = []
     machines: dict[tuple[t.Any, ...], str] = {}

@@ -8,37 +8,37 @@
 
 from __future__ import annotations
 
+import dataclasses
+import json
 import os
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups
 
-class Dump(t.NamedTuple):
-    """The dump to recover. `kind` is what files/sso-dump-kind prints about it, such as "postgresql 17". Empty if it is no dump."""
 
-    path: str
-    kind: str = ""
+@dataclasses.dataclass(frozen=True)
+class Recovery:
+    """The arguments of the filter recovery_errors. plugins/filter/recovery_errors.yml describes them."""
+
+    dump: str
+    secret: str
+    groups: Groups
+    kind: str = ""  # what files/sso-dump-kind prints, such as "postgresql 17"
     sha256: str = ""
+    opener_fault: str = ""
+    topology: str = STANDBY
+    engine: str = "postgresql"
+    version: int = 0
+    holds: t.Mapping[str, t.Sequence[str]] | None = None
 
     @property
-    def engine(self) -> str:
+    def dump_engine(self) -> str:
         return self.kind.partition(" ")[0]
 
     @property
-    def version(self) -> int:
+    def dump_version(self) -> int:
         """The major version of PostgreSQL, or 0 if it is not known."""
         return int(self.kind.partition(" ")[2] or 0)
-
-
-class Target(t.NamedTuple):
-    """The new environment. `version` is the major version of the PostgreSQL that restores the dump, or 0 if it is not known. `holds` lists
-    the parts of an environment that each host of this run has already, and the checksum of the dump that they come from.
-    """
-
-    groups: t.Mapping[str, t.Sequence[str]]
-    topology: str
-    engine: str
-    version: int
-    holds: t.Mapping[str, t.Sequence[str]]
 
     @property
     def database_host(self) -> str:
@@ -49,62 +49,65 @@ class Target(t.NamedTuple):
         return next(iter(self.groups.get("sso_master") or self.groups.get("sso_servers") or ()), "")
 
 
-def recovery_faults(dump: Dump, secret: str, opener_fault: str, target: Target) -> list[str]:
-    """Every reason against the recovery. `opener_fault` says what is missing to open the backup, or is empty."""
-    faults = []
-    if not os.path.isfile(dump.path):
-        faults.append("sso_recover_dump names no file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database")
-    if not os.path.isfile(secret):
-        faults.append("sso_recover_secret names no file on this control node: -e sso_recover_secret=FILE, the backup of the master secret")
-    if opener_fault:
-        faults.append(
-            f"{opener_fault} (the passphrase in sso_backup_passphrase_file, an age identity in sso_backup_identity_file,"
+def recovery_errors(recovery: Recovery) -> list[str]:
+    """Every reason against the recovery."""
+    return [*_check_files(recovery), *_check_inventory(recovery), *_check_dump(recovery), *_check_hosts_are_empty(recovery)]
+
+
+def _check_files(recovery: Recovery) -> t.Iterator[str]:
+    if not os.path.isfile(recovery.dump):
+        yield "sso_recover_dump names no file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database"
+    if not os.path.isfile(recovery.secret):
+        yield "sso_recover_secret names no file on this control node: -e sso_recover_secret=FILE, the backup of the master secret"
+    if recovery.opener_fault:
+        yield (
+            f"{recovery.opener_fault} (the passphrase in sso_backup_passphrase_file, an age identity in sso_backup_identity_file,"
             " or opened shares in sso_backup_share_files)"
         )
-    return [*faults, *_target_faults(target), *_dump_faults(dump, target), *_holding(dump, target)]
 
 
-def _target_faults(target: Target) -> t.Iterator[str]:
-    if not target.groups.get("sso_servers"):
+def _check_inventory(recovery: Recovery) -> t.Iterator[str]:
+    if not recovery.groups.get("sso_servers"):
         yield "group sso_servers is empty: name the hosts to recover to"
-    left_out = sorted({target.database_host, target.master} - {"", *target.holds})
-    if target.holds and left_out:
+    left_out = sorted({recovery.database_host, recovery.master} - {"", *(recovery.holds or ())})
+    if recovery.holds and left_out:
         yield f"--limit leaves out {' and '.join(left_out)}, which the recovery needs: run this without --limit"
-    if target.topology != "standby_promotion":
+    if recovery.topology != STANDBY:
         yield (
-            f"sso_topology is {target.topology}: recover to standby_promotion first, which needs one host; then make the cluster with"
+            f"sso_topology is {recovery.topology}: recover to standby_promotion first, which needs one host; then make the cluster with"
             " site.yml (docs/operations/topologies.md)"
         )
-    if target.engine == "external":
+    if recovery.engine == "external":
         yield "sso_database_engine is external: ask the people who run the database to restore the dump; docs/operations/recovery.md has the steps"
 
 
-def _dump_faults(dump: Dump, target: Target) -> t.Iterator[str]:
-    if not dump.engine:
-        if os.path.isfile(dump.path):
-            yield f"{dump.path} is neither a dump of PostgreSQL (pg_dump --format=custom) nor an SQLite database"
-    elif (dump.engine, target.engine) == ("postgresql", "sqlite"):
+def _check_dump(recovery: Recovery) -> t.Iterator[str]:
+    if not recovery.dump_engine:
+        if os.path.isfile(recovery.dump):
+            yield f"{recovery.dump} is neither a dump of PostgreSQL (pg_dump --format=custom) nor an SQLite database"
+    elif (recovery.dump_engine, recovery.engine) == ("postgresql", "sqlite"):
         yield (
             "the dump is from PostgreSQL, and this inventory uses SQLite, which cannot take it: name a host for PostgreSQL in group sso_database."
             " Only the other way is possible, from SQLite to PostgreSQL"
         )
-    if target.version and dump.version > target.version:
+    if recovery.version and recovery.dump_version > recovery.version:
         yield (
-            f"the dump is from PostgreSQL {dump.version}, and {target.database_host} has or would get PostgreSQL {target.version}, which cannot"
-            f" restore it: name a host with PostgreSQL {dump.version} or later in group sso_database"
+            f"the dump is from PostgreSQL {recovery.dump_version}, and {recovery.database_host} has or would get PostgreSQL {recovery.version}, which cannot"
+            f" restore it: name a host with PostgreSQL {recovery.dump_version} or later in group sso_database"
         )
 
 
-def _holding(dump: Dump, target: Target) -> t.Iterator[str]:
+def _check_hosts_are_empty(recovery: Recovery) -> t.Iterator[str]:
     """Hosts that already have an environment, unless it comes from an interrupted recovery of the same dump."""
-    for name, parts in target.holds.items():
-        if parts and not (dump.sha256 and dump.sha256 in parts):
+    for name, parts in (recovery.holds or {}).items():
+        if parts and not (recovery.sha256 and recovery.sha256 in parts):
             yield f"{name} holds an environment already ({', '.join(parts)}): name empty hosts, or remove it there first (docs/operations/removal.md)"
 
 
-def secret_backups(abouts: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[dict[str, t.Any]]:
-    """The backups of the master secret, the newest last. `abouts` has the content of each FILE.about.json."""
-    found = [
-        {"path": path.removesuffix(".about.json"), **{name: about[name] for name in ("made_at", "sha256", "protection")}} for path, about in abouts.items()
+def secret_backups(paths: t.Sequence[str], contents: t.Sequence[str]) -> list[dict[str, t.Any]]:
+    """The backups of the master secret, the newest last. The arguments are the paths and contents of their files FILE.about.json."""
+    backups = [
+        {"path": path.removesuffix(".about.json"), **{name: metadata[name] for name in ("made_at", "sha256", "protection")}}
+        for path, metadata in dict(zip(paths, map(json.loads, contents))).items()
     ]
-    return sorted(found, key=lambda backup: backup["made_at"])
+    return sorted(backups, key=lambda backup: backup["made_at"])

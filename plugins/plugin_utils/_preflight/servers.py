@@ -4,126 +4,143 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides which servers a playbook may add or remove, which server it asks for that, and in which order it restarts them."""
+"""Decides what a playbook may do with the servers: which to add or remove, which to send changes to, and in which order to restart them."""
 
 from __future__ import annotations
 
 import typing as t
 
-Fields = t.Mapping[str, t.Any]
-Looks = t.Mapping[str, Fields]
+STANDBY = "standby_promotion"
+
+ServerInfo = t.Mapping[str, t.Any]  # the result of the module server_info on one host, also if it failed
+ServerInfos = t.Mapping[str, ServerInfo]  # by host
 Groups = t.Mapping[str, t.Sequence[str]]
 
 
-class Summary(t.NamedTuple):
-    """What the servers of an environment say. `asked` is the server to which changes are sent, or empty. `left_behind` lists
-    hosts that take no part in the run and whose last report shows another version of ssod.
-    """
-
-    answering: list[str]
-    environment: Fields
-    enrolled: list[str]
-    asked: str
-    left_behind: list[str]
+def candidate_hosts(groups: Groups, topology: str) -> list[str]:
+    """The hosts that can replace a lost master, in this order."""
+    if topology != STANDBY:
+        return list(groups.get("sso_cluster", ()))
+    return [*groups.get("sso_standbys", ()), *groups.get("sso_master", ())]
 
 
-def summary(looks: Looks, *, removed: str = "", added: str = "", present: t.Sequence[str] = (), versions: t.Sequence[str] = ()) -> Summary:
-    """`looks` has the result of server_info for each host. `present` lists the hosts that take part. `versions` lists their earlier versions of ssod."""
-    answering = [name for name, look in looks.items() if "server" in look]
-    informed = [looks[name] for name in answering if looks[name].get("environment")]
-    first: Fields = informed[0] if informed else {}
+def environment_summary(
+    infos: ServerInfos, removed: str = "", added: str = "", present: t.Sequence[str] = (), versions: t.Sequence[str] = ()
+) -> dict[str, t.Any]:
+    """What the servers say about the environment. plugins/filter/environment_summary.yml describes the arguments and the result."""
+    answering = [name for name, info in infos.items() if "server" in info]
+    connected = [infos[name] for name in answering if infos[name].get("environment")]
+    first = connected[0] if connected else {}
     environment, servers = first.get("environment") or {}, first.get("servers") or ()
     # The server to add may already belong to the environment. Then it may be the only one that answers.
-    is_in = ((looks.get(added) or {}).get("server") or {}).get("state") == "attached"
-    excluded = {removed} if is_in else {removed, added}
-    askable = [name for name in (look["server"]["name"] for look in informed) if name in answering and name not in excluded]
+    is_attached = ((infos.get(added) or {}).get("server") or {}).get("state") == "attached"
+    excluded = {removed} if is_attached else {removed, added}
+    usable = [name for name in (info["server"]["name"] for info in connected) if name in answering and name not in excluded]
     master = environment.get("master")
-    behind = [
-        each["name"]
-        for each in servers
-        if each["name"] in looks and each["name"] not in present and each.get("version") and each["version"] not in versions
-    ]
-    return Summary(answering, environment, [each["name"] for each in servers], master if master in askable else next(iter(askable), ""), behind)
+    absent = [each for each in servers if each["name"] in infos and each["name"] not in present]
+    return {
+        "answering": answering,
+        "environment": environment,
+        "enrolled": [each["name"] for each in servers],
+        "asked": master if master in usable else next(iter(usable), ""),
+        "left_behind": [each["name"] for each in absent if each.get("version") and each["version"] not in versions],
+    }
 
 
-def removal_faults(host: str, groups: Groups, looks: Looks, *, rotate: t.Any, is_gone: bool) -> list[str]:
+def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any = "", is_gone: bool = False) -> list[str]:
     """Every reason against removing this server. `rotate` is what the operator has said about the master secret."""
-    seen = summary(looks, removed=host)
-    enrolled = ", ".join(seen.enrolled)
-    faults = []
+    summary = environment_summary(looks, removed=host)
+    enrolled = ", ".join(summary["enrolled"])
+    errors = []
     if not host:
-        faults.append(f"sso_removed_server is not set: name the server with -e sso_removed_server=HOST; enrolled are {enrolled}")
+        errors.append(f"sso_removed_server is not set: name the server with -e sso_removed_server=HOST; enrolled are {enrolled}")
     if str(rotate).lower() not in ("yes", "true", "no", "false"):
-        faults.append(
+        errors.append(
             "decide about the master secret: this server held it, so copies from this server, or a backup of its disk, can open every value."
             " -e sso_rotate=yes rotates it, -e sso_rotate=no leaves it as it is"
         )
-    if not seen.asked:
-        faults.append("no other server answers and reaches the SSO database, which must record the removal: bring one back first")
+    if not summary["asked"]:
+        errors.append("no other server answers and reaches the SSO database, which must record the removal: bring one back first")
     if not host:
-        return faults
-    if host not in [*groups.get("sso_servers", ()), *seen.enrolled]:
-        faults.append(f"{host} is neither enrolled nor in group sso_servers: correct the name; enrolled are {enrolled}")
-    if host == seen.environment.get("master"):
-        faults.append(f"{host} is the master: make another server the master first (promote_master.yml -e sso_new_master=HOST)")
+        return errors
+    if host not in [*groups.get("sso_servers", ()), *summary["enrolled"]]:
+        errors.append(f"{host} is neither enrolled nor in group sso_servers: correct the name; enrolled are {enrolled}")
+    if host == summary["environment"].get("master"):
+        errors.append(f"{host} is the master: make another server the master first (promote_master.yml -e sso_new_master=HOST)")
     if host in groups.get("sso_cluster", ()):
-        faults.append(
+        errors.append(
             f"{host} is a member of the cluster, which may make it the master at any moment: take it off the cluster first"
             f" (crm_node --force --remove {host} on another member, with the host off), then out of group sso_cluster"
         )
     if looks.get(host, {}).get("unreachable") and not is_gone:
-        faults.append(
+        errors.append(
             f"{host} does not answer, and would not be wiped: bring it back, or, if it is lost for good, run this with"
             " -e sso_server_is_gone=true, and destroy its disk, which may hold the master secret"
         )
-    return faults
+    return errors
 
 
-def addition_faults(host: str, groups: Groups, looks: Looks) -> list[str]:
+def addition_errors(host: str, groups: Groups, looks: ServerInfos) -> list[str]:
     """Every reason against adding this server."""
-    seen = summary(looks, added=host)
-    faults = []
+    summary = environment_summary(looks, added=host)
+    errors = []
     if not host:
-        faults.append("sso_new_server is not set: name the host with -e sso_new_server=HOST, and put it into group sso_servers, or sso_standbys")
+        errors.append("sso_new_server is not set: name the host with -e sso_new_server=HOST, and put it into group sso_servers, or sso_standbys")
     elif host not in groups.get("sso_servers", ()):
-        faults.append(f"{host} is not in group sso_servers: put it there, or into sso_standbys if it is to be a standby")
-    if not seen.asked:
-        faults.append("no server of the environment answers and reaches the SSO database: bring one back, or make the environment with site.yml")
-    if seen.environment and not seen.environment.get("master"):
-        faults.append("no server is the master, so a new server would get no keyring: run promote_master.yml -e sso_new_master=HOST first")
+        errors.append(f"{host} is not in group sso_servers: put it there, or into sso_standbys if it is to be a standby")
+    if not summary["asked"]:
+        errors.append("no server of the environment answers and reaches the SSO database: bring one back, or make the environment with site.yml")
+    if summary["environment"] and not summary["environment"].get("master"):
+        errors.append("no server is the master, so a new server would get no keyring: run promote_master.yml -e sso_new_master=HOST first")
     if host in groups.get("sso_cluster", ()):
-        faults.append(f"{host} is in group sso_cluster: a member is added with site.yml, which forms the cluster anew")
-    look = looks.get(host, {})
-    if look.get("unreachable"):
-        faults.append(f"{host} cannot be reached: {look.get('msg') or 'no reason is known'}")
-    return faults
+        errors.append(f"{host} is in group sso_cluster: a member is added with site.yml, which forms the cluster anew")
+    info = looks.get(host, {})
+    if info.get("unreachable"):
+        errors.append(f"{host} cannot be reached: {info.get('msg') or 'no reason is known'}")
+    return errors
 
 
-class Running(t.NamedTuple):
-    """One server before a restart. `findings` is the output of tasks/run.yml. `is_written` is used in check mode: it is true if a real run
-    would change a file that needs a restart. `keeps_copy` is true if the server has a keyring after a start without the master.
-    """
-
-    findings: t.Sequence[str]
-    is_written: bool = False
-    mastership: str = "passive"
-    keeps_copy: bool = False
-
-    @property
-    def is_outdated(self) -> bool:
-        """Whether it runs another version or configuration than the one on its disk."""
-        return "stopped" not in self.findings and ("outdated" in self.findings or self.is_written)
-
-    @property
-    def turn(self) -> int:
-        """The place in the order of restarts. Standbys come first: if the new version fails, they still have the keyring on their disk.
-        The master comes last, because the others need it.
-        """
-        if self.mastership != "passive":
-            return 2
-        return 0 if self.keeps_copy else 1
-
-
-def restart_order(servers: t.Mapping[str, Running]) -> list[str]:
+def restart_order(hosts: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], written: t.Sequence[str] = ()) -> list[str]:
     """The servers that need a restart, in the order in which they get it."""
-    return sorted((name for name, server in servers.items() if server.is_outdated), key=lambda name: (servers[name].turn, name))
+    return sorted((name for name in hosts if _is_outdated(hostvars[name], written)), key=lambda name: (_restart_rank(hostvars[name]), name))
+
+
+def _is_outdated(variables: t.Mapping[str, t.Any], written: t.Sequence[str]) -> bool:
+    """Whether the server runs another version or configuration than the one on its disk. In check mode, the registered results in `written`
+    say whether a real run would change a file that needs a restart.
+    """
+    state = variables["__sso_running"]["stdout_lines"]  # from tasks/run.yml
+    would_change = any((variables.get(name) or {}).get("changed") for name in written)
+    return "stopped" not in state and ("outdated" in state or would_change)
+
+
+def _restart_rank(variables: t.Mapping[str, t.Any]) -> int:
+    """Standbys come first: if the new version fails, they still have the keyring on their disk. The master comes last, because the others need it."""
+    server = (variables.get("__sso_before") or {}).get("server") or {}
+    if (server.get("mastership") or "passive") != "passive":
+        return 2
+    return 0 if variables.get("_sso_keeps_copy") else 1
+
+
+def server_states(info: ServerInfo, proof: ServerInfo | None = None) -> dict[str, t.Any]:
+    """The states of all servers, and their names by state. `proof` is a later result of server_info, with a self-test."""
+    servers = _polled_states(proof or {}) or _polled_states(info) or [_reported_state(each) for each in info.get("servers") or ()]
+    answering = [each for each in servers if each["answers"]]
+    return {
+        "servers": servers,
+        "answering": sorted(each["name"] for each in answering),
+        "silent": sorted(each["name"] for each in servers if not each["answers"]),
+        "proved": [each["name"] for each in servers if each["proved"]],
+        "unproved": [f"{each['name']}: {each['problem']}" for each in answering if each["proved"] is False],
+    }
+
+
+def _polled_states(info: ServerInfo) -> list[t.Mapping[str, t.Any]]:
+    return list((info.get("everywhere") or {}).get("servers") or ())
+
+
+def _reported_state(server: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
+    """The state of a server according to an earlier version of ssod, which knows only the server's last report to the database."""
+    state = "attached" if server["attached"] else "detached"
+    problem = "ssod on the new master is too old for this: run site.yml"
+    return {**server, "answers": True, "state": state, "mastership": "-", "proved": None, "problem": problem}

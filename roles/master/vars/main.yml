@@ -95,7 +95,7 @@ _sso_moved: "{{ sso_cluster_database_resource if sso_topology == 'database_clust
 _sso_old_master: "{{ _sso_candidate_environment.master | default('', true) }}"
 _sso_old_master_acts: >-
   {{ _sso_old_master in groups['sso_servers'] and _sso_old_master != _sso_candidate
-     and _sso_candidate_environment | holdfast.sso.master_acts }}
+     and _sso_candidate_environment | holdfast.sso.master_is_active }}
 _sso_is_promoted: "{{ _sso_old_master == _sso_candidate and _sso_candidate_server.mastership | default('') == 'active' }}"
 _sso_needs_restore: >-
   {{ not _sso_is_promoted and _sso_candidate_environment.current_key_id | default('', true) != ''
@@ -110,7 +110,7 @@ _sso_restore_faults: >-
        ~ ', and there is no backup of it in ' ~ _sso_backup_dir ~ ': bring one, or name it with -e sso_restore_file=FILE'])
      + ([_sso_candidate ~ ' needs a restore, and ' ~ _sso_credentials_next] if _sso_credentials_missing else []) }}
 _sso_promotion_refusals: >-
-  {{ _sso_candidate | holdfast.sso.promotion_faults(
+  {{ _sso_candidate | holdfast.sso.promotion_errors(
        groups=groups, look=__sso_candidate_look | default({}), trial=__sso_dry_run | default({}), topology=sso_topology,
        database=sso_database_engine | default('postgresql'), moved=sso_cluster_database_resource, cluster=__sso_cluster.stdout | default(''),
        restore=_sso_restore_faults if _sso_needs_restore else [],
@@ -118,11 +118,11 @@ _sso_promotion_refusals: >-
 
 # What to do about a lost master. This depends on the answer of a server that reaches the SSO database.
 _sso_event_answer: >-
-  {{ (_sso_status if _sso_status.environment | default(none) else {}) | holdfast.sso.lost_master(
+  {{ (_sso_status if _sso_status.environment | default(none) else {}) | holdfast.sso.failover_plan(
        groups=groups, topology=sso_topology, mode=sso_event_mode, environment=sso_environment | string,
        told=sso_event_environment | default(sso_environment, true) | string, is_asked_for=sso_expected_epoch is defined and sso_expected_epoch is not none) }}
 _sso_event_witness: "{{ _sso_status.item }}"
-_sso_event_master_acts: "{{ __sso_event_look.environment | default(none) | holdfast.sso.master_acts }}"
+_sso_event_master_acts: "{{ __sso_event_look.environment | default(none) | holdfast.sso.master_is_active }}"
 
 # The next secret of a rotation. Empty in check mode, which makes no secret.
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"

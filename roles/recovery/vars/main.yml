@@ -93,7 +93,7 @@ _sso_recovered_master: "{{ (groups['sso_master'] | default([]) or groups['sso_se
 # The version of the PostgreSQL that has the SSO database, or of the one that would be installed. 0 if it is not known.
 _sso_restoring_version: "{{ hostvars[_sso_recovered_place].__sso_restoring.stdout_lines | default([]) | last | default(0) | int }}"
 _sso_recovery_refusals: >-
-  {{ _sso_recover_dump | holdfast.sso.recovery_faults(
+  {{ _sso_recover_dump | holdfast.sso.recovery_errors(
        kind=__sso_dump_kind.stdout | default(''), sha256=(__sso_recovered_dump.stat | default({})).checksum | default(''),
        secret=_sso_recover_secret, opener_fault=_sso_openers_next if _sso_openers_missing else '',
        groups=groups, topology=sso_topology, engine=sso_database_engine, version=_sso_restoring_version | int, holds=_sso_holding) }}

@@ -83,7 +83,7 @@ _sso_restarting_operator: "{{ hostvars[_sso_restarting].sso_operator | default(s
 
 # Why this run must not start. If a playbook of your own uses the role, tasks/environment.yml has not run, and its results are empty.
 _sso_environment_faults: >-
-  {{ groups | holdfast.sso.environment_faults(
+  {{ groups | holdfast.sso.environment_errors(
        looks=_sso_looks, engine=sso_database_engine, database_address=sso_database_address | default('', true),
        sources=ansible_inventory_sources | default([], true),
        topologies=dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'sso_topology') | map('default', 'standby_promotion'))),
@@ -110,7 +110,7 @@ _sso_own_addresses_fault: >-
   sso_database_host for all hosts
 
 # Why the inventory's groups do not give a complete list of servers.
-_sso_group_faults: "{{ groups | holdfast.sso.environment_faults(sources=ansible_inventory_sources | default([], true)) }}"
+_sso_group_faults: "{{ groups | holdfast.sso.environment_errors(sources=ansible_inventory_sources | default([], true)) }}"
 
 # What tasks/look.yml found on each host, and a summary of it.
 _sso_looks: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_look') | map('default', {}))) }}"
@@ -131,13 +131,13 @@ _sso_output_is_yaml: "{{ lookup('ansible.builtin.config', 'result_format', plugi
 
 # Why the server sso_removed_server cannot be removed, and why sso_new_server cannot be added.
 _sso_removal_refusals: >-
-  {{ sso_removed_server | default('', true) | holdfast.sso.removal_faults(
+  {{ sso_removed_server | default('', true) | holdfast.sso.removal_errors(
        groups=groups, looks=_sso_looks, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool) + _sso_group_faults }}
-_sso_addition_refusals: "{{ sso_new_server | default('', true) | holdfast.sso.addition_faults(groups=groups, looks=_sso_looks) + _sso_group_faults }}"
+_sso_addition_refusals: "{{ sso_new_server | default('', true) | holdfast.sso.addition_errors(groups=groups, looks=_sso_looks) + _sso_group_faults }}"
 
 # The replacement of the CA, in the step sso_ca_to (playbook rotate_ca.yml). The other variables _sso_ca_* come from the role pki.
 _sso_ca_goes_on: >-
-  {{ sso_ca_to | holdfast.sso.ca_goes_on(
+  {{ sso_ca_to | holdfast.sso.ca_step_is_due(
        step=_sso_ca_step, undo=sso_ca_undo | default(false) | bool, drop=sso_ca_drop | default(false) | bool, renew=_sso_ca_is_due) }}
 _sso_ca_is_due: "{{ _sso_ca_step == '' and (sso_ca_rotate | default('', true) == 'now' or _sso_ca_days_left | int < sso_ca_renew_days | int) }}"
 _sso_ca_days_left: >-
@@ -149,7 +149,7 @@ _sso_ca_before:
   drop: "{{ {'authorities': _sso_ca_hashes, 'issuer': _sso_ca_hash[_sso_ca_issuer]} }}"
   undone: "{{ {'authorities': _sso_ca_hashes, 'issuer': _sso_ca_hash[_sso_ca_issuer]} }}"
 _sso_ca_refusals: >-
-  {{ sso_ca_to | holdfast.sso.ca_step_faults(
+  {{ sso_ca_to | holdfast.sso.ca_step_errors(
        groups=groups, looks=_sso_looks, certificate=_sso_ca_before[sso_ca_to] if sso_certificate_source == 'environment_ca' else {},
        source=sso_certificate_source, engine=sso_database_engine,
        database_trusts=sso_ca_database_trusts | default(false) | bool, new_ca=_sso_pki_dir ~ '/ca-new.pem') + _sso_group_faults }}

@@ -9,8 +9,10 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.ca_step_faults import ca_step_faults
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import Wishes, goes_on
+from ansible_collections.holdfast.sso.plugins.filter.ca_rotation import FilterModule
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import ca_step_is_due
+
+ca_step_errors = FilterModule().filters()["ca_step_errors"]
 
 GROUPS = {"sso_servers": ["m1", "s1"]}
 OLD = {"authorities": ["a1"], "issuer": "a1"}
@@ -30,10 +32,10 @@ def only(found: list[str]) -> str:
 
 def test_rollover_allows_only_the_defined_steps() -> None:
     taken = {
-        (step, to, *(name for name, is_set in wishes._asdict().items() if is_set))
+        (step, to, *flags)
         for step, to in itertools.product(("", "trust", "issue", "drop"), ("trust", "issue", "drop", "undone"))
-        for wishes in (Wishes(), Wishes(undo=True), Wishes(drop=True), Wishes(renew=True))
-        if goes_on(to, step, wishes)
+        for flags in ({}, {"undo": True}, {"drop": True}, {"renew": True})
+        if ca_step_is_due(to, step, **flags)
     }
     assert taken == {
         ("", "trust", "renew"),
@@ -47,32 +49,32 @@ def test_rollover_allows_only_the_defined_steps() -> None:
 
 
 def test_step_may_begin_when_all_servers_have_taken_the_previous_one() -> None:
-    assert ca_step_faults("issue", GROUPS, LOOKS, {"authorities": ["a1"]}) == []
-    assert ca_step_faults("drop", GROUPS, LOOKS, OLD) == []
+    assert ca_step_errors("issue", GROUPS, LOOKS, {"authorities": ["a1"]}) == []
+    assert ca_step_errors("drop", GROUPS, LOOKS, OLD) == []
 
 
 def test_error_names_every_server_that_blocks_a_step() -> None:
     wanted = {"authorities": ["a1"]}
     assert "s1 has not taken the step before (authorities)" in only(
-        ca_step_faults("issue", GROUPS, LOOKS | {"s1": look("s1", {"authorities": ["b2"]})}, wanted)
+        ca_step_errors("issue", GROUPS, LOOKS | {"s1": look("s1", {"authorities": ["b2"]})}, wanted)
     )
-    assert "s1 does not answer" in only(ca_step_faults("issue", GROUPS, LOOKS | {"s1": {"unreachable": True}}, wanted))
-    assert "--limit leaves s1 out" in only(ca_step_faults("issue", GROUPS, {"m1": look("m1")}, wanted))
-    assert "s1 is enrolled and not in the inventory" in only(ca_step_faults("issue", {"sso_servers": ["m1"]}, {"m1": look("m1")}, wanted))
+    assert "s1 does not answer" in only(ca_step_errors("issue", GROUPS, LOOKS | {"s1": {"unreachable": True}}, wanted))
+    assert "--limit leaves s1 out" in only(ca_step_errors("issue", GROUPS, {"m1": look("m1")}, wanted))
+    assert "s1 is enrolled and not in the inventory" in only(ca_step_errors("issue", {"sso_servers": ["m1"]}, {"m1": look("m1")}, wanted))
 
 
 def test_a_rollover_needs_the_list_of_servers() -> None:
-    faults = ca_step_faults("trust", GROUPS, {name: {"msg": "ssod does not answer"} for name in LOOKS}, {})
+    faults = ca_step_errors("trust", GROUPS, {name: {"msg": "ssod does not answer"} for name in LOOKS}, {})
     assert "it is not known which servers there are" in faults[0]
     assert len(faults) == 3
 
 
 def test_external_database_must_trust_the_new_ca_first() -> None:
-    said = only(ca_step_faults("issue", GROUPS, LOOKS, {}, engine="external", new_ca="/pki/ca-new.pem"))
+    said = only(ca_step_errors("issue", GROUPS, LOOKS, {}, engine="external", new_ca="/pki/ca-new.pem"))
     assert "ask them to trust /pki/ca-new.pem beside the old one" in said
-    assert ca_step_faults("issue", GROUPS, LOOKS, {}, engine="external", database_trusts=True) == []
-    assert ca_step_faults("trust", GROUPS, LOOKS, {}, engine="external") == []
+    assert ca_step_errors("issue", GROUPS, LOOKS, {}, engine="external", database_trusts=True) == []
+    assert ca_step_errors("trust", GROUPS, LOOKS, {}, engine="external") == []
 
 
 def test_rollover_of_an_external_ca_is_refused() -> None:
-    assert "the CA is yours" in only(ca_step_faults("trust", GROUPS, LOOKS, {}, source="files"))
+    assert "the CA is yours" in only(ca_step_errors("trust", GROUPS, LOOKS, {}, source="files"))

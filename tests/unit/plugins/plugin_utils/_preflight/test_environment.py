@@ -2,15 +2,18 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The faults of an inventory or its hosts that prevent a run, and their messages to the operator."""
+"""The errors in an inventory or its hosts that prevent a run, and their messages to the operator."""
 
 from __future__ import annotations
 
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.environment_faults import environment_faults
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.environment import Inventory, Seen, faults
+from ansible_collections.holdfast.sso.plugins.filter.preflight import FilterModule
+
+environment_errors = FilterModule().filters()["environment_errors"]
+
+Arguments = dict[str, t.Any]
 
 GROUPS = {
     "sso_servers": ["m1", "m2", "s1"],
@@ -21,9 +24,9 @@ GROUPS = {
 CLUSTER = {"sso_servers": ["c1", "c2", "c3", "s1"], "sso_cluster": ["c1", "c2", "c3"], "sso_database": ["c1", "c2", "c3"]}
 
 
-def inventory(groups: t.Mapping[str, list[str]] | None = None, topology: str = "standby_promotion", **changes: t.Any) -> Inventory:
+def inventory(groups: t.Mapping[str, list[str]] | None = None, topology: str = "standby_promotion", **changes: t.Any) -> Arguments:
     groups = {**GROUPS, **(groups or {})} if topology == "standby_promotion" else groups or CLUSTER
-    return Inventory(groups, dict.fromkeys(("m1", "s1"), topology), **changes)
+    return {"groups": groups, "topologies": dict.fromkeys(("m1", "s1"), topology), **changes}
 
 
 def look(name: str, master: str | None = "m1", enrolled: t.Sequence[str] = ("m1", "m2", "s1"), environment: str = "e1") -> dict[str, t.Any]:
@@ -34,11 +37,23 @@ def look(name: str, master: str | None = "m1", enrolled: t.Sequence[str] = ("m1"
     }
 
 
-def running(*names: str, **of_all: t.Any) -> Seen:
-    return Seen({name: look(name, **of_all) for name in names})
+def hosts(infos: dict[str, t.Any], **arguments: t.Any) -> Arguments:
+    return {"looks": infos, **arguments}
 
 
-NEW = Seen({name: {"msg": "ssod does not answer"} for name in GROUPS["sso_servers"]})
+def unreachable(before: Arguments, *names: str) -> Arguments:
+    return hosts(before["looks"] | {name: {"unreachable": True} for name in names})
+
+
+def errors(inventory: Arguments, hosts: Arguments) -> list[str]:
+    return environment_errors(**inventory, **hosts)
+
+
+def running(*names: str, **of_all: t.Any) -> Arguments:
+    return hosts({name: look(name, **of_all) for name in names})
+
+
+NEW = hosts({name: {"msg": "ssod does not answer"} for name in GROUPS["sso_servers"]})
 
 
 def only(found: list[str]) -> str:
@@ -47,22 +62,22 @@ def only(found: list[str]) -> str:
 
 
 def test_complete_inventory_is_accepted_for_new_and_existing_hosts() -> None:
-    assert faults(inventory(), NEW) == []
-    assert faults(inventory(), running("m1", "m2", "s1")) == []
-    assert faults(inventory(), running("m1", "m2", "s1", master="m2")) == []
-    assert faults(inventory({"sso_servers": ["only"], "sso_master": [], "sso_standbys": [], "sso_database": []}, engine="sqlite"), Seen({})) == []
-    assert faults(inventory(topology="database_cluster", database_address="192.0.2.40/24"), Seen({})) == []
+    assert errors(inventory(), NEW) == []
+    assert errors(inventory(), running("m1", "m2", "s1")) == []
+    assert errors(inventory(), running("m1", "m2", "s1", master="m2")) == []
+    assert errors(inventory({"sso_servers": ["only"], "sso_master": [], "sso_standbys": [], "sso_database": []}, engine="sqlite"), hosts({})) == []
+    assert errors(inventory(topology="database_cluster", database_address="192.0.2.40/24"), hosts({})) == []
 
 
 def test_inventory_file_is_refused_if_its_folder_is_needed(tmp_path: pathlib.Path) -> None:
-    hosts = tmp_path / "hosts.yml"
-    hosts.touch()
+    hosts_file = tmp_path / "hosts.yml"
+    hosts_file.touch()
     (tmp_path / "groups.yml").touch()
-    said = only(faults(inventory({"sso_servers": ["s1"]}, sources=[str(hosts)]), running("s1", "m1")))
+    said = only(errors(inventory({"sso_servers": ["s1"]}, sources=[str(hosts_file)]), running("s1", "m1")))
     assert "m1 is in group sso_master and not in group sso_servers; m2 is in group sso_standbys" in said
     assert f"-i {tmp_path}," in said
     # Without any plain server, an inventory that consists of this file alone has no group sso_servers.
-    assert f"-i {tmp_path}," in only(faults(inventory({"sso_servers": [], "sso_master": [], "sso_standbys": []}, sources=[str(hosts)]), NEW))
+    assert f"-i {tmp_path}," in only(errors(inventory({"sso_servers": [], "sso_master": [], "sso_standbys": []}, sources=[str(hosts_file)]), NEW))
 
 
 def test_groups_outside_sso_servers_are_refused(tmp_path: pathlib.Path) -> None:
@@ -70,89 +85,89 @@ def test_groups_outside_sso_servers_are_refused(tmp_path: pathlib.Path) -> None:
     for path in both:
         pathlib.Path(path).touch()
     for sources in ([], both, [str(tmp_path)]):
-        assert "children of sso_servers" in only(faults(inventory({"sso_servers": ["s1"]}, sources=sources), NEW))
+        assert "children of sso_servers" in only(errors(inventory({"sso_servers": ["s1"]}, sources=sources), NEW))
 
 
 def test_run_is_refused_if_the_inventory_lacks_an_enrolled_server() -> None:
-    said = only(faults(inventory(), running("m1", "m2", "s1", enrolled=("m1", "m2", "s1", "s2"))))
+    said = only(errors(inventory(), running("m1", "m2", "s1", enrolled=("m1", "m2", "s1", "s2"))))
     assert said.startswith("s2 is enrolled") and "sso_removed_server=s2" in said
-    assert faults(inventory(engine="external"), running("m1", enrolled=("m1", "s2"))) == []
+    assert errors(inventory(engine="external"), running("m1", enrolled=("m1", "s2"))) == []
 
 
 def test_refusal_does_not_list_hundreds_of_servers() -> None:
     enrolled = ("m1", "m2", "s1", *(f"t{number:03}" for number in range(500)))
-    said = only(faults(inventory(), running("m1", "m2", "s1", enrolled=enrolled)))
+    said = only(errors(inventory(), running("m1", "m2", "s1", enrolled=enrolled)))
     assert "t009 and 490 more are enrolled" in said and "t010" not in said
 
 
 def test_servers_of_two_environments_are_refused() -> None:
-    seen = Seen({"m1": look("m1"), "m2": look("m2"), "s1": look("s1", environment="e2", enrolled=["s1", "x1"])})
-    assert "different environments: m1, m2; s1" in only(faults(inventory(), seen))
+    seen = hosts({"m1": look("m1"), "m2": look("m2"), "s1": look("s1", environment="e2", enrolled=["s1", "x1"])})
+    assert "different environments: m1, m2; s1" in only(errors(inventory(), seen))
 
 
 def test_run_is_refused_if_it_would_begin_an_environment_beside_the_existing_one() -> None:
     """A server that holds a master secret has an environment, even if its ssod does not run."""
     for engine in ("postgresql", "external"):
         for stopped in (NEW, running("m1")):
-            said = only(faults(inventory(engine=engine), stopped._replace(parts={"m1": ["keyring", "sqlite"], "db1": []})))
+            said = only(errors(inventory(engine=engine), stopped | {"parts": {"m1": ["keyring", "sqlite"], "db1": []}}))
             assert said.startswith("m1 has an environment already") and "backup_environment.yml" in said and "recover.yml" in said
-    assert "m1, m2 have" in only(faults(inventory(), running("m1", "m2")._replace(parts={"m1": [], "m2": [], "db1": []})))
+    assert "m1, m2 have" in only(errors(inventory(), running("m1", "m2") | {"parts": {"m1": [], "m2": [], "db1": []}}))
     one = inventory({"sso_servers": ["m1"], "sso_standbys": [], "sso_database": []}, engine="sqlite")
-    assert "m1 has an environment" in only(faults(one, NEW._replace(parts={"m1": ["keyring"]})))
+    assert "m1 has an environment" in only(errors(one, NEW | {"parts": {"m1": ["keyring"]}}))
 
 
 def test_run_is_accepted_if_the_environment_has_this_database_or_no_secret() -> None:
     for parts in ({"m1": ["keyring"], "db1": ["postgresql"]}, {"m1": ["keyring"]}, {"m1": ["sqlite"], "db1": []}):
-        assert faults(inventory(), NEW._replace(parts=parts)) == []
+        assert errors(inventory(), NEW | {"parts": parts}) == []
     one = inventory({"sso_servers": ["m1"], "sso_standbys": [], "sso_database": []}, engine="sqlite")
-    assert faults(one, NEW._replace(parts={"m1": ["keyring", "sqlite"]})) == []
+    assert errors(one, NEW | {"parts": {"m1": ["keyring", "sqlite"]}}) == []
 
 
 def test_changed_server_name_is_refused() -> None:
-    said = only(faults(inventory({"sso_servers": ["m1", "m2", "new"]}), Seen({"m1": look("m1"), "new": look("s1")})))
+    said = only(errors(inventory({"sso_servers": ["m1", "m2", "new"]}), hosts({"m1": look("m1"), "new": look("s1")})))
     assert said.startswith("the server on host new is s1")
 
 
 def test_error_names_the_master_that_the_inventory_lacks() -> None:
-    said = only(faults(inventory({"sso_servers": ["m2", "s1"], "sso_master": []}), running("m2", "s1", master="m2", enrolled=("m2", "s1"))))
+    said = only(errors(inventory({"sso_servers": ["m2", "s1"], "sso_master": []}), running("m2", "s1", master="m2", enrolled=("m2", "s1"))))
     assert "m2 is the master of this environment: write it there, and take it out of group sso_standbys" in said
-    assert "the master of a new environment" in only(faults(inventory({"sso_master": []}), NEW))
+    assert "the master of a new environment" in only(errors(inventory({"sso_master": []}), NEW))
 
 
 def test_unreachable_host_stops_the_run_only_if_others_need_it() -> None:
     seen = running("m1", "m2", "s1")
-    assert faults(inventory(), seen._replace(silent=["s1"])) == []
-    assert faults(inventory(), seen._replace(silent=["m1"])) == []
-    assert "db1 does not answer, and the SSO database is there" in only(faults(inventory(), seen._replace(silent=["db1", "s1"])))
-    assert faults(inventory(engine="external"), seen._replace(silent=["db1"])) == []
-    assert "m1 does not answer, and is to be the master of this new environment" in only(faults(inventory(), NEW._replace(silent=["m1"])))
-    assert faults(inventory(), NEW._replace(silent=["s1"])) == []
+    assert errors(inventory(), unreachable(seen, "s1")) == []
+    assert errors(inventory(), unreachable(seen, "m1")) == []
+    assert "db1 does not answer, and the SSO database is there" in only(errors(inventory(), unreachable(seen, "db1", "s1")))
+    assert errors(inventory(engine="external"), unreachable(seen, "db1")) == []
+    assert "m1 does not answer, and is to be the master of this new environment" in only(errors(inventory(), unreachable(NEW, "m1")))
+    assert errors(inventory(), unreachable(NEW, "s1")) == []
 
 
 def test_run_is_refused_if_a_cluster_member_does_not_answer() -> None:
     whole = inventory(topology="database_cluster", database_address="192.0.2.40/24")
-    assert "c2 does not answer: a cluster" in only(faults(whole, Seen({}, silent=["c2"])))
-    assert faults(whole, Seen({}, silent=["s1"])) == []
+    assert "c2 does not answer: a cluster" in only(errors(whole, unreachable(hosts({}), "c2")))
+    assert errors(whole, unreachable(hosts({}), "s1")) == []
 
 
 def test_topology_that_contradicts_the_groups_or_hosts_is_refused() -> None:
-    assert "Pacemaker still manages the master on m1" in only(faults(inventory(), Seen({}, managed=["m1"])))
-    assert "group sso_cluster has 2 hosts" in only(faults(inventory({"sso_cluster": ["m1", "m2"]}), NEW))
-    mixed = inventory()._replace(topologies={"m1": "cluster", "s1": "standby_promotion"})
-    assert "one way to be available" in faults(mixed, NEW)[0]
+    assert "Pacemaker still manages the master on m1" in only(errors(inventory(), hosts({}, managed=["m1"])))
+    assert "group sso_cluster has 2 hosts" in only(errors(inventory({"sso_cluster": ["m1", "m2"]}), NEW))
+    mixed = inventory() | {"topologies": {"m1": "cluster", "s1": "standby_promotion"}}
+    assert "one way to be available" in errors(mixed, NEW)[0]
     named = inventory({**CLUSTER, "sso_master": ["c1"]}, "cluster")
-    assert "c1 is in group sso_master or sso_standbys" in only(faults(named, Seen({})))
-    assert "name two members and a quorum device" in only(faults(inventory({"sso_servers": ["c1"], "sso_cluster": ["c1"]}, "cluster"), Seen({})))
+    assert "c1 is in group sso_master or sso_standbys" in only(errors(named, hosts({})))
+    assert "name two members and a quorum device" in only(errors(inventory({"sso_servers": ["c1"], "sso_cluster": ["c1"]}, "cluster"), hosts({})))
     other = inventory({**CLUSTER, "sso_database": ["db1"]}, "database_cluster")
-    assert [said.partition(":")[0] for said in faults(other, Seen({}))] == ["sso_topology is database_cluster"] * 2
+    assert [said.partition(":")[0] for said in errors(other, hosts({}))] == ["sso_topology is database_cluster"] * 2
 
 
 def test_only_the_groups_are_checked_if_no_host_was_asked() -> None:
-    assert environment_faults(GROUPS) == []
-    assert environment_faults({**GROUPS, "sso_master": []}) == []
-    assert "m2 is in group sso_standbys" in only(environment_faults({**GROUPS, "sso_servers": ["m1", "s1"]}))
+    assert environment_errors(GROUPS) == []
+    assert environment_errors({**GROUPS, "sso_master": []}) == []
+    assert "m2 is in group sso_standbys" in only(environment_errors({**GROUPS, "sso_servers": ["m1", "s1"]}))
 
 
 def test_unreachable_host_counts_as_silent() -> None:
     looks = {"m1": look("m1"), "db1": {"unreachable": True}}
-    assert "db1 does not answer" in only(environment_faults(GROUPS, looks=looks, topologies={"m1": "standby_promotion"}))
+    assert "db1 does not answer" in only(environment_errors(GROUPS, looks=looks, topologies={"m1": "standby_promotion"}))

@@ -33,14 +33,14 @@ SWITCH = {"ip": "192.0.2.9", "username": "apc", "password": "p"}
 def test_fence_agent_packages_include_the_programs_it_uses(agent: str, package: str, uses: list[str]) -> None:
     """The test covers Debian 12 and 13. If recommended packages are not installed, no other package brings these programs."""
     needed = {BRINGS.get(name, name) for name in uses}
-    assert set(fencing.packages([agent], 13)) == {package} | needed
+    assert set(fencing.fence_packages([agent], 13)) == {package} | needed
     if agent not in SINCE_13:
-        assert set(fencing.packages([agent], 12)) == {"fence-virt" if package == "fence-virt" else "fence-agents"} | needed
+        assert set(fencing.fence_packages([agent], 12)) == {"fence-virt" if package == "fence-virt" else "fence-agents"} | needed
 
 
 def test_several_agents_share_their_packages() -> None:
-    assert fencing.packages(["fence_idrac", "fence_ipmilan", "fence_redfish"], 13) == ["fence-agents-ipmilan", "fence-agents-redfish", "ipmitool"]
-    assert fencing.packages([], 13) == []
+    assert fencing.fence_packages(["fence_idrac", "fence_ipmilan", "fence_redfish"], 13) == ["fence-agents-ipmilan", "fence-agents-redfish", "ipmitool"]
+    assert fencing.fence_packages([], 13) == []
 
 
 @pytest.mark.parametrize(
@@ -67,16 +67,16 @@ def test_fence_agent_gets_the_same_arguments_as_from_pacemaker(parameters: dict[
 
 def test_fence_agent_is_asked_for_its_status() -> None:
     """The parameter pcmk_status_action can name another action."""
-    assert fencing.question({"port": 1}, "c1") == "nodename=c1\nport=1\naction=status\n"
-    assert fencing.question({"port": 1, "pcmk_status_action": "monitor"}, "c1").endswith("action=monitor\n")
+    assert fencing.fence_status_input({"port": 1}, "c1") == "nodename=c1\nport=1\naction=status\n"
+    assert fencing.fence_status_input({"port": 1, "pcmk_status_action": "monitor"}, "c1").endswith("action=monitor\n")
 
 
 def test_user_parameters_override_the_device_defaults() -> None:
     """Our defaults are used only for parameters that the user has not set."""
     mine = {"ip": "192.0.2.9", "pcmk_off_timeout": "5s", "pcmk_host_list": ["c1", "c2"], "ssl": True}
     wanted = {"ip": "192.0.2.9", "pcmk_off_timeout": "5s", "pcmk_host_list": "c1,c2", "ssl": "True", "pcmk_reboot_timeout": "90s"}
-    assert fencing.device(mine, "c1") == wanted
-    assert fencing.device({"plug": 3}, "c1")["pcmk_host_argument"] == "plug"
+    assert fencing.fence_device(mine, "c1") == wanted
+    assert fencing.fence_device({"plug": 3}, "c1")["pcmk_host_argument"] == "plug"
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,7 @@ def test_user_parameters_override_the_device_defaults() -> None:
     ],
 )
 def test_one_fence_device_can_serve_several_members(agent: str, parameters: dict[str, t.Any]) -> None:
-    assert fencing.faults({"c1": (agent, parameters), "c2": (agent, parameters)}) == []
+    assert fencing.fence_errors({"c1": (agent, parameters), "c2": (agent, parameters)}) == []
 
 
 @pytest.mark.parametrize(
@@ -105,12 +105,12 @@ def test_one_fence_device_can_serve_several_members(agent: str, parameters: dict
     ],
 )
 def test_two_members_with_the_same_fence_target_are_refused(agent: str, one: dict[str, t.Any], other: dict[str, t.Any]) -> None:
-    [fault] = fencing.faults({"c2": (agent, other), "c1": (agent, one)})
+    [fault] = fencing.fence_errors({"c2": (agent, other), "c1": (agent, one)})
     assert fault.startswith("c1 and c2 have the same fence parameters: each would power off the same machine")
     assert "pcmk_host_map" in fault
 
 
 def test_fence_device_that_omits_its_member_is_refused() -> None:
     """Pacemaker would never use it for this member."""
-    [fault] = fencing.faults({"c1": ("fence_apc", {**SWITCH, "pcmk_host_list": "c2, c3"})})
+    [fault] = fencing.fence_errors({"c1": ("fence_apc", {**SWITCH, "pcmk_host_list": "c2, c3"})})
     assert fault.startswith("the fence device of c1 is for c2, c3: name c1 in its pcmk_host_list")

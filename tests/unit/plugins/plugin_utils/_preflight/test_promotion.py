@@ -9,17 +9,12 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.promotion import (
-    Asked,
-    Inventory,
-    answer_lost,
-    master_acts,
-    promotion_faults,
-    server_states,
-)
+from ansible_collections.holdfast.sso.plugins.filter.promotion import FilterModule
 
+FILTERS = FilterModule().filters()
 GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2", "m3"], "sso_servers": ["m1", "m2", "m3", "s1"]}
 CLUSTER = {"sso_cluster": ["m1", "m2"], "sso_servers": ["m1", "m2", "s1"]}
+IN_CLUSTER = {"groups": CLUSTER, "topology": "cluster"}
 KEY = "a1" * 16
 ONLINE = '<status with_quorum="true"/>\n<node name="m2" id="2" online="true"/>\n2026-01-01 00:00:00Z\nm2'
 
@@ -33,8 +28,8 @@ def look(
     return {"server": server, "database": {"reachable": True, "detail": None}, "environment": environment} | more
 
 
-def promote(found: dict[str, t.Any], host: str = "m2", inventory: Inventory | None = None, **more: t.Any) -> list[str]:
-    return promotion_faults(host, inventory or Inventory(GROUPS), Asked(found, **{"trial": {}, **more}))
+def promote(info: dict[str, t.Any], host: str = "m2", **arguments: t.Any) -> list[str]:
+    return FILTERS["promotion_errors"](host, look=info, **{"groups": GROUPS, **arguments})
 
 
 LOST_DATABASE = {"database": {"reachable": False, "detail": "timeout"}, "environment": None}
@@ -51,16 +46,16 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
     "an ssod that knows no trial": (promote(look(), trial={"problem": "malformed-request", "msg": "x"}), []),
     "another epoch": (promote(look(), expected_epoch=2), ["for epoch 2, and the environment is at epoch 3"]),
     "another epoch, of which it is the master": (promote(look(master="m2", mastership="active"), expected_epoch=2), []),
-    "a member of a cluster": (promote(look(), inventory=Inventory(CLUSTER, "cluster"), cluster=ONLINE), []),
-    "a member without quorum": (promote(look(), inventory=Inventory(CLUSTER, "cluster"), cluster="m2"), ["not online in a cluster with quorum"]),
+    "a member of a cluster": (promote(look(), **IN_CLUSTER, cluster=ONLINE), []),
+    "a member without quorum": (promote(look(), **IN_CLUSTER, cluster="m2"), ["not online in a cluster with quorum"]),
     "an online member without quorum": (
-        promote(look(), inventory=Inventory(CLUSTER, "cluster"), cluster=ONLINE.replace('with_quorum="true"', 'with_quorum="false"')),
+        promote(look(), **IN_CLUSTER, cluster=ONLINE.replace('with_quorum="true"', 'with_quorum="false"')),
         ["not online in a cluster with quorum"],
     ),
-    "an unfit member": (promote(look(unfit=["no disk"]), inventory=Inventory(CLUSTER, "cluster"), cluster=ONLINE), ["m2 is not fit to be the master: no disk"]),
-    "no member": (promote(look(), "s1", Inventory(CLUSTER, "cluster"), cluster=ONLINE), ["s1 is not a member of the cluster"]),
+    "an unfit member": (promote(look(unfit=["no disk"]), **IN_CLUSTER, cluster=ONLINE), ["m2 is not fit to be the master: no disk"]),
+    "no member": (promote(look(), "s1", **IN_CLUSTER, cluster=ONLINE), ["s1 is not a member of the cluster"]),
     "a database cluster of somebody else's": (
-        promote(look(), inventory=Inventory(CLUSTER, "database_cluster", "external", "pg"), cluster=ONLINE),
+        promote(look(), groups=CLUSTER, topology="database_cluster", database="external", moved="pg", cluster=ONLINE),
         ["crm_resource --move --promoted --resource pg --node m2"],
     ),
 }
@@ -84,60 +79,34 @@ def candidates(**against: str) -> dict[str, t.Any]:
     return {"everywhere": {"servers": [], "candidates": found}}
 
 
-def answer(found: dict[str, t.Any], topology: str = "standby_promotion", **more: t.Any) -> t.Any:
-    wanted: dict[str, t.Any] = {"mode": "promote", "told": "default", "environment": "default", "is_asked_for": False}
-    return answer_lost(found, Inventory(GROUPS, topology), **(wanted | more))
+def failover(info: dict[str, t.Any], topology: str = "standby_promotion", **arguments: t.Any) -> dict[str, list[str]]:
+    return FILTERS["failover_plan"](info, GROUPS, topology, **{"mode": "promote", **arguments})
 
 
 STEPPED_DOWN = look(master=None, **candidates())
 OLD = look(everywhere=None, servers=[{"name": name, "may_become_master": name != "s1"} for name in ("m1", "m2", "m3", "s1")])
-ANSWERS: dict[str, tuple[t.Any, list[str], list[str]]] = {
-    "the first of the inventory": (answer(look(**candidates())), [], ["m2", "m3"]),
-    "only those that are fit": (answer(look(**candidates(m2="its copy is stale"))), [], ["m3"]),
-    "nobody, and why": (answer(look(**candidates(m2="stale", m3="silent"))), ["(m3: silent. m2: stale)"], []),
-    "nobody without the database": (answer({}), ["no server that answers reaches the SSO database"], []),
-    "nobody in a cluster": (answer(look(**candidates()), "cluster"), ["a cluster decides", "no standby is fit"], []),
-    "nobody for another environment": (answer(look(**candidates()), told="test"), ["the alert is of environment test"], ["m2", "m3"]),
-    "nobody in an unknown mode": (answer(look(**candidates()), mode="maybe"), ["it is ask or promote"], ["m2", "m3"]),
-    "nobody after a person stepped it down": (answer(STEPPED_DOWN), ["somebody has stepped it down"], ["m2", "m3"]),
-    "somebody after that, if a person is asked": (answer(STEPPED_DOWN, mode="ask"), [], ["m2", "m3"]),
-    "a standby, where ssod is too old to say more": (answer(OLD), [], ["m2", "m3"]),
+FAILOVERS: dict[str, tuple[t.Any, list[str], list[str]]] = {
+    "the first of the inventory": (failover(look(**candidates())), [], ["m2", "m3"]),
+    "only those that are fit": (failover(look(**candidates(m2="its copy is stale"))), [], ["m3"]),
+    "nobody, and why": (failover(look(**candidates(m2="stale", m3="silent"))), ["(m3: silent. m2: stale)"], []),
+    "nobody without the database": (failover({}), ["no server that answers reaches the SSO database"], []),
+    "nobody in a cluster": (failover(look(**candidates()), "cluster"), ["a cluster decides", "no standby is fit"], []),
+    "nobody for another environment": (failover(look(**candidates()), told="test"), ["the alert is of environment test"], ["m2", "m3"]),
+    "nobody in an unknown mode": (failover(look(**candidates()), mode="maybe"), ["it is ask or promote"], ["m2", "m3"]),
+    "nobody after a person stepped it down": (failover(STEPPED_DOWN), ["somebody has stepped it down"], ["m2", "m3"]),
+    "somebody after that, if a person is asked": (failover(STEPPED_DOWN, mode="ask"), [], ["m2", "m3"]),
+    "a standby, where ssod is too old to say more": (failover(OLD), [], ["m2", "m3"]),
 }
 
 
-@pytest.mark.parametrize("name", ANSWERS)
+@pytest.mark.parametrize("name", FAILOVERS)
 def test_lost_master_is_replaced_by_a_fit_standby(name: str) -> None:
-    found, refusals, standbys = ANSWERS[name]
-    check(found.refusals, refusals)
-    assert found.standbys == standbys
+    plan, refusals, standbys = FAILOVERS[name]
+    check(plan["refusals"], refusals)
+    assert plan["standbys"] == standbys
 
 
 @pytest.mark.parametrize(("confirmed", "acts"), [(0.0, True), (5.9, True), (6.0, False), (None, False)])
 def test_master_counts_as_active_for_six_seconds_after_a_confirmation(confirmed: float | None, acts: bool) -> None:
-    assert master_acts({"master_confirmed_seconds": confirmed}) is acts
-    assert not master_acts(None)
-
-
-def state(name: str, *, answers: bool = True, proved: bool | None = None, problem: str = "") -> dict[str, t.Any]:
-    return {"name": name, "answers": answers, "proved": proved, "problem": problem}
-
-
-def test_self_test_replaces_earlier_server_states() -> None:
-    """Before a self-test, the result has only the servers that answer and those that do not."""
-    first = {"everywhere": {"servers": [state("m2"), state("s1", answers=False, problem="no answer")]}}
-    found = server_states(first, {})
-    assert (found.answering, found.silent, found.proved, found.unproved) == (["m2"], ["s1"], [], [])
-    proof = {"everywhere": {"servers": [state("m2", proved=True), state("s1", proved=False, problem="no secret")]}}
-    found = server_states(first, proof)
-    assert (found.answering, found.silent, found.proved, found.unproved) == (["m2", "s1"], [], ["m2"], ["s1: no secret"])
-
-
-def test_older_ssod_returns_only_reported_server_states() -> None:
-    """The problem says what to do about it."""
-    (server,) = server_states({"everywhere": None, "servers": [{"name": "s1", "attached": True, "epoch": 3}]}, {}).servers
-    assert (server["state"], server["epoch"], server["proved"]) == ("attached", 3, None)
-    assert "run site.yml" in server["problem"]
-
-
-def test_server_states_are_empty_without_an_answer() -> None:
-    assert server_states({}, {}).servers == []
+    assert FILTERS["master_is_active"]({"master_confirmed_seconds": confirmed}) is acts
+    assert not FILTERS["master_is_active"](None)

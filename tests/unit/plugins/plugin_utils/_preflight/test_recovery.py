@@ -11,8 +11,10 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter.recovery_faults import recovery_faults
-from ansible_collections.holdfast.sso.plugins.filter.secret_backups import secret_backups
+from ansible_collections.holdfast.sso.plugins.filter.preflight import FilterModule
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery import secret_backups
+
+recovery_errors = FilterModule().filters()["recovery_errors"]
 
 Refuse = t.Callable[..., list[str]]
 
@@ -25,7 +27,7 @@ def refuse(tmp_path: pathlib.Path) -> Refuse:
 
     def ask(dump: str = "dump", secret: str = "secret", **changed: t.Any) -> list[str]:
         usual: dict[str, t.Any] = {"groups": {"sso_servers": ["r1"]}, "kind": "postgresql 17", "sha256": "ab", "holds": {"r1": []}}
-        return recovery_faults(str(tmp_path / dump), str(tmp_path / secret), **{**usual, **changed})
+        return recovery_errors(str(tmp_path / dump), str(tmp_path / secret), **{**usual, **changed})
 
     return ask
 

@@ -9,8 +9,13 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter.restart_order import restart_order
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import addition_faults, removal_faults, summary
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
+    addition_errors,
+    environment_summary,
+    removal_errors,
+    restart_order,
+    server_states,
+)
 
 GROUPS = {"sso_servers": ["m1", "m2", "s1", "new"], "sso_master": ["m1"], "sso_standbys": ["m2"]}
 ENROLLED = ("m1", "m2", "s1")
@@ -34,39 +39,39 @@ def only(found: list[str]) -> str:
 
 
 def test_another_server_is_asked_if_the_master_does_not_answer() -> None:
-    assert summary(environment()).asked == "m1"
-    assert summary(environment(m1=DOWN)).asked == "m2"
-    assert summary(environment(m1=DOWN), removed="m2").asked == "s1"
-    assert summary(environment(m1=look("m1", environment=None), m2=DOWN)).asked == "s1"
-    assert summary({"m1": DOWN, "m2": NO_SSOD}).asked == ""
-    assert summary({}).asked == ""
+    assert environment_summary(environment())["asked"] == "m1"
+    assert environment_summary(environment(m1=DOWN))["asked"] == "m2"
+    assert environment_summary(environment(m1=DOWN), removed="m2")["asked"] == "s1"
+    assert environment_summary(environment(m1=look("m1", environment=None), m2=DOWN))["asked"] == "s1"
+    assert environment_summary({"m1": DOWN, "m2": NO_SSOD})["asked"] == ""
+    assert environment_summary({})["asked"] == ""
 
 
 def test_added_server_is_asked_only_if_it_is_already_attached() -> None:
-    assert summary({"new": look("new", state="detached")}, added="new").asked == ""
-    assert summary({"new": look("new")}, added="new").asked == "new"
+    assert environment_summary({"new": look("new", state="detached")}, added="new")["asked"] == ""
+    assert environment_summary({"new": look("new")}, added="new")["asked"] == "new"
 
 
 def test_summary_lists_answering_and_enrolled_servers() -> None:
-    seen = summary(environment(m1=DOWN, m2=look("m2", environment=None, servers=None), new=NO_SSOD))
-    assert seen.answering == ["m2", "s1"]
-    assert seen.enrolled == list(ENROLLED)
-    assert seen.environment["id"] == "e1"
+    summary = environment_summary(environment(m1=DOWN, m2=look("m2", environment=None, servers=None), new=NO_SSOD))
+    assert summary["answering"] == ["m2", "s1"]
+    assert summary["enrolled"] == list(ENROLLED)
+    assert summary["environment"]["id"] == "e1"
 
 
 def test_absent_host_with_another_version_counts_as_left_behind() -> None:
     looks = environment(s1=DOWN, m2=DOWN)
-    assert summary(looks, present=["m1"], versions=["1.1"]).left_behind == ["s1"]
-    assert summary(looks, present=["m1", "s1"], versions=["1.1"]).left_behind == []
-    assert summary(looks, present=["m1"], versions=["1.1", "1.0"]).left_behind == []
+    assert environment_summary(looks, present=["m1"], versions=["1.1"])["left_behind"] == ["s1"]
+    assert environment_summary(looks, present=["m1", "s1"], versions=["1.1"])["left_behind"] == []
+    assert environment_summary(looks, present=["m1"], versions=["1.1", "1.0"])["left_behind"] == []
     # --limit excludes s1, so it is unknown whether s1 answers.
-    assert summary({"m1": look("m1")}, present=["m1"], versions=["1.1"]).left_behind == []
+    assert environment_summary({"m1": look("m1")}, present=["m1"], versions=["1.1"])["left_behind"] == []
 
 
 def remove(
     host: str, looks: dict[str, t.Any] | None = None, groups: t.Mapping[str, t.Sequence[str]] | None = None, rotate: t.Any = "yes", is_gone: bool = False
 ) -> list[str]:
-    return removal_faults(host, groups or GROUPS, looks or environment(), rotate=rotate, is_gone=is_gone)
+    return removal_errors(host, groups or GROUPS, looks or environment(), rotate=rotate, is_gone=is_gone)
 
 
 @pytest.mark.parametrize("rotate", ["yes", "No", True, False, "true"])
@@ -102,17 +107,17 @@ def test_removal_reports_every_reason_against_it() -> None:
 
 
 def test_host_in_the_inventory_can_be_added() -> None:
-    assert addition_faults("new", GROUPS, environment(new=NO_SSOD)) == []
-    assert addition_faults("s1", GROUPS, environment()) == []
+    assert addition_errors("new", GROUPS, environment(new=NO_SSOD)) == []
+    assert addition_errors("s1", GROUPS, environment()) == []
 
 
 def test_impossible_addition_is_refused() -> None:
-    assert "name the host with -e sso_new_server=HOST" in only(addition_faults("", GROUPS, environment()))
-    assert "x9 is not in group sso_servers" in only(addition_faults("x9", GROUPS, environment()))
-    assert "a member is added with site.yml" in only(addition_faults("new", {**GROUPS, "sso_cluster": ["new"]}, environment()))
-    assert "new cannot be reached: no route" in only(addition_faults("new", GROUPS, environment(new=DOWN)))
-    assert "or make the environment with site.yml" in only(addition_faults("new", GROUPS, {"m1": NO_SSOD, "new": NO_SSOD}))
-    assert "no server is the master" in only(addition_faults("new", GROUPS, {"m2": look("m2", master=None), "new": NO_SSOD}))
+    assert "name the host with -e sso_new_server=HOST" in only(addition_errors("", GROUPS, environment()))
+    assert "x9 is not in group sso_servers" in only(addition_errors("x9", GROUPS, environment()))
+    assert "a member is added with site.yml" in only(addition_errors("new", {**GROUPS, "sso_cluster": ["new"]}, environment()))
+    assert "new cannot be reached: no route" in only(addition_errors("new", GROUPS, environment(new=DOWN)))
+    assert "or make the environment with site.yml" in only(addition_errors("new", GROUPS, {"m1": NO_SSOD, "new": NO_SSOD}))
+    assert "no server is the master" in only(addition_errors("new", GROUPS, {"m2": look("m2", master=None), "new": NO_SSOD}))
 
 
 def host(*findings: str, keeps: bool | None = None, mastership: str | None = None, **more: t.Any) -> dict[str, t.Any]:
@@ -144,3 +149,28 @@ def test_check_mode_predicts_restarts_from_the_files_it_would_write() -> None:
     hosts = {"a": host(__sso_written={"changed": True}), "b": host(__sso_written={"changed": False}), "c": host("stopped", __sso_written={"changed": True})}
     assert restart_order(list(hosts), hosts, written=["__sso_written"]) == ["a"]
     assert restart_order(list(hosts), hosts) == []
+
+
+def state(name: str, *, answers: bool = True, proved: bool | None = None, problem: str = "") -> dict[str, t.Any]:
+    return {"name": name, "answers": answers, "proved": proved, "problem": problem}
+
+
+def test_self_test_replaces_earlier_server_states() -> None:
+    """Before a self-test, the result has only the servers that answer and those that do not."""
+    first = {"everywhere": {"servers": [state("m2"), state("s1", answers=False, problem="no answer")]}}
+    states = server_states(first, {})
+    assert (states["answering"], states["silent"], states["proved"], states["unproved"]) == (["m2"], ["s1"], [], [])
+    proof = {"everywhere": {"servers": [state("m2", proved=True), state("s1", proved=False, problem="no secret")]}}
+    states = server_states(first, proof)
+    assert (states["answering"], states["silent"], states["proved"], states["unproved"]) == (["m2", "s1"], [], ["m2"], ["s1: no secret"])
+
+
+def test_older_ssod_returns_only_reported_server_states() -> None:
+    """The problem says what to do about it."""
+    (server,) = server_states({"everywhere": None, "servers": [{"name": "s1", "attached": True, "epoch": 3}]}, {})["servers"]
+    assert (server["state"], server["epoch"], server["proved"]) == ("attached", 3, None)
+    assert "run site.yml" in server["problem"]
+
+
+def test_server_states_are_empty_without_an_answer() -> None:
+    assert server_states({}, {})["servers"] == []

@@ -1,6 +1,6 @@
 ---
 DOCUMENTATION:
-  name: fence_faults
+  name: fence_errors
   author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
   short_description: List the fence devices that cannot fence their members
@@ -14,7 +14,7 @@ DOCUMENTATION:
       required: true
 
 EXAMPLES: |
-  faults: "{{ {'c1': ['fence_redfish', parameters]} | holdfast.sso.fence_faults }}"
+  errors: "{{ {'c1': ['fence_redfish', parameters]} | holdfast.sso.fence_errors }}"
 
 RETURN:
   _value:

@@ -1,6 +1,6 @@
 ---
 DOCUMENTATION:
-  name: fence_question
+  name: fence_status_input
   author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
   short_description: Write the input with which a fence agent reports a member's state
@@ -19,7 +19,7 @@ DOCUMENTATION:
       required: true
 
 EXAMPLES: |
-  stdin: "{{ sso_fence_parameters | holdfast.sso.fence_question('c1') }}"
+  stdin: "{{ sso_fence_parameters | holdfast.sso.fence_status_input('c1') }}"
 
 RETURN:
   _value:

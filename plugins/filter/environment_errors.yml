@@ -1,0 +1,62 @@
+---
+DOCUMENTATION:
+  name: environment_errors
+  short_description: List the reasons why a run of site.yml must not start
+  version_added: 0.2.0
+  author:
+    - Holdfast maintainers (!UNKNOWN)
+  description:
+    - Checks whether the groups of the inventory fit together, and whether they fit the hosts and the SSO database. Each fault includes a
+      solution.
+  options:
+    _input:
+      description: The groups of the inventory, each with its hosts.
+      type: dict
+      required: true
+    looks:
+      description:
+        - For each host of the run, the result of M(holdfast.sso.server_info), or a result that says that the host is unreachable.
+        - Without it, only the groups are compared with each other.
+      type: dict
+    topologies:
+      description: For each host of the run, its C(sso_topology).
+      type: dict
+      default: {}
+    managed:
+      description: The hosts on which Pacemaker manages the master.
+      type: list
+      elements: str
+      default: []
+    parts:
+      description:
+        - For each host, a list of what it has. V(keyring) is a sealed copy of the master secret, V(sqlite) an SSO database that its C(ssod)
+          uses, and V(postgresql) any PostgreSQL.
+      type: dict
+      default: {}
+    engine:
+      description: The C(sso_database_engine).
+      type: str
+      default: postgresql
+    database_address:
+      description: The C(sso_database_address).
+      type: str
+      default: ""
+    sources:
+      description: The inventories, as given to C(ansible-playbook) with C(-i).
+      type: list
+      elements: str
+      default: []
+
+EXAMPLES: |
+  - name: Refuse an inventory that contradicts the environment
+    ansible.builtin.assert:
+      that: _sso_errors | length == 0
+      fail_msg: "{{ _sso_errors }}"
+    vars:
+      _sso_errors: "{{ groups | holdfast.sso.environment_errors(looks=looks, topologies=topologies) }}"
+
+RETURN:
+  _value:
+    description: One sentence for each fault.
+    type: list
+    elements: str

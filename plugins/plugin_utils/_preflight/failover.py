@@ -1,0 +1,70 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides which standby replaces a lost master."""
+
+from __future__ import annotations
+
+import dataclasses
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups, ServerInfo, candidate_hosts
+
+# A master stops acting this many seconds after its last confirmation in the database. ssod has a constant with the same name and value.
+CONFIRMATION_WINDOW = 6.0
+
+
+@dataclasses.dataclass(frozen=True)
+class Failover:
+    """The arguments of the filter failover_plan. plugins/filter/failover_plan.yml describes them."""
+
+    look: ServerInfo
+    groups: Groups
+    topology: str = STANDBY
+    mode: str = "ask"
+    environment: str = "default"
+    told: str | None = None
+    is_asked_for: bool = False
+
+
+def master_is_active(environment: t.Mapping[str, t.Any] | None) -> bool:
+    """Whether the master is active, judged by its last confirmation in the database."""
+    seconds = (environment or {}).get("master_confirmed_seconds")
+    return seconds is not None and float(seconds) < CONFIRMATION_WINDOW
+
+
+def failover_plan(failover: Failover) -> dict[str, list[str]]:
+    """`standbys` can replace the lost master, in this order. If there are any `refusals`, nothing is done."""
+    info, refusals = failover.look, []
+    if failover.mode not in ("ask", "promote"):
+        refusals.append(f"sso_event_mode is {failover.mode}: it is ask or promote")
+    if failover.told and failover.told != failover.environment:
+        refusals.append(f"the alert is of environment {failover.told}, and this inventory of {failover.environment}")
+    if failover.topology != STANDBY or (info.get("server") or {}).get("managed_by") == "cluster":
+        refusals.append("a cluster decides about the master here, and replaces a lost one by itself")
+    if not info.get("environment"):
+        refusals.append("no server that answers reaches the SSO database: whether the master acts cannot be known. Bring it back first")
+        return {"refusals": refusals, "standbys": []}
+    if info["environment"]["master"] is None and failover.mode != "ask" and not failover.is_asked_for:
+        refusals.append("no server is the master, because somebody has stepped it down (see ssoctl audit). Promote one with promote_master.yml")
+    candidates = {each["name"]: each for each in _candidates(info)}
+    standbys = [name for name in candidate_hosts(failover.groups, failover.topology) if name in candidates and candidates[name]["fit"]]
+    if not standbys:
+        reasons = ". ".join(f"{name}: {'; '.join(each['reasons'])}" for name, each in candidates.items()) or "there is none"
+        refusals.append(f"no standby is fit to be the master ({reasons}): see docs/runbooks/no-standby.md")
+    return {"refusals": refusals, "standbys": standbys}
+
+
+def _candidates(info: ServerInfo) -> t.Sequence[t.Mapping[str, t.Any]]:
+    """The candidates, as judged by ssod. An earlier version of ssod reports only which servers are standbys. Then a later test shows
+    whether the chosen standby can become the master.
+    """
+    everywhere = info.get("everywhere")
+    if everywhere is not None:
+        return everywhere["candidates"] or ()
+    master = info["environment"]["master"]
+    standbys = [each for each in info.get("servers") or () if each["may_become_master"] and each["name"] != master]
+    return [{"name": each["name"], "fit": True, "reasons": []} for each in standbys]
