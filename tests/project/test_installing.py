@@ -19,6 +19,8 @@ PUBLISHED = """
     CHANGELOG.rst CONTRIBUTING.md LICENSE README.md SECURITY.md changelogs docs extensions inventories meta playbooks plugins roles samples
     daemon/pyproject.toml daemon/requirements* daemon/src
 """.split()
+# Files that our tools leave in a clone.
+TOOL_FILES = (".venv-3.11/bin/python", "daemon/.mypy_cache/x.json", "daemon/build/lib/x.py", "daemon/src/ssod.egg-info/PKG-INFO", "reports/logs/unit.log")
 # Files that people keep in a clone.
 PRIVATE_FILES = (
     ".vault-password",
@@ -56,6 +58,10 @@ def expected_files(clone: Path) -> set[str]:
     return {"MANIFEST.json", "FILES.json", *run(clone, clone, "git", "ls-files", *PUBLISHED).splitlines()}
 
 
+def installed_files(home: Path) -> set[str]:
+    return {str(path.relative_to(home / INSTALLED)) for path in (home / INSTALLED).rglob("*") if path.is_file()}
+
+
 def test_no_page_or_script_installs_or_builds_from_a_working_tree() -> None:
     """A command either installs from git, or builds in a new clone."""
     pattern = r"ansible-galaxy collection (install|build) "
@@ -73,12 +79,23 @@ def test_tarball_contains_exactly_the_published_files(clone: Path, tmp_path: Pat
 
 
 @pytest.mark.slow
+def test_install_from_a_working_tree_leaves_out_the_files_of_tools(clone: Path, tmp_path: Path) -> None:
+    """The README of the first release showed this command."""
+    run(clone, tmp_path, "git", "clean", "--force", "-d")
+    for name in TOOL_FILES:
+        (clone / name).parent.mkdir(parents=True, exist_ok=True)
+        (clone / name).touch()
+    run(clone, tmp_path, "ansible-galaxy", "collection", "install", "--offline", ".")
+    assert installed_files(tmp_path) == expected_files(clone)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("page", ["README.md", "docs/guide/tutorial.md", "docs/operations/upgrade.md"])
 def test_first_commands_of_a_page_install_exactly_the_published_files(page: str, clone: Path, tmp_path: Path) -> None:
     installed = tmp_path / INSTALLED
     commands = re.findall(r"^(?:ansible-galaxy|cp -r \S*inventories).*", (clone / page).read_text(), re.MULTILINE)
     run(clone, tmp_path, "sh", "-ec", "\n".join(commands).replace("COMMIT", run(clone, tmp_path, "git", "rev-parse", "HEAD").strip()))
-    assert {str(path.relative_to(installed)) for path in installed.rglob("*") if path.is_file()} == expected_files(clone)
+    assert installed_files(tmp_path) == expected_files(clone)
     shutil.rmtree(clone)
     for example in ("cluster", "embedded", "standby"):
         assert "play #" in run(tmp_path, tmp_path, "ansible-playbook", "holdfast.sso.site", "--list-hosts", "-i", installed / "inventories" / example)

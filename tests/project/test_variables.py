@@ -1,56 +1,69 @@
-"""docs/reference/variables.md lists every public variable of the roles and playbooks, with its default, and no others."""
+"""The roles' defaults and the tables of variables agree with meta/argument_specs.yml, where a variable is declared."""
 
 from __future__ import annotations
 
 import re
-from collections import defaultdict
+import shutil
+import subprocess
+import sys
 from pathlib import Path
-from typing import Any
 
+import pytest
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-PAGE = PROJECT / "docs/reference/variables.md"
-ROW = re.compile(r"^\| `(sso_\w+)` \| (.*?) ?\| .+ \|$", re.MULTILINE)
+PAGE = "docs/reference/variables.md"
 
 
-def documented() -> list[tuple[str, str]]:
-    """The name and the default in each row, in the order of the page."""
-    return ROW.findall(PAGE.read_text())
+def generate(project: Path, *options: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([sys.executable, project / "scripts/_variables.py", *options], capture_output=True, text=True, check=False)
 
 
-def specified() -> dict[str, list[Any]]:
-    """The defaults of each variable in the argument specifications of all roles. Roles may differ."""
-    found: dict[str, list[Any]] = defaultdict(list)
-    for path in (PROJECT / "roles").glob("*/meta/argument_specs.yml"):
-        for entry in yaml.safe_load(path.read_text())["argument_specs"].values():
-            for name, option in (entry.get("options") or {}).items():
-                found[name].append(option.get("default"))
-    return found
+@pytest.fixture
+def copy(tmp_path: Path) -> Path:
+    """A copy of the files that the generator uses."""
+    for folder in ("docs", "roles", "scripts"):
+        shutil.copytree(PROJECT / folder, tmp_path / folder)
+    return tmp_path
 
 
-def of_playbooks() -> set[str]:
-    """Variables that only a playbook reads: those that choose its hosts."""
-    texts = "".join(path.read_text() for path in (PROJECT / "playbooks").glob("*.yml"))
-    return set(re.findall(r'hosts: "\{\{ (sso_\w+) \|', texts))
+def test_generated_files_are_up_to_date() -> None:
+    result = generate(PROJECT, "--check")
+    assert result.returncode == 0, result.stderr
 
 
-def is_one_of(cell: Any, defaults: list[Any]) -> bool:
-    """An empty cell stands for an empty value."""
-    return cell in defaults or (cell is None and any(default in ("", [], {}) for default in defaults))
+def test_a_new_variable_needs_only_its_declaration(copy: Path) -> None:
+    specification = copy / "roles/server/meta/argument_specs.yml"
+    document = yaml.safe_load(specification.read_text())
+    document["argument_specs"]["main"]["options"]["sso_audit_mode"] = {"description": "Mode of C(audit.log).", "type": "str", "default": "0640"}
+    specification.write_text(yaml.safe_dump(document, sort_keys=False))
+    check = generate(copy, "--check")
+    assert (check.returncode, check.stderr) == (1, f"out of date: {PAGE}, roles/server/defaults/main.yml. Run scripts/reference\n")
+    assert generate(copy).returncode == 0
+    assert yaml.safe_load((copy / "roles/server/defaults/main.yml").read_text())["sso_audit_mode"] == "0640"
+    section = (copy / PAGE).read_text().partition("## Audit log")[2].partition("##")[0]
+    assert '| `sso_audit_mode` | `"0640"` | Mode of `audit.log`. |' in section
 
 
-def test_every_variable_is_documented_once() -> None:
-    names = [name for name, _default in documented()]
-    public = specified().keys() | of_playbooks()
-    assert public - set(names) == set(), "missing in docs/reference/variables.md"
-    assert set(names) - public == set(), "no such variable"
-    assert len(names) == len(set(names))
+def test_every_default_belongs_to_a_documented_variable() -> None:
+    """Computed defaults are written by hand."""
+    names = {name for path in PROJECT.glob("roles/*/defaults/main.yml") for name in yaml.safe_load(path.read_text())}
+    assert names <= set(re.findall(r"^\| `(sso_\w+)` ", (PROJECT / PAGE).read_text(), re.MULTILINE))
 
 
-def test_documented_defaults_match_the_roles() -> None:
-    """Values are compared. A default that a role computes is described in words."""
-    cells = {name: yaml.safe_load(cell.strip("`")) for name, cell in documented() if re.fullmatch(r"(`[^`]*`)?", cell)}
-    values = {name: defaults for name, defaults in specified().items() if None not in defaults and "{{" not in str(defaults)}
-    assert values
-    assert {name: cells.get(name) for name, defaults in values.items() if not is_one_of(cells.get(name), defaults)} == {}
+def test_a_handwritten_default_does_not_hide_a_plain_one() -> None:
+    """A value above the generated part would replace the declared default. Only an expression may do so."""
+    for role in (PROJECT / "roles").iterdir():
+        defaults = yaml.safe_load((role / "defaults/main.yml").read_text())
+        for entry_point in yaml.safe_load((role / "meta/argument_specs.yml").read_text())["argument_specs"].values():
+            for name, option in entry_point["options"].items():
+                if name in defaults and "default" in option and "{{" not in str(defaults[name]):
+                    assert defaults[name] == option["default"], f"{role.name}: {name}"
+
+
+def test_variables_that_choose_the_hosts_of_a_play_are_documented() -> None:
+    """No role declares them."""
+    playbooks = "".join(path.read_text() for path in (PROJECT / "playbooks").glob("*.yml"))
+    names = set(re.findall(r'hosts: "\{\{ (sso_\w+) \|', playbooks))
+    assert names
+    assert names <= set(re.findall(r"`(sso_\w+)`", (PROJECT / PAGE).read_text()))

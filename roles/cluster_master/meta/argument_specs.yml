@@ -26,7 +26,7 @@ argument_specs:
         description: An address that follows the master, as C(ADDRESS/PREFIX). SSO servers do not need it, but people and monitoring may.
         type: str
       sso_cluster_interface:
-        description: Network interface for O(sso_cluster_address). By default the interface that has the address's network.
+        description: Network interface for O(sso_cluster_address) and C(sso_database_address). By default the interface that has the address's network.
         type: str
       sso_cluster_database_resource:
         description:

@@ -10,33 +10,36 @@ argument_specs:
     options:
       sso_database_engine:
         description:
-          - C(postgresql) is a PostgreSQL that this role installs. It is the default if group C(sso_database) has a host.
+          - Kind of the SSO database. By default C(postgresql) if group C(sso_database) has a host, else C(sqlite).
+          - C(postgresql) is a PostgreSQL that the playbooks install.
           - C(sqlite) is for a single SSO server with everything on it.
           - C(external) is a database that somebody else manages.
         type: str
         choices: [sqlite, postgresql, external]
       sso_database_port:
-        description: Port of PostgreSQL.
+        description: Port of PostgreSQL. In a database cluster, it is the same on all members.
         type: int
         default: 5432
       sso_database_listen:
-        description: Addresses that PostgreSQL listens on, as in its C(listen_addresses).
+        description: Addresses that PostgreSQL listens on, as in its C(listen_addresses). A database cluster needs C(*) or C(0.0.0.0).
         type: str
         default: "*"
       sso_database_max_connections:
         description:
           - How many connections PostgreSQL accepts, as in its C(max_connections). A change restarts PostgreSQL.
-          - An SSO server normally has up to 3 connections. While tables are locked, it has up to 11.
+          - An SSO server normally has up to 3 connections. While tables are locked, it has up to 11. The default is enough for a
+            hundred servers.
         type: int
         default: 300
       sso_database_allow_from:
         description:
-          - Addresses or networks from which SSO servers may connect, as in I(pg_hba.conf). By default, every address may connect with a
-            valid certificate.
+          - Addresses or networks from which SSO servers may connect, as in I(pg_hba.conf), such as C([192.0.2.0/24, "2001:db8::/64"]).
+            With C(all), every address may connect with a valid certificate.
+          - A host name works only if DNS resolves it in both directions.
         type: list
         elements: str
         default: [all]
       sso_database_cluster:
-        description: The PostgreSQL cluster to use, as C(VERSION/NAME). You need it only if the host has several.
+        description: The PostgreSQL cluster to use, as C(VERSION/NAME), such as C(17/main). You need it only if the host has several.
         type: str
         default: ""

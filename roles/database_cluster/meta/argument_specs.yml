@@ -35,10 +35,12 @@ argument_specs:
         type: str
         default: ""
       sso_database_member_address:
-        description: Address at which the other members reach PostgreSQL on this one. By default C(ansible_host).
+        description: Address at which the other members of a database cluster reach PostgreSQL on this one. By default C(ansible_host).
         type: str
       sso_database_wal_keep_size:
-        description: How much WAL the primary keeps for a standby that is away. A standby that needs older WAL gets a new copy of the database.
+        description:
+          - How much WAL (write-ahead log) the primary of a database cluster keeps for a standby that is away.
+          - A standby that needs older WAL gets a new copy of the database.
         type: str
         default: 512MB
       sso_cluster_interface:

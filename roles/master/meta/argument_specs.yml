@@ -100,7 +100,7 @@ argument_specs:
         description: File on the control node with the age identity that opens a backup for recipients. Only a restore needs it.
         type: path
       sso_backup_reminder:
-        description: A note that reminds people where the passphrase or the identities are. Everybody can read it.
+        description: A note that reminds people where the passphrase or the identities are. Everybody can read it. By default a text that the role writes.
         type: str
       sso_distribution_timeout:
         description: Seconds in which a server must get a new master secret.
@@ -118,8 +118,10 @@ argument_specs:
       sso_restore_host:
         description: The server that gets the master secret. It is the master or a standby.
         type: str
-      sso_restore_file:
-        description: The backup on the control node. By default the newest one that contains the current master secret.
+      sso_restore_file: &restore_file
+        description:
+          - The backup on the control node to restore. A promotion restores it if the new master has no keyring.
+          - By default the newest one that contains the current master secret.
         type: path
       sso_restore_protection: &protection
         description:
@@ -135,9 +137,7 @@ argument_specs:
       sso_new_master:
         description: The server that becomes the master.
         type: str
-      sso_restore_file:
-        description: The backup on the control node for a new master that has no keyring. By default the newest one that contains the current master secret.
-        type: path
+      sso_restore_file: *restore_file
       sso_restore_protection: *protection
       sso_expected_epoch: &expected_epoch
         description: Promote only if the environment is still at this epoch. The epoch is a number that rises with each change of master.
@@ -178,7 +178,7 @@ argument_specs:
     options:
       <<: *options
       sso_rotate_max_age:
-        description: Rotate only if the current secret is older than this many days. By default the role always rotates it.
+        description: Rotate only if the current secret is older than this many days. Without this variable, the role always rotates it.
         type: int
       sso_rotate_without:
         description: Rotate even if these servers do not answer. They get the new secret later.

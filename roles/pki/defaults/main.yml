@@ -1,7 +1,10 @@
 ---
-sso_environment: default
 sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}"
 sso_pki_dir: "{{ sso_control_dir }}/pki"
+sso_program_dir: "{{ sso_control_dir }}/programs"
+
+# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+sso_environment: default
 sso_environment_is_new: false
 sso_ca_days: 3650
 sso_ca_key_is_lost: false
@@ -16,5 +19,4 @@ sso_certificate_directory: /etc/ssod/tls
 sso_certificate_owner: root
 sso_certificate_group: ssod
 sso_certificate_python: /opt/ssod/current/bin/python
-sso_program_dir: "{{ sso_control_dir }}/programs"
 sso_program_request: ""

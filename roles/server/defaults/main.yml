@@ -1,12 +1,6 @@
 ---
-sso_operator: root
-sso_topology: standby_promotion
-sso_promotion: manual
-sso_takeover_after: 10
-sso_install_from: wheelhouse
 sso_wheelhouse: "{{ lookup('ansible.builtin.env', 'HOME') }}/.cache/holdfast/wheelhouse"
 sso_wheelhouse_python: "{{ ansible_playbook_python }}"
-sso_port: 7443
 sso_address: "{{ ansible_host | default(inventory_hostname) | holdfast.sso.host_port(sso_port | int) }}"
 # A host name may have IPv4 and IPv6 addresses, and [::] accepts both.
 sso_listen: "{{ '0.0.0.0' if sso_address is match('[0-9.]+:[0-9]+$') else '[::]' }}:{{ sso_port | int }}"
@@ -15,6 +9,17 @@ sso_may_become_master: >-
      or groups['sso_servers'] | default([]) | length == 1 }}
 sso_database_engine: "{{ 'postgresql' if groups['sso_database'] | default([]) else 'sqlite' }}"
 sso_database_host: ""
+sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}"
+sso_store_file: "{{ sso_control_dir }}/store.yml"
+sso_original_accounts: "{{ sso_control_dir }}/accounts.yml"
+
+# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+sso_operator: root
+sso_topology: standby_promotion
+sso_promotion: manual
+sso_takeover_after: 10
+sso_install_from: wheelhouse
+sso_port: 7443
 sso_database_port: 5432
 sso_sealing_provider: systemd-creds
 sso_sealing_with_key: auto
@@ -29,17 +34,14 @@ sso_affiliate_administrators: []
 sso_auditors: []
 sso_audit_journal: changes
 sso_audit_keep_days: 365
-sso_alert_runbooks: https://example.com/runbooks
+sso_alert_runbooks: "https://example.com/runbooks"
 sso_alert_master_lost_seconds: 15
 sso_alert_certificate_days: 21
 sso_alert_secret_days: 365
 sso_page_listen: ""
 sso_local_api_listen: ""
 sso_environment: default
-sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}"
-sso_store_file: "{{ sso_control_dir }}/store.yml"
 sso_original_files: []
-sso_original_accounts: "{{ sso_control_dir }}/accounts.yml"
 sso_original_passphrase_file: ""
 sso_original_identity_file: ""
 sso_original_options: {}

@@ -178,7 +178,7 @@ argument_specs:
         default: 365
       sso_event_webhook:
         description:
-          - URL that the servers notify of events, in the format of Alertmanager's webhook. By default there is none.
+          - URL that the servers notify of events, in the format of Alertmanager's webhook.
           - The messages contain no secret. Use C(http) only within a network that you trust. The URL itself is not kept secret.
         type: str
       sso_event_webhook_ca:
@@ -195,15 +195,15 @@ argument_specs:
         type: str
         default: https://example.com/runbooks
       sso_alert_master_lost_seconds:
-        description: Seconds without a master after which the servers send an event, at least 6. A restart of ssod takes about five seconds.
+        description: Seconds without a master after which there is an alert, at least 6. A restart of ssod takes about five seconds.
         type: int
         default: 15
       sso_alert_certificate_days:
-        description: The servers send an event when a certificate has less than this many days left.
+        description: Alert when a certificate has less than this many days left.
         type: int
         default: 21
       sso_alert_secret_days:
-        description: The servers send an event when the master secret is older than this many days.
+        description: Alert when the master secret is older than this many days.
         type: int
         default: 365
       sso_page_listen:
