@@ -39,11 +39,7 @@ _pytest() {
   python -m pytest --numprocesses auto --maxprocesses 8 --junit-xml "$PROJECT/reports/junit/$1.xml" "${@:2}"
 }
 
-_ruff() {
-  (cd daemon && ruff check src tests benchmarks)
-  ruff check --config ruff.toml plugins tests scripts/_demo.py scripts/wheelhouse molecule \
-    roles/database_cluster/files/sso-database-{rejoin,pair,settings} roles/recovery/files/sso-{dump-kind,prove}
-}
+_ruff() { ruff check; }
 
 _mypy() { (cd daemon && mypy); }
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 sys.path[0] = str(Path(__file__).resolve().parent.parent)
 
-from hosts.cli import main  # noqa: E402
+from hosts.cli import main
 
 if __name__ == "__main__":
     sys.exit(main(sys.argv[1:]))

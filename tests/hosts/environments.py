@@ -300,7 +300,7 @@ class Environment:
             say(f"warning: {warning}")
         # systemd before 255 boots on hybrid control groups without changes. Later versions need version 2.
         unified = not cgroups.is_pure_v2() and host.release != "bookworm"
-        machines.boot_machine(root, host.machine, host.name, self.bridge, entries, at / "console.log", unified)
+        machines.boot_machine(root, host.machine, host.name, self.bridge, entries, unified)
         return True
 
     def _acquaint(self, host: Host) -> None:
@@ -366,7 +366,7 @@ class Environment:
             raise UsageError(f"{host.name} is off; boot it first: testhosts on {self.name} {host.name}")
 
     def _console(self, host: Host) -> str:
-        return machines.tail(self._at(host) / "console.log")
+        return machines.tail(machines.console_log(self._root(host)))
 
     def _at(self, host: Host) -> Path:
         return self.directory / "hosts" / host.name

@@ -64,13 +64,15 @@ def leader(root: Path) -> int | None:
     return None
 
 
-def boot_machine(
-    root: Path, machine: str, hostname: str, bridge: str, entries: Iterable[Path], console: Path, unified: bool
-) -> None:
+def console_log(root: Path) -> Path:
+    return root.parent / "console.log"
+
+
+def boot_machine(root: Path, machine: str, hostname: str, bridge: str, entries: Iterable[Path], unified: bool) -> None:
     """Start a machine and leave it running. `entries` are the cgroup.procs files of its control groups."""
     nspawn = ["systemd-nspawn", "--quiet", "-D", str(root), "-M", machine, f"--hostname={hostname}", "--boot"]
     nspawn += [f"--network-bridge={bridge}", "--register=no", "--keep-unit", "--resolv-conf=off"]
-    switch = _switch(root)
+    switch, console = _switch(root), console_log(root)
     switch.touch()
     environment = {**os.environ, **({"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"} if unified else {})}
     with console.open("ab") as log:

@@ -8,7 +8,7 @@ import json
 import socketserver
 import ssl
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
@@ -115,7 +115,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _record(self, system: str, action: str) -> None:
         """Log the action and its time. The reports of the failover tests use these lines."""
-        line = {"at": datetime.now(timezone.utc).isoformat(timespec="milliseconds"), "system": system, "action": action}
+        line = {"at": datetime.now(UTC).isoformat(timespec="milliseconds"), "system": system, "action": action}
         with (self.server.directory / "redfish.log").open("a") as log:
             log.write(json.dumps(line) + "\n")
 

@@ -25,7 +25,7 @@ NAME = "holdfast.sso."
 AGENT = PROJECT / "roles/cluster_master/files/sso-master"
 sys.path.append(str(PROJECT / "daemon/tests/released"))
 
-from comparison import Surface, needs, written  # noqa: E402
+from comparison import Surface, needs, written
 
 
 def surface() -> Surface:

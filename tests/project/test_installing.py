@@ -15,10 +15,10 @@ import pytest
 PROJECT = Path(__file__).parents[2]
 INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
 # The files and folders that belong in the collection.
-PUBLISHED = """
-    CHANGELOG.rst CONTRIBUTING.md LICENSE README.md SECURITY.md changelogs docs extensions inventories meta playbooks plugins roles samples
-    daemon/pyproject.toml daemon/requirements* daemon/src
-""".split()
+PUBLISHED = (
+    *("CHANGELOG.rst", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "changelogs", "docs", "inventories", "samples"),
+    *("extensions", "meta", "playbooks", "plugins", "roles", "daemon/pyproject.toml", "daemon/requirements*", "daemon/src"),
+)
 # Files that our tools leave in a clone.
 TOOL_FILES = (".venv-3.11/bin/python", "daemon/.mypy_cache/x.json", "daemon/build/lib/x.py", "daemon/src/ssod.egg-info/PKG-INFO", "reports/logs/unit.log")
 # Files that people keep in a clone.

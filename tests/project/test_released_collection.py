@@ -10,8 +10,8 @@ import pytest
 
 sys.path.append(str(Path(__file__).parent))
 
-import collection_surface  # noqa: E402
-from comparison import RELEASES, broken, check  # noqa: E402
+import collection_surface
+from comparison import RELEASES, broken, check
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)

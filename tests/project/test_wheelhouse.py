@@ -8,11 +8,11 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import tomllib
 import typing as t
 from pathlib import Path
 
 import pytest
-import tomllib
 import yaml
 
 PROJECT = Path(__file__).parents[2]

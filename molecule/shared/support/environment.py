@@ -13,13 +13,12 @@ import signal
 import subprocess
 import sys
 import time
+import tomllib
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Any
-
-import tomllib
 
 from .hosts import PROJECT, HostError, Hosts
 from .waiting import wait_for, wait_for_no_problem

@@ -8,6 +8,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from .environment import Environment
@@ -19,7 +20,7 @@ PAUSE = 0.5  # seconds. A longer time without an encryption counts as a pause
 # The time between two requests of a probe (seconds). With this value, four probes take a sixth of a CPU core.
 PERIOD = 0.1
 CALM_PERIOD = 0.4  # for scenarios that do not measure failovers
-PROBE_OUTPUT = "/var/tmp/probe.jsonl"  # noqa: S108  on a test host of our own
+PROBE_OUTPUT = "/var/tmp/probe.jsonl"
 UNIT = f"""[Unit]
 After=ssod.service
 [Service]
@@ -154,7 +155,7 @@ class Requests:
     def longest_pause(self, host: str, began: float) -> float:
         """The longest time between two consecutive successful encryptions, in seconds."""
         answered = sorted(line["answered"] for line in self.lines[host] if line["op"] == "encrypt" and line["ok"])
-        return max((two - one for one, two in zip([began, *answered], answered, strict=False)), default=0.0)
+        return max((two - one for one, two in pairwise([began, *answered])), default=0.0)
 
     def epochs(self) -> list[int]:
         """The epochs in which a host claimed to be the active master, in the order of the claims. An epoch is listed twice if two hosts
@@ -179,7 +180,7 @@ class Requests:
         edges: list[tuple[float, int]] = []
         for lines in self.lines.values():
             claims = sorted((line for line in lines if line["op"] == "master"), key=lambda line: line["asked"])
-            for one, two in zip(claims, claims[1:], strict=False):
+            for one, two in pairwise(claims):
                 active = one["ok"] and two["ok"] and one["mastership"] == two["mastership"] == "active"
                 if active and two["asked"] - one["answered"] < 1.0:
                     edges += [(one["answered"], 1), (two["asked"], -1)]

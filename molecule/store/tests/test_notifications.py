@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from typing import NamedTuple
 
 import pytest
 from support.environment import Environment
@@ -40,17 +41,27 @@ def test_watching_program_gets_a_new_value(env: Environment, store: dict[str, st
     report.seconds("change_seen_after", max(0.0, seen - written), target=1)
 
 
+class Switch(NamedTuple):
+    """`off` and `on` are the bodies that an administrator sends to `path`. While it is off, servers refuse with `problem`."""
+
+    problem: str
+    administrator: str
+    path: str
+    off: object
+    on: object
+
+
 @pytest.mark.parametrize(
-    ("problem", "administrator", "path", "off", "on"),
+    "switch",
     [
-        ("sso-disabled", "adam", "/v1/sso", {"enabled": False}, {"enabled": True}),
-        ("mapping-disabled", "anna", MAPPING, *({"external_id": "A1", "disabled_by_administrator": disabled} for disabled in (True, False))),
+        Switch("sso-disabled", "adam", "/v1/sso", {"enabled": False}, {"enabled": True}),
+        Switch("mapping-disabled", "anna", MAPPING, *({"external_id": "A1", "disabled_by_administrator": disabled} for disabled in (True, False))),
     ],
     ids=["sso", "mapping"],
 )
-def test_disabling_takes_effect_on_every_server(
-    problem: str, administrator: str, path: str, off: object, on: object, env: Environment, alice: Person, report: Report
-) -> None:
+def test_disabling_takes_effect_on_every_server(switch: Switch, env: Environment, alice: Person, report: Report) -> None:
+    problem, administrator, path, off, on = switch
+
     def all_answer(status: int, problem: str) -> bool:
         responses = (alice.send(host, "GET", "/v1/applications/bank/credentials") for host in ("m2", "s1"))
         return all((response.status, response.problem) == (status, problem) for response in responses)

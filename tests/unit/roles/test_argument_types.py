@@ -102,7 +102,7 @@ def option_of(node: nodes.Node) -> str | None:
     return name if name in OPTIONS else None
 
 
-def is_taken_as(kind: str, node: nodes.Node, above: tuple[nodes.Node, ...]) -> bool:
+def is_taken_as(kind: str, node: nodes.Node, above: tuple[nodes.Node, ...]) -> bool:  # noqa: PLR0911  one return for each kind of node
     """Whether the result depends only on the declared type, and not on the way the value was written."""
     for parent in above:
         if isinstance(parent, nodes.Test) and parent.name in ("defined", "undefined", "none"):

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import pathlib
 import subprocess
@@ -29,7 +30,7 @@ def installations() -> t.Iterator[tuple[dict[str, t.Any], dict[str, t.Any]]]:
     """Each task that installs packages, and the next one, which does so with new lists."""
     for path in sorted(ROLES.glob("*/tasks/*.yml")):
         tasks = yaml.safe_load(path.read_text(encoding="utf-8")) or []
-        yield from ((task, after) for task, after in zip(tasks, tasks[1:]) if "ansible.builtin.apt" in task)
+        yield from ((task, after) for task, after in itertools.pairwise(tasks) if "ansible.builtin.apt" in task)
 
 
 @pytest.mark.slow

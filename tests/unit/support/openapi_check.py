@@ -22,7 +22,7 @@ from jsonschema import Draft202012Validator
 DAEMON = pathlib.Path(__file__).resolve().parents[3] / "daemon"
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def description() -> dict[str, t.Any]:
     """The description of this checkout's ssod. Another process makes it, so that the modules' tests do not import the daemon."""
     program = "import described, json; print(json.dumps(described.description()))"

@@ -24,7 +24,7 @@ WARNING = f"2026-01-02 03:04:05,678 WARNING: Parse error: Ignoring unknown optio
 
 def told(template: str, code: int) -> list[str]:
     """The lines of a template, after c1 has asked the fence device of c2."""
-    environment = jinja2.Environment(trim_blocks=True)  # noqa: S701  text, and not HTML
+    environment = jinja2.Environment(trim_blocks=True)
     environment.filters.update(FilterModule().filters() | {"holdfast.sso.as_dict": as_dict})
     environment.tests.update(jinja_tests.TestModule().tests())
     results = [{"item": "c2", "rc": code, "stdout": "", "stderr": WARNING + "ERROR: Unable to connect"}]

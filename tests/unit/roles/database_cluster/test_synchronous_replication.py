@@ -14,7 +14,7 @@ TEMPLATE = Path(__file__).parents[4] / "roles" / "database_cluster" / "templates
 @pytest.mark.parametrize("members", [2, 3, 4, 5, 7])
 def test_each_majority_has_every_acknowledged_write(members: int) -> None:
     """A write is on the primary and on the standbys that PostgreSQL waits for."""
-    environment = Environment(undefined=ChainableUndefined)  # noqa: S701  it writes no HTML
+    environment = Environment(undefined=ChainableUndefined)
     environment.filters["regex_replace"] = lambda text, pattern, new: re.sub(pattern, new, text)
     names = [f"m{number}" for number in range(1, members + 1)]
     text = environment.from_string(TEMPLATE.read_text(encoding="utf-8")).render(_sso_database_members=names, sso_database_port=5432)

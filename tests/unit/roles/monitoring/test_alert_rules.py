@@ -61,7 +61,7 @@ STORY = PROJECT / "tests/monitoring/rules_test.yml"
 def rendered(**variables: int) -> str:
     """The rules as the role writes them with its defaults, except for these variables."""
     defaults = yaml.safe_load((PROJECT / "roles/monitoring/defaults/main.yml").read_text())
-    environment = jinja2.Environment(variable_start_string="[[", variable_end_string="]]", undefined=jinja2.StrictUndefined)  # noqa: S701  YAML
+    environment = jinja2.Environment(variable_start_string="[[", variable_end_string="]]", undefined=jinja2.StrictUndefined)
     return environment.from_string(TEMPLATE.read_text()).render(defaults | variables)
 
 

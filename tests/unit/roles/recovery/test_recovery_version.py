@@ -104,5 +104,5 @@ def test_a_recovery_to_an_older_postgresql_is_refused(tmp_path: pathlib.Path, cl
 def test_a_drill_on_an_older_postgresql_is_refused(tmp_path: pathlib.Path) -> None:
     (tmp_path / "dump").write_bytes(FROM_17.replace(b"17.10", b"99.10"))
     prover = load("sso-prove")
-    with pytest.raises(prover.Refused, match="the dump is from PostgreSQL 99, and this host has PostgreSQL [0-9]+, which cannot restore it"):
+    with pytest.raises(prover.Refused, match=r"the dump is from PostgreSQL 99, and this host has PostgreSQL [0-9]+, which cannot restore it"):
         prover.restore_postgresql(tmp_path / "dump")

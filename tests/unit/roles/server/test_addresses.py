@@ -22,7 +22,7 @@ ALONE = {"sso_master": ["m1"], "sso_database": ["m1"], "sso_servers": ["m1"]}
 def refusal(directory: pathlib.Path, groups: dict[str, list[str]], **variables: t.Any) -> str:
     """What the first task of site.yml about the inventory says of these hosts, in check mode."""
     hosts = {name: LOCAL for names in groups.values() for name in names}
-    inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": dict.fromkeys(names, {})} for group, names in groups.items()}}
+    inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": {name: {} for name in names}} for group, names in groups.items()}}
     (directory / "hosts.json").write_text(json.dumps(inventory))
     role = {"name": "holdfast.sso.server", "tasks_from": "topology"}
     play = {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Look", "ansible.builtin.include_role": role}]}

@@ -28,7 +28,7 @@ def test_ssod_gets_the_python_that_its_wheels_are_for(tmp_path: pathlib.Path) ->
     with tarfile.open(tmp_path / "wheelhouse.tar", "w") as tar:
         tar.add(tmp_path / "pip-1.whl", "pip-1.whl")
         tar.add(__file__, "ssod-1.whl")
-    version = dict(zip(("major", "minor"), sys.version_info))
+    version = dict(zip(("major", "minor"), sys.version_info[:2], strict=True))
     variables = {
         "ansible_connection": "local",
         "ansible_python_interpreter": sys.executable,
