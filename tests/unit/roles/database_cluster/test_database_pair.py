@@ -31,7 +31,7 @@ tool = load()
 
 
 @pytest.mark.parametrize(
-    ("mine", "its", "takes_part", "reason"),
+    ("mine", "theirs", "takes_part", "reason"),
     [
         ("yes", "", False, ""),  # its primary was lost
         ("alone", "", False, ""),  # it comes back, and the other member has not run since
@@ -45,13 +45,13 @@ tool = load()
         ("alone", "unknown", True, ""),
     ],
 )
-def test_promotion_is_refused_if_the_other_member_may_have_more_writes(mine: str, its: str, takes_part: bool, reason: str) -> None:
-    said = tool.refusal(mine, its, "c2", takes_part=takes_part)
-    assert reason in said and bool(reason) == bool(said)
+def test_promotion_is_refused_if_the_other_member_may_have_more_writes(mine: str, theirs: str, takes_part: bool, reason: str) -> None:
+    actual = tool.refusal(mine, theirs, "c2", takes_part=takes_part)
+    assert reason in actual and bool(reason) == bool(actual)
 
 
 @pytest.mark.parametrize(
-    ("is_alone", "its", "streams", "has_stopped", "step"),
+    ("is_alone", "theirs", "streams", "has_stopped", "step"),
     [
         (False, "yes", True, False, "nothing"),
         (False, "yes", False, False, "nothing"),  # the other member may be away only for a moment, so wait
@@ -64,8 +64,8 @@ def test_promotion_is_refused_if_the_other_member_may_have_more_writes(mine: str
         (False, "", True, False, "take back"),
     ],
 )
-def test_primary_reacts_when_the_standby_stops_or_returns(is_alone: bool, its: str, streams: bool, has_stopped: bool, step: str) -> None:
-    assert tool.next_step(is_alone=is_alone, its=its, streams=streams, has_stopped=has_stopped) == step
+def test_primary_reacts_when_the_standby_stops_or_returns(is_alone: bool, theirs: str, streams: bool, has_stopped: bool, step: str) -> None:
+    assert tool.next_step(is_alone=is_alone, theirs=theirs, streams=streams, has_stopped=has_stopped) == step
 
 
 def crm_mon(*, quorum: str = "true", online: str = "true", unclean: str = "false", active: str = "true") -> ElementTree.Element:
@@ -95,14 +95,14 @@ def test_standby_counts_as_stopped_only_if_pacemaker_confirms_it(cluster: dict[s
     assert tool.has_stopped(crm_mon(**cluster), "c2", streams=streams) is stopped
 
 
-class BrokenOff(Exception):
+class Interrupted(Exception):
     """The tool or its host stopped here."""
 
 
 class Member(tool.Pair):  # type: ignore[misc, name-defined]
     """A member of a simulated cluster. The log contains all writes in their order, and each entry contains its timeline."""
 
-    def __init__(self, pair: Pretended, name: str, other: str) -> None:
+    def __init__(self, pair: SimulatedPair, name: str, other: str) -> None:
         self.pair, self.name, self.other = pair, name, other
         self.has_power = self.runs = self.is_primary = False
         self.streams = False  # receives data from the other member
@@ -115,21 +115,21 @@ class Member(tool.Pair):  # type: ignore[misc, name-defined]
         return (self.log[-1][0], len(self.log)) if self.log else (0, 0)
 
     def step(self) -> None:
-        self.pair.fuse -= 1
-        if self.pair.fuse == 0:
-            raise BrokenOff
+        self.pair.steps_left -= 1
+        if self.pair.steps_left == 0:
+            raise Interrupted
 
-    def word(self, member: str) -> str:
-        return self.pair.words.get(member, "")
+    def get_value(self, member: str) -> str:
+        return self.pair.values.get(member, "")
 
-    def say(self, member: str, word: str) -> None:
+    def set_value(self, member: str, value: str) -> None:
         self.step()
-        self.pair.words[member] = word
+        self.pair.values[member] = value
 
     def is_alone(self) -> bool:
         return self.has_file
 
-    def write_down(self, *, alone: bool) -> None:
+    def store_alone(self, *, alone: bool) -> None:
         self.step()
         self.has_file = alone
 
@@ -138,17 +138,17 @@ class Member(tool.Pair):  # type: ignore[misc, name-defined]
         return " ".join(name for name, member in self.pair.members.items() if member.has_power)
 
     def cluster(self) -> ElementTree.Element:
-        it = self.pair.members[self.other]
-        return crm_mon(online=str(it.has_power).lower(), active=str(it.runs).lower())
+        peer = self.pair.members[self.other]
+        return crm_mon(online=str(peer.has_power).lower(), active=str(peer.runs).lower())
 
-    def wait_for(self, condition: object, otherwise: str) -> None:
+    def wait_for(self, condition: object, error_message: str) -> None:
         if not condition():  # type: ignore[operator]
-            raise RuntimeError(otherwise)
+            raise RuntimeError(error_message)
 
-    def ask(self, query: str, limit: float = 0) -> str:
+    def query(self, query: str, limit: float = 0) -> str:
         self.step()
-        it = self.pair.members[self.other]
-        streams = it.has_power and it.runs and it.streams
+        peer = self.pair.members[self.other]
+        streams = peer.has_power and peer.runs and peer.streams
         if "pg_reload_conf" in query:
             self.reads_alone = self.has_file
             self.acknowledges_alone = self.acknowledges_alone or self.reads_alone  # the change back may take a while
@@ -159,45 +159,45 @@ class Member(tool.Pair):  # type: ignore[misc, name-defined]
         elif query == "SELECT pg_current_wal_flush_lsn()":
             return str(len(self.log))
         elif "sync_state" in query:
-            return "t" if streams and it.log == self.log and not self.reads_alone else "f"
+            return "t" if streams and peer.log == self.log and not self.reads_alone else "f"
         elif "pg_is_in_recovery" in query:
             return ("t" if streams else "f") if self.is_primary else ""
         return ""
 
 
-class Pretended:
+class SimulatedPair:
     """Two members, Pacemaker, and the events that can happen to them. `acknowledged` contains all writes that were confirmed to a
     program.
     """
 
     def __init__(self, seed: int) -> None:
-        self.chance = random.Random(seed)
-        self.words: dict[str, str] = {}
+        self.random = random.Random(seed)
+        self.values: dict[str, str] = {}
         self.members = {"c1": Member(self, "c1", "c2"), "c2": Member(self, "c2", "c1")}
         self.acknowledged: set[tuple[int, int]] = set()
-        self.count = self.timeline = self.fuse = self.promotions = self.refusals = self.alone = 0
+        self.count = self.timeline = self.steps_left = self.promotions = self.refusals = self.alone = 0
         self.history = "both are new"
 
     def primary(self) -> Member | None:
         return next((each for each in self.members.values() if each.runs and each.is_primary), None)
 
-    def break_off(self, member: Member, act: object) -> None:
+    def run_interruptible(self, member: Member, run_command: object) -> None:
         """Run an action. Sometimes it is interrupted at a random point, with or without a failure of the host."""
-        self.fuse = self.chance.choice([0, 0, 0, 0, self.chance.randint(1, 8)])
+        self.steps_left = self.random.choice([0, 0, 0, 0, self.random.randint(1, 8)])
         try:
-            act()  # type: ignore[operator]
+            run_command()  # type: ignore[operator]
         except RuntimeError:
             pass
-        except BrokenOff:
+        except Interrupted:
             self.history += ", broken off"
-            if self.chance.random() < 0.5:
+            if self.random.random() < 0.5:
                 self.off(member)
-        self.fuse = 0
+        self.steps_left = 0
 
-    def happen(self) -> None:
-        member = self.chance.choice(list(self.members.values()))
-        usual = [self.on, self.start, self.promote, self.stream, self.look, self.look, self.write, self.write]
-        event = self.chance.choice([*usual, *usual, *usual, self.off, self.off, self.killed, self.stop, *[self.silent] * 4])
+    def random_event(self) -> None:
+        member = self.random.choice(list(self.members.values()))
+        usual = [self.on, self.start, self.promote, self.stream, self.check_standby, self.check_standby, self.write, self.write]
+        event = self.random.choice([*usual, *usual, *usual, self.off, self.off, self.killed, self.stop, *[self.silent] * 4])
         self.history += f"; {event.__name__} {member.name}"
         event(member)
 
@@ -208,21 +208,21 @@ class Pretended:
 
     def stop(self, member: Member, *, forget: bool = False) -> None:
         ran, member.runs, member.is_primary, member.streams = member.runs, False, False, False
-        it = self.members[member.other]
-        it.streams = False
+        peer = self.members[member.other]
+        peer.streams = False
         if forget:
             member.has_power = False
-            self.words.pop(member.name, None)
+            self.values.pop(member.name, None)
         # The notification may be lost. Then a regular check notices the change.
-        if ran and it.runs and it.is_primary and not it.is_alone() and self.chance.random() < 0.7:
-            self.break_off(it, it.go_alone)
+        if ran and peer.runs and peer.is_primary and not peer.is_alone() and self.random.random() < 0.7:
+            self.run_interruptible(peer, peer.go_alone)
 
     def killed(self, member: Member) -> None:
         """Only PostgreSQL is killed. If it was the primary, Pacemaker may or may not restart it in the same role."""
         was_primary = member.is_primary and member.runs
         member.runs = member.is_primary = member.streams = False
         self.members[member.other].streams = False
-        if was_primary and self.chance.random() < 0.5:
+        if was_primary and self.random.random() < 0.5:
             self.start(member)
             if member.runs and self.primary() is None:
                 self.promote(member, again=True)
@@ -243,16 +243,16 @@ class Pretended:
             del member.log[common:]
         member.runs, member.reads_alone = True, member.has_file
         member.acknowledges_alone = member.reads_alone
-        self.words[member.name] = "alone" if member.is_alone() else "unknown"
+        self.values[member.name] = "alone" if member.is_alone() else "unknown"
 
     def write(self, _member: Member) -> None:
         primary = self.primary()
         if primary:
             self.count += 1
             primary.log.append((self.timeline, self.count))
-            it = self.members[primary.other]
-            if it.runs and it.streams:
-                it.log = list(primary.log)
+            peer = self.members[primary.other]
+            if peer.runs and peer.streams:
+                peer.log = list(primary.log)
                 self.acknowledged.update(primary.log)
             elif primary.acknowledges_alone:
                 self.alone += 1
@@ -269,30 +269,30 @@ class Pretended:
         for member in self.members.values():
             member.streams = False
 
-    def look(self, _member: Member) -> None:
+    def check_standby(self, _member: Member) -> None:
         primary = self.primary()
         if primary:
-            self.break_off(primary, primary.look)
+            self.run_interruptible(primary, primary.check_standby)
 
     def promote(self, member: Member, *, again: bool = False) -> None:
         """Pacemaker promotes this member if there is no primary, and the other member is stopped, fenced or takes part in the choice."""
         if not member.runs or self.primary():
             return
-        it = self.members[member.other]
-        if not it.runs and not again and self.chance.random() < 0.5:
-            self.off(it)
+        peer = self.members[member.other]
+        if not peer.runs and not again and self.random.random() < 0.5:
+            self.off(peer)
         refused = "broken off"
 
         def promote() -> None:
             nonlocal refused
-            refused = member.promote(2 if it.runs else 1, again=again)
+            refused = member.promote(2 if peer.runs else 1, again=again)
 
-        self.break_off(member, promote)
+        self.run_interruptible(member, promote)
         if refused or not member.runs:
             self.refusals += 1
             return
-        if it.runs and not again and it.progress() > member.progress():
-            member.log = list(it.log)  # the resource agent chooses the member with more data
+        if peer.runs and not again and peer.progress() > member.progress():
+            member.log = list(peer.log)  # the resource agent chooses the member with more data
         self.timeline += 1
         self.promotions += 1
         member.is_primary, member.streams = True, False
@@ -305,26 +305,26 @@ class Pretended:
 def test_random_failures_never_lose_an_acknowledged_write() -> None:
     promotions = refusals = alone = 0
     for seed in range(3000):
-        pair = Pretended(seed)
+        pair = SimulatedPair(seed)
         for _step in range(80):
-            pair.happen()
+            pair.random_event()
         promotions, refusals, alone = promotions + pair.promotions, refusals + pair.refusals, alone + pair.alone
     assert min(promotions, refusals, alone) > 1000, "the cases that matter have come up"
 
 
 def test_primary_continues_alone_and_takes_the_standby_back() -> None:
-    pair = Pretended(0)
-    pair.chance.random = lambda: 0.0  # type: ignore[method-assign]
-    pair.chance.choice = lambda options: options[0]  # type: ignore[method-assign, assignment]
+    pair = SimulatedPair(0)
+    pair.random.random = lambda: 0.0  # type: ignore[method-assign]
+    pair.random.choice = lambda options: options[0]  # type: ignore[method-assign, assignment]
     one, two = pair.members.values()
     for member in (one, two):
         pair.on(member)
     pair.promote(one)
     pair.stream(two)
-    pair.look(one)
-    assert pair.words == {"c1": "yes", "c2": "yes"}
+    pair.check_standby(one)
+    assert pair.values == {"c1": "yes", "c2": "yes"}
     pair.off(two)
-    assert pair.words == {"c1": "alone"} and one.acknowledges_alone and one.has_file
+    assert pair.values == {"c1": "alone"} and one.acknowledges_alone and one.has_file
     pair.write(one)
     pair.off(one)
     pair.on(two)
@@ -335,8 +335,8 @@ def test_primary_continues_alone_and_takes_the_standby_back() -> None:
     assert not two.is_primary, "the other has more"
     pair.promote(one)
     pair.stream(two)
-    pair.look(one)
-    assert one.is_primary and pair.words == {"c1": "yes", "c2": "yes"} and not one.has_file and not one.acknowledges_alone
+    pair.check_standby(one)
+    assert one.is_primary and pair.values == {"c1": "yes", "c2": "yes"} and not one.has_file and not one.acknowledges_alone
     pair.off(one)
     pair.promote(two)
     assert two.is_primary and two.acknowledges_alone

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 TOOL = Path(__file__).parents[4] / "roles/database_cluster/files/sso-database-rejoin"
-LEFT = 0x5000000  # the end of timeline 1
+TIMELINE_END = 0x5000000  # the end of timeline 1
 
 
 def load() -> ModuleType:
@@ -33,7 +33,7 @@ PRIMARY = tool.Primary(
     mark="the cluster",
     timeline=2,
     history_file=b"1\t0/5000000\tno recovery target specified\n",
-    history=((1, LEFT),),
+    history=((1, TIMELINE_END),),
     beginning="aa",
     position=0x7000000,
     oldest=0x2000000,
@@ -45,7 +45,7 @@ COPY = tool.Copy(
     is_fresh=False,
     is_broken=False,
     timeline=2,
-    history=((1, LEFT),),
+    history=((1, TIMELINE_END),),
     beginning="aa",
     end=0x6000000,
 )
@@ -59,12 +59,12 @@ OLDER = {"timeline": 1, "history": (), "beginning": ""}
         ({"end": PRIMARY.oldest - 1}, "clone"),  # the next WAL is not available any more
         ({"is_broken": True}, "clone"),
         ({"mark": "", "is_fresh": True}, "clone"),
-        ({**OLDER, "end": LEFT}, "nothing"),
-        ({**OLDER, "end": LEFT + 1}, "rewind"),
-        ({**OLDER, "end": LEFT, "was_primary": True}, "rewind"),
+        ({**OLDER, "end": TIMELINE_END}, "nothing"),
+        ({**OLDER, "end": TIMELINE_END + 1}, "rewind"),
+        ({**OLDER, "end": TIMELINE_END, "was_primary": True}, "rewind"),
         ({"was_primary": True}, "clone"),  # it was a primary with the same timeline number, but from another promotion
         ({"beginning": "bb"}, "clone"),
-        ({"history": ((1, LEFT - 8),)}, "clone"),
+        ({"history": ((1, TIMELINE_END - 8),)}, "clone"),
     ],
 )
 def test_member_keeps_rewinds_or_replaces_its_copy(copy: dict[str, Any], verdict: str) -> None:
@@ -92,37 +92,37 @@ def test_member_without_a_primary_starts_only_with_an_intact_copy(copy: dict[str
         tool.decide(replace(COPY, **copy), None)
 
 
-class Answers:
+class ScriptedMember:
     """A member whose partner gives prepared answers, one for each request."""
 
     def __init__(self, *answers: list[str]) -> None:
-        self.left = list(answers)
+        self.remaining = list(answers)
         settings = {"name": "d1", "members": {"d1": "192.0.2.2", "d2": "192.0.2.1"}, "port": 5432, "login": ""}
         settings |= dict.fromkeys(("binaries", "configuration", "data"), "/nowhere")
         self.member = tool.Member(settings)
-        self.member.ask = lambda address, query: self.left.pop(0)
+        self.member.ask = lambda address, query: self.remaining.pop(0)
 
 
-SAYS_PRIMARY = ["f", "the cluster", "00000002", "0/7000000", "000000020000000000000002"]
+PRIMARY_ROW = ["f", "the cluster", "00000002", "0/7000000", "000000020000000000000002"]
 
 
 def test_member_asks_the_primary_for_its_timeline_and_history() -> None:
-    assert Answers(SAYS_PRIMARY, [PRIMARY.history_file.hex()], ["aa"]).member.primary() == PRIMARY
+    assert ScriptedMember(PRIMARY_ROW, [PRIMARY.history_file.hex()], ["aa"]).member.primary() == PRIMARY
 
 
 def test_primary_may_lack_the_first_wal_of_its_timeline() -> None:
-    assert Answers(SAYS_PRIMARY, [PRIMARY.history_file.hex()], [""]).member.primary().beginning == ""
+    assert ScriptedMember(PRIMARY_ROW, [PRIMARY.history_file.hex()], [""]).member.primary().beginning == ""
 
 
 @pytest.mark.parametrize("after", [[[]], [[PRIMARY.history_file.hex()], []]], ids=["its history", "its WAL"])
 def test_primary_that_stops_answering_causes_an_error(after: list[list[str]]) -> None:
     with pytest.raises(RuntimeError, match="and then not what is in its 00000002"):
-        Answers(SAYS_PRIMARY, *after).member.primary()
+        ScriptedMember(PRIMARY_ROW, *after).member.primary()
 
 
 def test_silent_server_or_standby_is_not_a_primary() -> None:
-    assert Answers([]).member.primary() is None
-    assert Answers(["t", "the cluster", "", "", "000000020000000000000002"]).member.primary() is None
+    assert ScriptedMember([]).member.primary() is None
+    assert ScriptedMember(["t", "the cluster", "", "", "000000020000000000000002"]).member.primary() is None
 
 
 @pytest.mark.parametrize(("primary", "is_alone"), [(PRIMARY, False), (None, True)])
@@ -153,7 +153,7 @@ END
 
 
 @pytest.fixture
-def german(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
+def german_member(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     """A member with a German locale. Its timeline 2 begins at 0/5000000, which is in the middle of a segment."""
     for directory in ("data/pg_wal", "data/base/1"):
         (tmp_path / directory).mkdir(parents=True)
@@ -168,16 +168,16 @@ def german(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     return tool.Member({**settings, "configuration": str(tmp_path), "data": str(tmp_path / "data")})
 
 
-def test_copy_is_read_with_any_locale_and_wal_segment_size(german: Any) -> None:
-    copy = german.copy()
+def test_copy_is_read_with_any_locale_and_wal_segment_size(german_member: Any) -> None:
+    copy = german_member.copy()
     assert (copy.was_primary, copy.timeline, copy.end) == (True, 2, 0x9000028)
     assert copy.beginning == "aa" * tool.BEGINNING
 
 
-def test_primary_is_queried_with_our_wal_segment_size(german: Any) -> None:
+def test_primary_is_queried_with_our_wal_segment_size(german_member: Any) -> None:
     """Both members have copies of the same database cluster, so their segments have the same size."""
-    asked: list[str] = []
-    answers = [SAYS_PRIMARY, [PRIMARY.history_file.hex()], ["aa"]]
-    german.ask = lambda address, query: [asked.append(query), answers.pop(0)][1]
-    assert german.primary().oldest == 2 * 64 * 1024 * 1024
-    assert "pg_wal/000000020000000000000001', 16777216," in asked[-1]
+    queries: list[str] = []
+    answers = [PRIMARY_ROW, [PRIMARY.history_file.hex()], ["aa"]]
+    german_member.ask = lambda address, query: [queries.append(query), answers.pop(0)][1]
+    assert german_member.primary().oldest == 2 * 64 * 1024 * 1024
+    assert "pg_wal/000000020000000000000001', 16777216," in queries[-1]
