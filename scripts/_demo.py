@@ -36,15 +36,15 @@ UNIT = (
     """ sh -c 'cat "$CREDENTIALS_DIRECTORY/password"'"""
 )
 # An ordinary program that uses only python3-hvac from Debian.
-EXISTING = """python3 -c '
+EXISTING_PROGRAM = """python3 -c '
 import hvac
 client = hvac.Client("http://127.0.0.1:8200")
 answer = client.secrets.kv.v2.read_secret("sftp-receive/orders-in", mount_point="secret")
 print(answer["data"]["data"]["password"])'"""
-TOOK: list[tuple[str, float]] = []
+DURATIONS: list[tuple[str, float]] = []
 
 
-def title(text: str) -> None:
+def print_title(text: str) -> None:
     print(f"\n\033[1m{text}\033[0m", flush=True)
 
 
@@ -59,7 +59,7 @@ def run(environment: Environment, host: str, command: str, *, succeeds: bool = T
     return text
 
 
-def show(environment: Environment, host: str, command: str, *, succeeds: bool = True) -> str:
+def ssoctl(environment: Environment, host: str, command: str, *, succeeds: bool = True) -> str:
     return run(environment, host, f"ssoctl {command}", succeeds=succeeds)
 
 
@@ -70,12 +70,12 @@ class Step:
         self._text = text
 
     def __enter__(self) -> None:
-        title(self._text)
+        print_title(self._text)
         self._started = time.monotonic()
 
     def __exit__(self, kind: object, *_: object) -> None:
         if kind is None:
-            TOOK.append((self._text, time.monotonic() - self._started))
+            DURATIONS.append((self._text, time.monotonic() - self._started))
 
 
 def boot(name: str, spec: list[dict[str, Any]], *, redfish: bool) -> None:
@@ -94,55 +94,55 @@ def provision(environment: Environment, *arguments: str) -> None:
 
 def embedded(environment: Environment) -> None:
     provision(environment)
-    title("Read the port configuration with its password")
-    show(environment, "sso1", SAMPLE)
-    account(environment)
-    title("A systemd service loads the password of the port configuration, which is in no file")
-    show(environment, "sso1", "unit-credential set sftp-receive orders.service password orders-in password")
+    print_title("Read the port configuration with its password")
+    ssoctl(environment, "sso1", SAMPLE)
+    show_account(environment)
+    print_title("A systemd service loads the password of the port configuration, which is in no file")
+    ssoctl(environment, "sso1", "unit-credential set sftp-receive orders.service password orders-in password")
     run(environment, "sso1", UNIT)
-    title("A program that was written for OpenBao reads the same password, without a token")
-    run(environment, "sso1", EXISTING)
-    title("The audit log shows who did what, and that no entry was changed or removed")
-    show(environment, "sso1", "audit show --since 10m --subject '*tax-gateway*'")
-    show(environment, "sso1", "audit verify")
-    title("The status")
-    show(environment, "sso1", "status")
+    print_title("A program that was written for OpenBao reads the same password, without a token")
+    run(environment, "sso1", EXISTING_PROGRAM)
+    print_title("The audit log shows who did what, and that no entry was changed or removed")
+    ssoctl(environment, "sso1", "audit show --since 10m --subject '*tax-gateway*'")
+    ssoctl(environment, "sso1", "audit verify")
+    print_title("The status")
+    ssoctl(environment, "sso1", "status")
 
 
-def account(environment: Environment) -> None:
+def show_account(environment: Environment) -> None:
     """Show a user's own credentials, and a ticket with which a program acts for her."""
     environment.ssh("sso1", "id alice >/dev/null 2>&1 || useradd --system alice")
     with Step("Store an account for alice (samples/store_account.yml)"):
         environment.run_playbook(PROJECT / "samples" / "store_account.yml")
-    title("Alice can read its password, but the administrator cannot")
+    print_title("Alice can read its password, but the administrator cannot")
     run(environment, "sso1", "runuser -u alice -- ssoctl credentials get tax-gateway")
-    show(environment, "sso1", "credentials get tax-gateway", succeeds=False)
-    title("She gives a ticket to a program, which redeems it and acts for her")
+    ssoctl(environment, "sso1", "credentials get tax-gateway", succeeds=False)
+    print_title("She gives a ticket to a program, which redeems it and acts for her")
     run(environment, "sso1", "runuser -u alice -- ssoctl ticket issue tax-gateway | ssoctl ticket redeem tax-gateway --sender user:alice")
 
 
 def standby(environment: Environment) -> None:
     provision(environment, "-e", "sso_promotion=automatic")
-    title("Read the port configuration on the plain SSO server")
-    show(environment, "s1", SAMPLE)
-    show(environment, "s1", "status")
+    print_title("Read the port configuration on the plain SSO server")
+    ssoctl(environment, "s1", SAMPLE)
+    ssoctl(environment, "s1", "status")
     with Step("The master m1 loses power"):
         environment.power("off", "m1")
         wait_for(lambda: environment.server("s1")["state"] == "detached", "s1 notices")
-    title("Decryption still works")
-    show(environment, "s1", SAMPLE)
+    print_title("Decryption still works")
+    ssoctl(environment, "s1", SAMPLE)
     with Step("The standby m2 takes over automatically"):
         wait_for(lambda: environment.request("s1", "POST", "/v1/selftest", {})[0] == 200, "s1 encrypts again")
-    title("Encryption works again, and the old value still opens")
-    show(environment, "s1", "selftest")
-    show(environment, "s1", SAMPLE)
-    show(environment, "s1", "status")
+    print_title("Encryption works again, and the old value still opens")
+    ssoctl(environment, "s1", "selftest")
+    ssoctl(environment, "s1", SAMPLE)
+    ssoctl(environment, "s1", "status")
 
 
 def cluster(environment: Environment) -> None:
     provision(environment)
-    title("The status")
-    show(environment, "s1", "status")
+    print_title("The status")
+    ssoctl(environment, "s1", "status")
     master = environment.server("s1")["master"]
     other = next(host for host in ("c1", "c2", "c3") if host != master)
     print(environment.ssh(other, "crm_mon --one-shot"))
@@ -153,10 +153,10 @@ def cluster(environment: Environment) -> None:
     with Step(f"{master}, which runs the master and the primary of the database, loses power. Another host takes over automatically"):
         environment.power("off", master)
         wait_for(encrypts, "another member is the master, and s1 encrypts again")
-    title("Encryption works again, and the old value still opens")
-    show(environment, "s1", "selftest")
-    show(environment, "s1", SAMPLE)
-    show(environment, "s1", "status")
+    print_title("Encryption works again, and the old value still opens")
+    ssoctl(environment, "s1", "selftest")
+    ssoctl(environment, "s1", SAMPLE)
+    ssoctl(environment, "s1", "status")
     print(environment.ssh(other, "crm_mon --one-shot"))
 
 
@@ -171,12 +171,12 @@ def main() -> None:
     environment = Environment(name, *inventories, log_tasks=True)
     environment.install_tools()
     {"embedded": embedded, "standby": standby, "cluster": cluster}[kind](environment)
-    title("Duration of each step")
-    for text, seconds in TOOK:
+    print_title("Duration of each step")
+    for text, seconds in DURATIONS:
         print(f"    {seconds:6.1f} s  {text}")
     print(f"    {time.monotonic() - started:6.1f} s  total")
     last = spec[-1]["name"]
-    title("What you can do next")
+    print_title("What you can do next")
     print(f"    scripts/testhosts shell {name} {last}            open a shell, and try `ssoctl status` or `journalctl -u ssod`")
     print("    scripts/testhosts list                       list the hosts; `off`, `on`, `cut` and `join` change their power and network")
     print("    scripts/demo remove                          remove the hosts")

@@ -39,11 +39,11 @@ subjectAltName = IP:{address}
 
 def start(directory: Path, address: str) -> None:
     """Start the controller of an environment and wait until it answers. It keeps running after this process has ended."""
-    if not _at(directory).exists():
-        _make(directory, address)
-    if _process(directory) is not None:
+    if not _controller_dir(directory).exists():
+        _create_credentials(directory, address)
+    if _find_process(directory) is not None:
         return
-    log = _at(directory) / "server.log"
+    log = _controller_dir(directory) / "server.log"
     with log.open("ab") as output:
         subprocess.Popen(
             [sys.executable, "-B", str(Path(__file__).with_name("__main__.py")), COMMAND, str(directory)],
@@ -54,43 +54,43 @@ def start(directory: Path, address: str) -> None:
             cwd="/",
         )
 
-    def answers() -> bool:
+    def is_answering() -> bool:
         with suppress(OSError), socket.create_connection((address, PORT), timeout=1):
             return True
         return False
 
-    if not wait_until(answers, 15):
+    if not wait_until(is_answering, 15):
         raise HostFailed(f"nothing answers on {address} port {PORT}; the Redfish stand-in says:\n{tail(log)}")
 
 
 def stop(directory: Path) -> None:
     """Stop the controller. Its certificate and password stay."""
-    process = _process(directory)
+    process = _find_process(directory)
     if process is not None:
         with suppress(ProcessLookupError):
             os.kill(process, signal.SIGKILL)
-        if not wait_until(lambda: _process(directory) is None, 5):
+        if not wait_until(lambda: _find_process(directory) is None, 5):
             raise HostFailed(f"the Redfish stand-in of {directory} does not end (process id {process})")
 
 
 def authority(directory: Path) -> str:
     """The certificate of the CA that the environment's hosts trust."""
-    return (_at(directory) / "authority.pem").read_text()
+    return (_controller_dir(directory) / "authority.pem").read_text()
 
 
 def certificate(directory: Path) -> tuple[Path, Path]:
     """The files of the controller's certificate and key."""
-    return _at(directory) / "server.pem", _at(directory) / "server.key"
+    return _controller_dir(directory) / "server.pem", _controller_dir(directory) / "server.key"
 
 
-def access_to(directory: Path, address: str, system: str) -> dict[str, str | int]:
+def fence_parameters(directory: Path, address: str, system: str) -> dict[str, str | int]:
     """Everything that a fence agent needs to power off one system."""
-    password = (_at(directory) / "password").read_text()
+    password = (_controller_dir(directory) / "password").read_text()
     path = f"{SYSTEMS}/{system}"
     return {"address": address, "port": PORT, "username": USERNAME, "password": password, "system": path}
 
 
-def _make(directory: Path, address: str) -> None:
+def _create_credentials(directory: Path, address: str) -> None:
     new = directory / "redfish.new"
     remove_tree(new)
     new.mkdir(mode=0o700)
@@ -102,13 +102,13 @@ def _make(directory: Path, address: str) -> None:
     for name, subject, by in (("authority", directory.name, []), ("server", address, issuer)):
         files = ["-keyout", str(new / f"{name}.key"), "-out", str(new / f"{name}.pem")]
         run([*request, *by, "-subj", f"/O=testhosts/CN={subject}", "-extensions", name, *files])
-    new.rename(_at(directory))
+    new.rename(_controller_dir(directory))
 
 
-def _process(directory: Path) -> int | None:
-    ours = [COMMAND, str(directory)]
-    return next((process for process, arguments in command_lines() if arguments[-2:] == ours), None)
+def _find_process(directory: Path) -> int | None:
+    command = [COMMAND, str(directory)]
+    return next((process for process, arguments in command_lines() if arguments[-2:] == command), None)
 
 
-def _at(directory: Path) -> Path:
+def _controller_dir(directory: Path) -> Path:
     return directory / "redfish"

@@ -9,10 +9,10 @@ import signal
 import sys
 from pathlib import Path
 
-from . import access, board, images, redfish, spec
-from .environments import Environment, environments, opened
+from . import access, bmc, images, redfish, spec
+from .environments import Environment, environments, open_environment
 from .errors import HostsError
-from .system import interrupted, require_setup, say
+from .system import interrupted, log_progress, require_setup
 
 EPILOG = """environments are kept in ${HOLDFAST_TESTHOSTS_STATE:-/var/lib/holdfast-testhosts}/ENV,
 images in ${HOLDFAST_TESTHOSTS_CACHE:-/var/cache/holdfast-testhosts};
@@ -28,11 +28,11 @@ def main(arguments: list[str]) -> int:
         require_setup()
         code: int = options.act(options)
     except HostsError as error:
-        say(f"testhosts: {error}")
+        log_progress(f"testhosts: {error}")
         return error.exit_code
     except KeyboardInterrupt:
         interrupted.set()
-        say("testhosts: interrupted; repeat `up` to go on, or run `testhosts down ENV` to remove what there is")
+        log_progress("testhosts: interrupted; repeat `up` to go on, or run `testhosts down ENV` to remove what there is")
         return 130
     return code
 
@@ -67,7 +67,7 @@ def _parser() -> argparse.ArgumentParser:
         command = commands.add_parser(verb, help=text)
         command.add_argument("environment", metavar="ENV")
         command.add_argument("host", metavar="HOST")
-        command.set_defaults(act=_change, verb=verb)
+        command.set_defaults(act=_change_power, verb=verb)
         if verb == "on":
             command.add_argument("--no-wait", action="store_true", help="return as soon as it is booting")
 
@@ -81,7 +81,7 @@ def _parser() -> argparse.ArgumentParser:
     listing.add_argument("--json", action="store_true")
     listing.set_defaults(act=_list)
     # Without a help text, this command is not listed. Only `up` runs it.
-    server = commands.add_parser(board.COMMAND)
+    server = commands.add_parser(bmc.COMMAND)
     server.add_argument("directory", type=Path)
     server.set_defaults(act=_serve)
     return parser
@@ -94,22 +94,22 @@ def _image(options: argparse.Namespace) -> int:
 
 
 def _up(options: argparse.Namespace) -> int:
-    wanted = spec.read_spec(options.spec)
-    with opened(spec.check_environment_name(options.environment)) as environment:
-        outcome = environment.up(wanted)
-        print(f"created={outcome.created} started={outcome.started} hosts={len(wanted.hosts)}")
+    specification = spec.read_spec(options.spec)
+    with open_environment(spec.check_environment_name(options.environment)) as environment:
+        outcome = environment.up(specification)
+        print(f"created={outcome.created} started={outcome.started} hosts={len(specification.hosts)}")
         print(f"inventory: {outcome.inventory}")
     return 0
 
 
 def _down(options: argparse.Namespace) -> int:
-    with opened(spec.check_environment_name(options.environment)) as environment:
+    with open_environment(spec.check_environment_name(options.environment)) as environment:
         print("removed" if environment.down() else "nothing to remove")
     return 0
 
 
-def _change(options: argparse.Namespace) -> int:
-    with opened(spec.check_environment_name(options.environment)) as environment:
+def _change_power(options: argparse.Namespace) -> int:
+    with open_environment(spec.check_environment_name(options.environment)) as environment:
         host = environment.host(options.host)
         acts = {
             "off": environment.off,

@@ -13,17 +13,17 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any, TypeVar
 
-from . import access, board, cgroups, disks, images, machines, network
+from . import access, bmc, cgroups, disks, images, machines, network
 from .errors import HostFailed, UsageError
 from .spec import HostSpec, Specification
 from .system import (
     interrupted,
     lock,
+    log_progress,
     mount_disk,
     mount_overlay,
     mounts_below,
     remove_tree,
-    say,
     step,
     unmount_below,
     wait_until,
@@ -33,8 +33,8 @@ from .system import (
 T = TypeVar("T")
 R = TypeVar("R")
 
-READY_LIMIT = 180.0
-STOP_LIMIT = 90.0
+READY_TIMEOUT = 180.0
+STOP_TIMEOUT = 90.0
 # The last part of the addresses that a cluster may move between hosts.
 FLOATING = (201, 202)
 
@@ -66,7 +66,7 @@ class Host:
 
 
 @dataclass(frozen=True)
-class Outcome:
+class UpResult:
     """The changes that `up` made."""
 
     inventory: Path
@@ -101,11 +101,11 @@ class Environment:
 
     # --- the whole environment
 
-    def up(self, wanted: Specification) -> Outcome:
+    def up(self, specs: Specification) -> UpResult:
         """Create and start everything that is missing."""
-        self.redfish = self.redfish or wanted.redfish
-        self.names = self.names or wanted.names
-        number = self._accept(wanted.hosts)
+        self.redfish = self.redfish or specs.redfish
+        self.names = self.names or specs.names
+        number = self._register_hosts(specs.hosts)
         pairs = sorted({(host.release, host.layers) for host in self.hosts if not host.image})
         built = dict(zip(pairs, _parallel(lambda pair: images.build_image(*pair), pairs), strict=True))
         self.hosts = tuple(
@@ -114,35 +114,35 @@ class Environment:
         )
         self._save()
         access.make_key(self.directory / "key", f"testhosts {self.name}")
-        keys = {host.name: access.make_key(self._at(host) / "ssh_host_ed25519_key", host.name) for host in self.hosts}
+        keys = {host.name: access.make_key(self._host_dir(host) / "ssh_host_ed25519_key", host.name) for host in self.hosts}
         known = [
             (host.name, f"{host.address},{network.ipv6_of(host.address)}", " ".join(keys[host.name].split()[:2])) for host in self.hosts
         ]
         access.write_known_hosts(self.directory, known)
         if self.redfish:
-            board.start(self.directory, str(network.network_of(number)[1]))
-        absent = [host for host in self.hosts if not (self._at(host) / "prepared").exists()]
+            bmc.start(self.directory, str(network.network_of(number)[1]))
+        absent = [host for host in self.hosts if not (self._host_dir(host) / "prepared").exists()]
         stopped = [host for host in self.hosts if not machines.is_on(self._root(host))]
         _parallel(self._start, self.hosts)
-        return Outcome(self._write_inventory(number), len(absent), len(stopped))
+        return UpResult(self._write_inventory(number), len(absent), len(stopped))
 
     def down(self) -> bool:
         """Remove everything. False if there was nothing."""
-        found = self.directory.exists() or network.exists(self.bridge) or bool(cgroups.groups(f"{self.tag}-*"))
+        existed = self.directory.exists() or network.exists(self.bridge) or bool(cgroups.groups(f"{self.tag}-*"))
         # Stop the controller first, because it could boot a host during the removal.
-        board.stop(self.directory)
-        ours = {root for root in machines.supervisors() if self.directory in root.parents}
+        bmc.stop(self.directory)
+        running_roots = {root for root in machines.supervisors() if self.directory in root.parents}
         # Include hosts that seem to be off, because one of them may be rebooting.
-        _parallel(machines.kill_machine, ours | {self._root(host) for host in self.hosts})
-        left = cgroups.remove(f"{self.tag}-*")
-        if left:
-            raise HostFailed(f"control group {left[0]} does not empty; see its cgroup.procs, then repeat this command")
+        _parallel(machines.kill_machine, running_roots | {self._root(host) for host in self.hosts})
+        remaining = cgroups.remove(f"{self.tag}-*")
+        if remaining:
+            raise HostFailed(f"control group {remaining[0]} does not empty; see its cgroup.procs, then repeat this command")
         unmount_below(self.directory)
         for host in self.hosts:
             network.delete(host.port)
         network.remove_bridge(self.bridge, self.number)
         remove_tree(self.directory)
-        return found
+        return existed
 
     # --- one host
 
@@ -158,23 +158,23 @@ class Environment:
 
     def off(self, host: Host) -> bool:
         """Cut the host's power. False if it was off."""
-        with self._switching(host):
+        with self._power_lock(host):
             was_on = machines.kill_machine(self._root(host))
-            self._tidy(host)
+            self._clean_up(host)
         return was_on
 
     def stop(self, host: Host) -> bool:
         """Shut the host down cleanly. False if it was off."""
         # During the shutdown, another process may cut the host's power and switch it on again.
-        was_on = machines.stop_machine(self._root(host), STOP_LIMIT)
-        with self._switching(host):
+        was_on = machines.stop_machine(self._root(host), STOP_TIMEOUT)
+        with self._power_lock(host):
             if not machines.is_on(self._root(host)):
-                self._tidy(host)
+                self._clean_up(host)
         return was_on
 
     def on(self, host: Host) -> bool:
         """Boot the host from its existing disk without waiting for it. False if it was on."""
-        with self._switching(host):
+        with self._power_lock(host):
             return self._boot(host)
 
     def is_on(self, host: Host) -> bool:
@@ -184,14 +184,14 @@ class Environment:
     def await_ready(self, host: Host) -> None:
         """Wait until the host's systemd has finished booting and ssh answers."""
 
-        def settled() -> bool:
+        def is_settled() -> bool:
             if not self.is_on(host):
                 raise HostFailed(f"{host.name} powered itself off; its console says:\n{self._console(host)}")
             return self._is_ready(host, 5)
 
-        if not wait_until(settled, READY_LIMIT, every=0.3):
+        if not wait_until(is_settled, READY_TIMEOUT, interval=0.3):
             raise HostFailed(
-                f"{host.name} ({host.address}) was not ready within {READY_LIMIT:.0f} s; look inside with "
+                f"{host.name} ({host.address}) was not ready within {READY_TIMEOUT:.0f} s; look inside with "
                 f"`testhosts shell {self.name} {host.name} -- systemctl list-jobs`; its console says:\n"
                 f"{self._console(host)}"
             )
@@ -224,19 +224,19 @@ class Environment:
 
     # --- implementation
 
-    def _accept(self, wanted: Sequence[HostSpec]) -> int:
+    def _register_hosts(self, specs: Sequence[HostSpec]) -> int:
         known = {host.name: host for host in self.hosts}
-        for spec in wanted:
+        for spec in specs:
             host = known.get(spec.name)
-            if host and _disk_of(host) != _disk_of(spec):
+            if host and _disk_properties(host) != _disk_properties(spec):
                 raise UsageError(
-                    f"{spec.name} exists in {self.name!r} as {_kind(host)}, the specification says {_kind(spec)}: "
+                    f"{spec.name} exists in {self.name!r} as {_describe_host(host)}, the specification says {_describe_host(spec)}: "
                     f"a disk is not changed in place, run `testhosts down {self.name}` first"
                 )
-        gone = sorted(set(known) - {spec.name for spec in wanted})
-        if gone:
+        removed_names = sorted(set(known) - {spec.name for spec in specs})
+        if removed_names:
             raise UsageError(
-                f"environment {self.name!r} also has {', '.join(gone)}, which the specification does not name: "
+                f"environment {self.name!r} also has {', '.join(removed_names)}, which the specification does not name: "
                 f"add them to it, or run `testhosts down {self.name}` first"
             )
         with lock("network", "it chooses a network"):
@@ -244,10 +244,10 @@ class Environment:
                 self.number = network.free_number(environment.number or 0 for environment in environments())
                 # Save this before anything is created, so that `down` can find all parts.
                 self._save()
-            network.raise_bridge(self.bridge, self.number)
+            network.create_bridge(self.bridge, self.number)
         hosts: list[Host] = []
         free = (n for n in range(11, 255) if n not in {int(h.address.rpartition(".")[2]) for h in known.values()})
-        for spec in wanted:
+        for spec in specs:
             if spec.name in known:
                 hosts.append(replace(known[spec.name], groups=spec.groups, realtime=spec.realtime, ipv6=spec.ipv6))
             else:
@@ -262,54 +262,54 @@ class Environment:
     def _start(self, host: Host) -> None:
         state = self.state(host)
         if state == "cut":
-            say(f"{self.name}: {host.name} is cut off and left so; `testhosts join` brings it back")
+            log_progress(f"{self.name}: {host.name} is cut off and left so; `testhosts join` brings it back")
         elif state == "off" or not self._is_ready(host, 3):
-            with step(f"{self.name}: {host.name} ({host.address}, {_kind(host)}): booting"):
+            with step(f"{self.name}: {host.name} ({host.address}, {_describe_host(host)}): booting"):
                 self.on(host)
                 self.await_ready(host)
-        self._acquaint(host)
+        self._write_hosts_and_trust(host)
 
     def _boot(self, host: Host) -> bool:
-        root, at = self._root(host), self._at(host)
+        root, host_dir = self._root(host), self._host_dir(host)
         if machines.is_on(root):
             return False
-        self._tidy(host)
+        self._clean_up(host)
         if self.number is None:
             raise UsageError(f"environment {self.name!r} was never brought up")
-        network.raise_bridge(self.bridge, self.number)
+        network.create_bridge(self.bridge, self.number)
         if root not in mounts_below(root):
-            written = at
+            writable = host_dir
             if host.disk:
-                written = at / "disk"
-                if written not in mounts_below(written):
-                    mount_disk(at / "disk.img", host.disk, written)
-            mount_overlay(root, [Path(path) for path in host.image], written / "upper", written / "work")
-        if not (at / "prepared").exists():
-            keys = (at / "ssh_host_ed25519_key", (self.directory / "key.pub").read_text())
+                writable = host_dir / "disk"
+                if writable not in mounts_below(writable):
+                    mount_disk(host_dir / "disk.img", host.disk, writable)
+            mount_overlay(root, [Path(path) for path in host.image], writable / "upper", writable / "work")
+        if not (host_dir / "prepared").exists():
+            keys = (host_dir / "ssh_host_ed25519_key", (self.directory / "key.pub").read_text())
             disks.prepare(root, host.name, host.address, network.network_of(self.number), *keys)
             if host.user != "root":
                 disks.add_login(root, host.user, host.password, host.sudoers, keys[1])
             if host.locale:
                 disks.set_locale(root, host.locale)
-            (at / "prepared").touch()
-        self._acquaint(host)
+            (host_dir / "prepared").touch()
+        self._write_hosts_and_trust(host)
         disks.write_resolver(root)
         priority = host.priority or any(other.realtime for other in self.hosts)
-        entries, warning = cgroups.create(self._group(host), host.realtime, priority)
+        entries, warning = cgroups.create(self._cgroup_name(host), host.realtime, priority)
         if warning:
-            say(f"warning: {warning}")
+            log_progress(f"warning: {warning}")
         # systemd before 255 boots on hybrid control groups without changes. Later versions need version 2.
         unified = not cgroups.is_pure_v2() and host.release != "bookworm"
         machines.boot_machine(root, host.machine, host.name, self.bridge, entries, unified)
         return True
 
-    def _acquaint(self, host: Host) -> None:
+    def _write_hosts_and_trust(self, host: Host) -> None:
         """Give the host the names of the other hosts, and the CA that it must trust."""
         disks.write_hosts_file(self._root(host), {host.address: host.name for host in self.hosts})
         if self.redfish:
-            disks.trust(self._root(host), board.authority(self.directory))
+            disks.trust(self._root(host), bmc.authority(self.directory))
 
-    def _switching(self, host: Host) -> AbstractContextManager[None]:
+    def _power_lock(self, host: Host) -> AbstractContextManager[None]:
         """Hold the lock of one host's power switch. `up` and `stop` also hold the lock of the environment. The management controller does
         not take that lock, so it can fence a host while `up` or `stop` runs.
         """
@@ -331,7 +331,7 @@ class Environment:
             if host.password:
                 own["ansible_become_password"] = host.password
             if self.redfish:
-                own["testhosts_redfish"] = board.access_to(self.directory, str(network_[1]), host.name)
+                own["testhosts_redfish"] = bmc.fence_parameters(self.directory, str(network_[1]), host.name)
             hosts.append(access.InventoryHost(host.name, host.groups, own))
         if self.names:
             access.write_names(self.directory, {host.name: host.address for host in self.hosts})
@@ -352,11 +352,11 @@ class Environment:
             return False
         return answer.stdout.strip() in ("running", "degraded")
 
-    def _tidy(self, host: Host) -> None:
+    def _clean_up(self, host: Host) -> None:
         """Remove everything that a stopped machine may have left. Call it only for machines that are off."""
-        left = cgroups.remove(self._group(host))
-        if left:
-            raise HostFailed(f"control group {left[0]} of {host.name} does not empty; see its cgroup.procs")
+        remaining = cgroups.remove(self._cgroup_name(host))
+        if remaining:
+            raise HostFailed(f"control group {remaining[0]} of {host.name} does not empty; see its cgroup.procs")
         # The kernel removes the port shortly after the machine's network namespace.
         if not wait_until(lambda: not network.exists(host.port), 2):
             network.delete(host.port)
@@ -368,13 +368,13 @@ class Environment:
     def _console(self, host: Host) -> str:
         return machines.tail(machines.console_log(self._root(host)))
 
-    def _at(self, host: Host) -> Path:
+    def _host_dir(self, host: Host) -> Path:
         return self.directory / "hosts" / host.name
 
     def _root(self, host: Host) -> Path:
-        return self._at(host) / "root"
+        return self._host_dir(host) / "root"
 
-    def _group(self, host: Host) -> str:
+    def _cgroup_name(self, host: Host) -> str:
         return f"{self.tag}-{host.name}"
 
     def _save(self) -> None:
@@ -385,7 +385,7 @@ class Environment:
 
 
 @contextmanager
-def opened(name: str) -> Iterator[Environment]:
+def open_environment(name: str) -> Iterator[Environment]:
     """An environment with its lock held, so that no other process changes it."""
     tag = Environment(name).tag
     with lock(f"env-{tag}", f"it works on environment {name!r}"):
@@ -409,12 +409,12 @@ def _read_host(row: dict[str, Any]) -> Host:
     return Host(**{**row, **lists})
 
 
-def _disk_of(host: Host | HostSpec) -> tuple[object, ...]:
+def _disk_properties(host: Host | HostSpec) -> tuple[object, ...]:
     """The properties that determine the content of a new disk."""
     return host.release, host.layers, host.disk, host.user, host.password, host.sudoers, host.locale
 
 
-def _kind(host: Host | HostSpec) -> str:
+def _describe_host(host: Host | HostSpec) -> str:
     disk = f", disk {host.disk} MiB" if host.disk else ""
     user = f", user {host.user}" if host.user != "root" else ""
     return "+".join((host.release, *host.layers)) + disk + user + (f", {host.locale}" if host.locale else "")

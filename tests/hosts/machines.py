@@ -44,7 +44,7 @@ def supervisor(root: Path) -> int | None:
 
 def is_on(root: Path) -> bool:
     """Whether the machine has power. It may also be rebooting."""
-    supervising = ["/bin/sh", "-c", SUPERVISE, JOIN, str(_switch(root))]
+    supervising = ["/bin/sh", "-c", SUPERVISE, JOIN, str(_power_switch_file(root))]
     return any(
         arguments[:5] == supervising or (_is_nspawn(arguments) and str(root) in arguments)
         for _process, arguments in command_lines()
@@ -58,8 +58,8 @@ def leader(root: Path) -> int | None:
         return None
     for thread in _read(f"/proc/{parent}/task").split():
         for child in _read(f"/proc/{parent}/task/{thread}/children").split():
-            inside = [line.split()[1:] for line in _read(f"/proc/{child}/status").splitlines() if "NSpid" in line]
-            if inside and len(inside[0]) > 1 and inside[0][-1] == "1" and int(child) > 1:
+            namespace_pids = [line.split()[1:] for line in _read(f"/proc/{child}/status").splitlines() if "NSpid" in line]
+            if namespace_pids and len(namespace_pids[0]) > 1 and namespace_pids[0][-1] == "1" and int(child) > 1:
                 return int(child)
     return None
 
@@ -72,7 +72,7 @@ def boot_machine(root: Path, machine: str, hostname: str, bridge: str, entries: 
     """Start a machine and leave it running. `entries` are the cgroup.procs files of its control groups."""
     nspawn = ["systemd-nspawn", "--quiet", "-D", str(root), "-M", machine, f"--hostname={hostname}", "--boot"]
     nspawn += [f"--network-bridge={bridge}", "--register=no", "--keep-unit", "--resolv-conf=off"]
-    switch, console = _switch(root), console_log(root)
+    switch, console = _power_switch_file(root), console_log(root)
     switch.touch()
     environment = {**os.environ, **({"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"} if unified else {})}
     with console.open("ab") as log:
@@ -91,17 +91,17 @@ def boot_machine(root: Path, machine: str, hostname: str, bridge: str, entries: 
 
 def kill_machine(root: Path) -> bool:
     """Cut a machine's power: all its processes end at once. False if it was not running."""
-    _switch(root).unlink(missing_ok=True)
+    _power_switch_file(root).unlink(missing_ok=True)
     if not is_on(root):
         return False
 
-    def gone() -> bool:
+    def is_off() -> bool:
         # Look it up each time, because a machine that is just starting may get its PID 1 only now.
         if (process := leader(root)) is not None:
             _signal(process, signal.SIGKILL)
         return not is_on(root)
 
-    if not wait_until(gone, 5, every=0.02) and (process := supervisor(root)) is not None:
+    if not wait_until(is_off, 5, interval=0.02) and (process := supervisor(root)) is not None:
         _signal(process, signal.SIGKILL)
     if not wait_until(lambda: not is_on(root), 10):
         raise HostFailed(f"the systemd-nspawn process of {root} does not end (process id {supervisor(root)})")
@@ -116,7 +116,7 @@ def stop_machine(root: Path, limit: float) -> bool:
     _signal(process, GRACEFUL)
     if not wait_until(lambda: not is_on(root), limit):
         raise HostFailed(f"{root} did not shut down within {limit:.0f} s; cut its power with `testhosts off`")
-    _switch(root).unlink(missing_ok=True)
+    _power_switch_file(root).unlink(missing_ok=True)
     return True
 
 
@@ -130,7 +130,7 @@ def _is_nspawn(arguments: Sequence[str]) -> bool:
     return arguments[0].rpartition("/")[2] == "systemd-nspawn" and "-D" in arguments
 
 
-def _switch(root: Path) -> Path:
+def _power_switch_file(root: Path) -> Path:
     """A machine reboots only while this file exists. Without it, the machine stays off."""
     return root.parent / "switch"
 

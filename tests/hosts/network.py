@@ -38,7 +38,7 @@ def ipv6_of(address: str) -> ipaddress.IPv6Address:
     return ipaddress.IPv6Address(f"fd77:0:0:{number}::{last}")
 
 
-def raise_bridge(bridge: str, number: int) -> bool:
+def create_bridge(bridge: str, number: int) -> bool:
     """Create the bridge and the access to other networks, if they are missing. True if anything was missing."""
     changed = False
     network = network_of(number)
@@ -66,7 +66,7 @@ def raise_bridge(bridge: str, number: int) -> bool:
 
 
 def remove_bridge(bridge: str, number: int | None) -> None:
-    """Delete everything that `raise_bridge` created, and every port that is still connected."""
+    """Delete everything that `create_bridge` created, and every port that is still connected."""
     for row in _ip("link", "show", "master", bridge) if exists(bridge) else []:
         delete(row["ifname"])
     delete(bridge)

@@ -13,11 +13,11 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
-from . import board, network
+from . import bmc, network
 from .environments import Environment, Host
 from .errors import HostsError, UsageError
 
-ROOT = board.SYSTEMS.rpartition("/")[0]
+ROOT = bmc.SYSTEMS.rpartition("/")[0]
 RESET = "Actions/ComputerSystem.Reset"
 Json = dict[str, object]
 
@@ -27,7 +27,7 @@ def serve(directory: Path) -> None:
     environment = Environment(directory.name)
     if environment.number is None:
         raise UsageError(f"there is no environment in {directory}")
-    access = board.access_to(directory, str(network.network_of(environment.number)[1]), "")
+    access = bmc.fence_parameters(directory, str(network.network_of(environment.number)[1]), "")
     credentials = f"{access['username']}:{access['password']}".encode()
     with _Server(directory, str(access["address"]), f"Basic {base64.b64encode(credentials).decode()}") as server:
         server.serve_forever()
@@ -39,11 +39,11 @@ class _Server(socketserver.ThreadingMixIn, socketserver.TCPServer):
     request_queue_size = 64
 
     def __init__(self, directory: Path, address: str, authorization: str) -> None:
-        super().__init__((address, board.PORT), _Handler)
+        super().__init__((address, bmc.PORT), _Handler)
         self.directory = directory
         self.authorization = authorization
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(*board.certificate(directory))
+        context.load_cert_chain(*bmc.certificate(directory))
         # Do the handshake with the first read, in the connection's own thread, so that a slow client does not block the others.
         self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
 
@@ -56,30 +56,30 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Answer with the systems or with the state of one."""
-        self._answer(self._read)
+        self._respond(self._read)
 
     def do_POST(self) -> None:
         """Switch the power of a system."""
-        self._answer(self._reset)
+        self._respond(self._reset)
 
-    def _answer(self, act: Callable[[Environment, list[str]], tuple[HTTPStatus, Json]]) -> None:
-        """Run `act` if the client has the password. `act` gets the environment and the parts of the path below /Systems."""
+    def _respond(self, handler: Callable[[Environment, list[str]], tuple[HTTPStatus, Json]]) -> None:
+        """Run `handler` if the client has the password. `handler` gets the environment and the parts of the path below /Systems."""
         path = self.path.rstrip("/")
         try:
             if not hmac.compare_digest(self.headers.get("Authorization", ""), self.server.authorization):
-                status, body = _fault(HTTPStatus.UNAUTHORIZED, "the user name or the password is wrong")
+                status, body = _error_response(HTTPStatus.UNAUTHORIZED, "the user name or the password is wrong")
             elif path == ROOT:
-                status, body = HTTPStatus.OK, {"@odata.id": ROOT, "Systems": {"@odata.id": board.SYSTEMS}}
-            elif f"{path}/".startswith(f"{board.SYSTEMS}/"):
+                status, body = HTTPStatus.OK, {"@odata.id": ROOT, "Systems": {"@odata.id": bmc.SYSTEMS}}
+            elif f"{path}/".startswith(f"{bmc.SYSTEMS}/"):
                 # Read the environment again, because `up` may have added hosts.
-                parts = path.removeprefix(board.SYSTEMS).strip("/").split("/", 1)
-                status, body = act(Environment(self.server.directory.name), [part for part in parts if part])
+                parts = path.removeprefix(bmc.SYSTEMS).strip("/").split("/", 1)
+                status, body = handler(Environment(self.server.directory.name), [part for part in parts if part])
             else:
-                status, body = _fault(HTTPStatus.NOT_FOUND, f"nothing is at {path}")
+                status, body = _error_response(HTTPStatus.NOT_FOUND, f"nothing is at {path}")
         except UsageError as error:
-            status, body = _fault(HTTPStatus.NOT_FOUND, str(error))
+            status, body = _error_response(HTTPStatus.NOT_FOUND, str(error))
         except HostsError as error:
-            status, body = _fault(HTTPStatus.INTERNAL_SERVER_ERROR, str(error))
+            status, body = _error_response(HTTPStatus.INTERNAL_SERVER_ERROR, str(error))
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
@@ -89,12 +89,12 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _read(self, environment: Environment, parts: list[str]) -> tuple[HTTPStatus, Json]:
         if not parts:
-            members = [{"@odata.id": f"{board.SYSTEMS}/{host.name}"} for host in environment.hosts]
-            return HTTPStatus.OK, {"@odata.id": board.SYSTEMS, "Members": members}
+            members = [{"@odata.id": f"{bmc.SYSTEMS}/{host.name}"} for host in environment.hosts]
+            return HTTPStatus.OK, {"@odata.id": bmc.SYSTEMS, "Members": members}
         if len(parts) > 1:
-            return _fault(HTTPStatus.NOT_FOUND, f"nothing is at {self.path}")
+            return _error_response(HTTPStatus.NOT_FOUND, f"nothing is at {self.path}")
         host = environment.host(parts[0])
-        path = f"{board.SYSTEMS}/{host.name}"
+        path = f"{bmc.SYSTEMS}/{host.name}"
         reset = {"target": f"{path}/{RESET}", "ResetType@Redfish.AllowableValues": list(_RESETS)}
         power = "On" if environment.is_on(host) else "Off"
         actions = {"#ComputerSystem.Reset": reset}
@@ -102,15 +102,15 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _reset(self, environment: Environment, parts: list[str]) -> tuple[HTTPStatus, Json]:
         if parts[1:] != [RESET]:
-            return _fault(HTTPStatus.METHOD_NOT_ALLOWED, f"nothing can be done at {self.path}")
+            return _error_response(HTTPStatus.METHOD_NOT_ALLOWED, f"nothing can be done at {self.path}")
         host = environment.host(parts[0])
         try:
-            how = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))))["ResetType"]
-            act = _RESETS[how]
+            reset_type = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))))["ResetType"]
+            handler = _RESETS[reset_type]
         except (ValueError, KeyError, TypeError):
-            return _fault(HTTPStatus.BAD_REQUEST, f"ResetType must be one of {', '.join(_RESETS)}")
-        act(environment, host)
-        self._record(host.name, how)
+            return _error_response(HTTPStatus.BAD_REQUEST, f"ResetType must be one of {', '.join(_RESETS)}")
+        handler(environment, host)
+        self._record(host.name, reset_type)
         return HTTPStatus.OK, {}
 
     def _record(self, system: str, action: str) -> None:
@@ -132,5 +132,5 @@ _RESETS: dict[str, Callable[[Environment, Host], object]] = {
 }
 
 
-def _fault(status: HTTPStatus, message: str) -> tuple[HTTPStatus, Json]:
+def _error_response(status: HTTPStatus, message: str) -> tuple[HTTPStatus, Json]:
     return status, {"error": {"code": "Base.1.0.GeneralError", "message": message}}

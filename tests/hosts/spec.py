@@ -15,9 +15,9 @@ NAME = re.compile(r"[a-z]([a-z0-9-]{0,30}[a-z0-9])?")
 GROUP = re.compile(r"[a-z_][a-z0-9_]*")
 FIELDS = {"name", "release", "layers", "groups", "realtime", "disk", "ipv6", "user", "password", "sudoers", "locale", "priority"}
 SWITCHES = ("redfish", "names")  # options of the environment
-SMALLEST_DISK = 64
+MIN_DISK_SIZE = 64
 # Hosts have addresses from .11 on. Those from .201 on are for addresses that move between hosts.
-MOST_HOSTS = 190
+MAX_HOSTS = 190
 
 
 @dataclass(frozen=True)
@@ -75,41 +75,41 @@ def read_spec(path: Path) -> Specification:
     rows = data.get("hosts") if isinstance(data, dict) else None
     if not isinstance(rows, list) or not rows:
         raise UsageError(f'{path}: expected {{"hosts": [{{"name": ..., "release": ...}}, ...]}} with at least one host')
-    faults = [f"unknown field {field!r}" for field in sorted(set(data) - {"hosts", *SWITCHES})]
+    errors = [f"unknown field {field!r}" for field in sorted(set(data) - {"hosts", *SWITCHES})]
     switches = {name: data.get(name, False) for name in SWITCHES}
-    faults += [f"{name} must be true or false" for name, value in switches.items() if not isinstance(value, bool)]
-    hosts = tuple(_read_host(row, faults) for row in rows)
+    errors += [f"{name} must be true or false" for name, value in switches.items() if not isinstance(value, bool)]
+    hosts = tuple(_read_host(row, errors) for row in rows)
     names = [host.name for host in hosts]
-    faults += [f"host {name!r} is named twice" for name in sorted({n for n in names if names.count(n) > 1})]
-    if len(hosts) > MOST_HOSTS:
-        faults.append(f"{len(hosts)} hosts do not fit into one /24: use at most {MOST_HOSTS}")
-    if faults:
-        raise UsageError(f"{path}:\n  " + "\n  ".join(faults))
+    errors += [f"host {name!r} is named twice" for name in sorted({n for n in names if names.count(n) > 1})]
+    if len(hosts) > MAX_HOSTS:
+        errors.append(f"{len(hosts)} hosts do not fit into one /24: use at most {MAX_HOSTS}")
+    if errors:
+        raise UsageError(f"{path}:\n  " + "\n  ".join(errors))
     return Specification(hosts, **switches)
 
 
-def _read_host(row: Any, faults: list[str]) -> HostSpec:
+def _read_host(row: Any, errors: list[str]) -> HostSpec:
     row = row if isinstance(row, dict) else {}
     name, release = str(row.get("name", "")), str(row.get("release", ""))
     if not NAME.fullmatch(name):
-        faults.append(f"host name {name!r}: use lower-case letters, digits and '-', starting with a letter")
+        errors.append(f"host name {name!r}: use lower-case letters, digits and '-', starting with a letter")
     if release not in RELEASES:
-        faults.append(f"host {name!r}: release {release!r} is not one of {', '.join(RELEASES)}")
-    layers = _words(row, "layers", name, faults)
-    faults += [f"host {name!r}: layer {x!r} is not one of {', '.join(LAYERS)}" for x in layers if x not in LAYERS]
-    groups = _words(row, "groups", name, faults)
-    faults += [f"host {name!r}: group {x!r} is no Ansible group name" for x in groups if not GROUP.fullmatch(x)]
-    faults += [f"host {name!r}: unknown field {field!r}" for field in sorted(set(row) - FIELDS)]
+        errors.append(f"host {name!r}: release {release!r} is not one of {', '.join(RELEASES)}")
+    layers = _read_string_list(row, "layers", name, errors)
+    errors += [f"host {name!r}: layer {x!r} is not one of {', '.join(LAYERS)}" for x in layers if x not in LAYERS]
+    groups = _read_string_list(row, "groups", name, errors)
+    errors += [f"host {name!r}: group {x!r} is no Ansible group name" for x in groups if not GROUP.fullmatch(x)]
+    errors += [f"host {name!r}: unknown field {field!r}" for field in sorted(set(row) - FIELDS)]
     disk = row.get("disk")
-    if disk is not None and (not isinstance(disk, int) or disk < SMALLEST_DISK):
-        faults.append(f"host {name!r}: disk must be a number of MiB, at least {SMALLEST_DISK}")
+    if disk is not None and (not isinstance(disk, int) or disk < MIN_DISK_SIZE):
+        errors.append(f"host {name!r}: disk must be a number of MiB, at least {MIN_DISK_SIZE}")
     user, password, locale = (str(row.get(field, "")) for field in ("user", "password", "locale"))
     if user and not NAME.fullmatch(user):
-        faults.append(f"host {name!r}: user {user!r}: use lower-case letters, digits and '-', starting with a letter")
+        errors.append(f"host {name!r}: user {user!r}: use lower-case letters, digits and '-', starting with a letter")
     if user in ("", "root") and (password or row.get("sudoers")):
-        faults.append(f"host {name!r}: password and sudoers are for a user who is not root: name one in user")
+        errors.append(f"host {name!r}: password and sudoers are for a user who is not root: name one in user")
     if locale and "locales" not in layers:
-        faults.append(f"host {name!r}: locale {locale!r} needs the layer locales")
+        errors.append(f"host {name!r}: locale {locale!r} needs the layer locales")
     return HostSpec(
         name=name,
         release=release,
@@ -121,15 +121,15 @@ def _read_host(row: Any, faults: list[str]) -> HostSpec:
         ipv6=bool(row.get("ipv6", False)),
         user=user or "root",
         password=password,
-        sudoers=_words(row, "sudoers", name, faults),
+        sudoers=_read_string_list(row, "sudoers", name, errors),
         locale=locale,
         priority=bool(row.get("priority", False)),
     )
 
 
-def _words(row: dict[str, Any], field: str, name: str, faults: list[str]) -> tuple[str, ...]:
+def _read_string_list(row: dict[str, Any], field: str, name: str, errors: list[str]) -> tuple[str, ...]:
     value = row.get(field, [])
     if not isinstance(value, list) or not all(isinstance(word, str) for word in value):
-        faults.append(f"host {name!r}: {field} must be a list of names")
+        errors.append(f"host {name!r}: {field} must be a list of names")
         return ()
     return tuple(value)

@@ -71,23 +71,23 @@ def lock(name: str, waiting: str) -> Iterator[None]:
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            say(f"waiting for another testhosts run: {waiting}")
+            log_progress(f"waiting for another testhosts run: {waiting}")
             fcntl.flock(handle, fcntl.LOCK_EX)
         yield
 
 
-def wait_until(condition: Callable[[], bool], limit: float, every: float = 0.1) -> bool:
+def wait_until(condition: Callable[[], bool], limit: float, interval: float = 0.1) -> bool:
     """Wait for a condition for at most `limit` seconds. False if it did not become true."""
     deadline = time.monotonic() + limit
     while not condition():
         if time.monotonic() >= deadline:
             return False
-        if interrupted.wait(every):
+        if interrupted.wait(interval):
             raise KeyboardInterrupt
     return True
 
 
-def say(line: str) -> None:
+def log_progress(line: str) -> None:
     """Print one line of progress for people. Standard output is reserved for results."""
     print(line, file=sys.stderr, flush=True)
 
@@ -95,10 +95,10 @@ def say(line: str) -> None:
 @contextmanager
 def step(what: str) -> Iterator[None]:
     """Report a slow step when it starts, and again when it ends, with its duration."""
-    say(f"{what} ...")
+    log_progress(f"{what} ...")
     started = time.monotonic()
     yield
-    say(f"{what}: done in {time.monotonic() - started:.1f} s")
+    log_progress(f"{what}: done in {time.monotonic() - started:.1f} s")
 
 
 def write(path: Path, text: str, mode: int = 0o644) -> None:
@@ -152,7 +152,7 @@ def mount_overlay(root: Path, lower: Sequence[Path], upper: Path, work: Path) ->
 def remove_tree(directory: Path) -> None:
     """Remove a directory after unmounting everything in it."""
     unmount_below(directory)
-    left = mounts_below(directory)
-    if left:
-        raise HostFailed(f"{left[0]} is still mounted; end what uses it (fuser -vm {left[0]}) and repeat this command")
+    remaining = mounts_below(directory)
+    if remaining:
+        raise HostFailed(f"{remaining[0]} is still mounted; end what uses it (fuser -vm {remaining[0]}) and repeat this command")
     run(["rm", "-rf", "--one-file-system", str(directory)])

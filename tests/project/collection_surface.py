@@ -29,7 +29,7 @@ from comparison import Surface, needs, written
 
 
 def surface() -> Surface:
-    found = {
+    interfaces = {
         **_plugins("module", "modules"),
         **_plugins("lookup", "lookup"),
         **_filters(),
@@ -37,15 +37,15 @@ def surface() -> Surface:
         "playbooks": [path.stem for path in (PROJECT / "playbooks").glob("*.yml")],
         "rulebooks": [path.stem for path in (PROJECT / "extensions/eda/rulebooks").glob("*.yml")],
         "alerts": re.findall(r"- alert: (\w+)", (PROJECT / "roles/monitoring/templates/rules.yml.j2").read_text()),
-        "groups and variables that playbooks read": list(_names()),
-        "ocf:holdfast:sso-master": list(_agent()),
+        "groups and variables that playbooks read": list(_variable_names()),
+        "ocf:holdfast:sso-master": list(_agent_interface()),
     }
     runtime = _read(PROJECT / "meta/runtime.yml")
-    found.update({f"module_defaults group/{NAME}{group}": modules for group, modules in runtime["action_groups"].items()})
-    return with_redirects(found, runtime.get("plugin_routing", {}))
+    interfaces.update({f"module_defaults group/{NAME}{group}": modules for group, modules in runtime["action_groups"].items()})
+    return with_redirects(interfaces, runtime.get("plugin_routing", {}))
 
 
-def with_redirects(found: Surface, routing: dict[str, Any]) -> Surface:
+def with_redirects(interfaces: Surface, routing: dict[str, Any]) -> Surface:
     """Add the old names of renamed plugins. `routing` is `plugin_routing` of meta/runtime.yml. A name offers the same as its target."""
     targets = {
         f"{kind.removesuffix('s')} {name}": f"{kind.removesuffix('s')} {route['redirect'].removeprefix(NAME)}"
@@ -54,8 +54,8 @@ def with_redirects(found: Surface, routing: dict[str, Any]) -> Surface:
         if "redirect" in route
     }
     for _step in targets:  # a target may be redirected too
-        found = {**found, **{name: found[target] for name, target in targets.items() if target in found}}
-    return found
+        interfaces = {**interfaces, **{name: interfaces[target] for name, target in targets.items() if target in interfaces}}
+    return interfaces
 
 
 def _read(path: Path) -> Any:
@@ -63,28 +63,28 @@ def _read(path: Path) -> Any:
 
 
 def _plugins(kind: str, directory: str) -> Surface:
-    found = {}
+    interfaces = {}
     for path in (PROJECT / "plugins" / directory).glob("[a-z]*.py"):
         texts = _documentation(path)
-        about = texts["DOCUMENTATION"]
-        options = dict(about.get("options", {}))
-        for fragment in about.get("extends_documentation_fragment", []):
+        documentation = texts["DOCUMENTATION"]
+        options = dict(documentation.get("options", {}))
+        for fragment in documentation.get("extends_documentation_fragment", []):
             options.update(_fragment(fragment).get("options", {}))
-        found[f"{kind} {path.stem}"] = [*_options(options), *_returned(texts["RETURN"] or {})]
-    return found
+        interfaces[f"{kind} {path.stem}"] = [*_options(options), *_return_values(texts["RETURN"] or {})]
+    return interfaces
 
 
 def _filters() -> Surface:
     """Ansible does not check a filter's arguments against its documentation, so list those of the function too."""
-    found = {}
+    interfaces = {}
     for path in (PROJECT / "plugins/filter").glob("[a-z]*.py"):
         module = importlib.import_module(f"ansible_collections.{NAME}plugins.filter.{path.stem}")
         assert path.samefile(str(module.__file__)), f"{module.__file__} belongs to another copy of the collection"
         for name, function in module.FilterModule().filters().items():
-            beside = path.with_name(f"{name}.yml")
-            texts = _read(beside) if beside.exists() else _documentation(path)
-            found[f"filter {name}"] = [*filter_arguments(function), *_options(texts["DOCUMENTATION"]["options"]), *_returned(texts["RETURN"])]
-    return found
+            sidecar = path.with_name(f"{name}.yml")
+            texts = _read(sidecar) if sidecar.exists() else _documentation(path)
+            interfaces[f"filter {name}"] = [*filter_arguments(function), *_options(texts["DOCUMENTATION"]["options"]), *_return_values(texts["RETURN"])]
+    return interfaces
 
 
 def filter_arguments(function: Callable[..., Any]) -> Iterator[str]:
@@ -121,13 +121,13 @@ def _fragment(name: str) -> dict[str, Any]:
     return yaml.safe_load(getattr(module.ModuleDocFragment, (part or "documentation").upper()))
 
 
-def _options(options: dict[str, Any], within: str = "") -> Iterator[str]:
+def _options(options: dict[str, Any], prefix: str = "") -> Iterator[str]:
     for main, option in options.items():
-        names = [within + name for name in (main, *option.get("aliases", []))]
+        names = [prefix + name for name in (main, *option.get("aliases", []))]
         if option.get("required"):
             yield needs(*names)
         for name in names:
-            yield from (f"{name}: {kind}" for kind in _taken(option.get("type", "str")))
+            yield from (f"{name}: {kind}" for kind in _accepted_types(option.get("type", "str")))
             if option.get("default") is not None and not _is_expression(option["default"]):
                 yield f"{name} defaults to {option['default']!r}"
             yield from (f"{name} = {choice}" for choice in option.get("choices", []))
@@ -135,7 +135,7 @@ def _options(options: dict[str, Any], within: str = "") -> Iterator[str]:
             yield from _options(option.get("options") or option.get("suboptions") or {}, f"{name}.")
 
 
-def _taken(kind: str) -> tuple[str, ...]:
+def _accepted_types(kind: str) -> tuple[str, ...]:
     """The types that an option of this type also accepts. For example, a text option accepts numbers."""
     return {"raw": ("bool", "dict", "float", "int", "list", "path", "str"), "str": ("float", "int", "str")}.get(kind, (kind,))
 
@@ -145,24 +145,24 @@ def _is_expression(default: Any) -> bool:
     return "{{" in str(default)
 
 
-def _returned(values: dict[str, Any], within: str = "") -> Iterator[str]:
+def _return_values(values: dict[str, Any], prefix: str = "") -> Iterator[str]:
     for name, value in values.items():
-        yield f"returns {within}{name}: {value['type']}"
-        yield from _returned(value.get("contains", {}), f"{within}{name}.")
+        yield f"returns {prefix}{name}: {value['type']}"
+        yield from _return_values(value.get("contains", {}), f"{prefix}{name}.")
 
 
 def _roles() -> Surface:
-    found = {}
+    interfaces = {}
     for path in (PROJECT / "roles").glob("*/meta/argument_specs.yml"):
         role = path.parents[1]
         defaults = _read(role / "defaults/main.yml")
-        found[f"role {role.name}"] = [f"{name} defaults to {value!r}" for name, value in defaults.items() if not _is_expression(value)]
-        for entry, about in _read(path)["argument_specs"].items():
-            found[f"role {role.name} {entry}"] = list(_options(about.get("options", {})))
-    return found
+        interfaces[f"role {role.name}"] = [f"{name} defaults to {value!r}" for name, value in defaults.items() if not _is_expression(value)]
+        for entry, documentation in _read(path)["argument_specs"].items():
+            interfaces[f"role {role.name} {entry}"] = list(_options(documentation.get("options", {})))
+    return interfaces
 
 
-def _names() -> Iterator[str]:
+def _variable_names() -> Iterator[str]:
     """The variables that an inventory or `-e` can set, whether a role documents them or not."""
     for directory in ("playbooks", "roles"):
         for path in (PROJECT / directory).rglob("*"):
@@ -170,19 +170,19 @@ def _names() -> Iterator[str]:
                 yield from re.findall(r"(?<![\w.])sso_[a-z_]+", path.read_text())
 
 
-def _agent() -> Iterator[str]:
+def _agent_interface() -> Iterator[str]:
     """The agent's own description of its parameters for Pacemaker."""
     with tempfile.TemporaryDirectory() as functions:
         (Path(functions) / "ocf-shellfuncs").write_text("OCF_SUCCESS=0 __OCF_ACTION=$1\n")  # the agent needs nothing else from Pacemaker for this
         environment = {**os.environ, "OCF_FUNCTIONS_DIR": functions}
-        told = subprocess.run(["sh", AGENT, "meta-data"], env=environment, stdout=subprocess.PIPE, check=True)
-    described = ElementTree.fromstring(told.stdout)
-    for parameter in described.iter("parameter"):
+        result = subprocess.run(["sh", AGENT, "meta-data"], env=environment, stdout=subprocess.PIPE, check=True)
+    metadata = ElementTree.fromstring(result.stdout)
+    for parameter in metadata.iter("parameter"):
         name, content = parameter.attrib["name"], parameter.find("content")
         assert content is not None
         yield f"{name}: {content.attrib['type']}"
         yield needs(name) if parameter.get("required") == "1" else f"{name} defaults to {content.get('default')!r}"
-    yield from (f"action {action.attrib['name']}" for action in described.iter("action"))
+    yield from (f"action {action.attrib['name']}" for action in metadata.iter("action"))
 
 
 if __name__ == "__main__":

@@ -19,15 +19,15 @@ def test_collection_keeps_every_released_interface(release: Path) -> None:
     check(release / "collection.json", collection_surface.surface())
 
 
-def offering(function: t.Callable[..., t.Any], name: str = "join") -> dict[str, list[str]]:
+def filter_surface(function: t.Callable[..., t.Any], name: str = "join") -> dict[str, list[str]]:
     return {f"filter {name}": list(collection_surface.filter_arguments(function))}
 
 
-RELEASED = offering(lambda host, port, brackets=True: None)
+RELEASED = filter_surface(lambda host, port, brackets=True: None)
 
 
 @pytest.mark.parametrize(
-    ("function", "lost"),
+    ("function", "expected_error"),
     [
         (lambda address, port, brackets=True: None, None),
         (lambda host, port=7443, brackets=True, scheme="": None, None),
@@ -39,13 +39,13 @@ RELEASED = offering(lambda host, port, brackets=True: None)
         (lambda host, port, brackets=True, *, scheme: None, "needs the argument scheme: is new"),
     ],
 )
-def test_only_incompatible_arguments_of_a_filter_are_reported(function: t.Callable[..., t.Any], lost: str | None) -> None:
-    found = broken(RELEASED, offering(function))
-    assert (f"filter join: {lost}" in found) if lost else (found == [])
+def test_only_incompatible_arguments_of_a_filter_are_reported(function: t.Callable[..., t.Any], expected_error: str | None) -> None:
+    errors = broken(RELEASED, filter_surface(function))
+    assert (f"filter join: {expected_error}" in errors) if expected_error else (errors == [])
 
 
 @pytest.mark.parametrize(
-    ("redirects", "lost"),
+    ("redirects", "expected_error"),
     [
         ({}, ["filter join: is gone"]),
         ({"join": "host_port"}, []),
@@ -53,7 +53,7 @@ def test_only_incompatible_arguments_of_a_filter_are_reported(function: t.Callab
         ({"join": "mistyped"}, ["filter join: is gone"]),
     ],
 )
-def test_a_renamed_filter_is_kept_only_by_a_redirect(redirects: dict[str, str], lost: list[str]) -> None:
-    renamed = offering(lambda host, port, brackets=True: None, "host_port")
+def test_a_renamed_filter_is_kept_only_by_a_redirect(redirects: dict[str, str], expected_error: list[str]) -> None:
+    renamed = filter_surface(lambda host, port, brackets=True: None, "host_port")
     routing = {"filter": {name: {"redirect": f"holdfast.sso.{target}"} for name, target in redirects.items()}}
-    assert broken(RELEASED, collection_surface.with_redirects(renamed, routing)) == lost
+    assert broken(RELEASED, collection_surface.with_redirects(renamed, routing)) == expected_error

@@ -20,12 +20,12 @@ PROGRAMS = re.compile(r"(?:ansible-playbook|ssoctl|systemctl|journalctl|crm_\w+|
 
 
 def commands(page: str) -> list[str]:
-    return [command for block in runbooks.to_run(page) for command in block.commands]
+    return [command for block in runbooks.command_blocks(page) for command in block.commands]
 
 
 def test_every_runbook_is_in_the_list_of_all_pages() -> None:
-    listed = set(re.findall(r"\]\(([a-z-]+)\.md\)", (runbooks.DIRECTORY / "README.md").read_text()))
-    assert sorted(listed) == PAGES
+    linked_pages = set(re.findall(r"\]\(([a-z-]+)\.md\)", (runbooks.DIRECTORY / "README.md").read_text()))
+    assert sorted(linked_pages) == PAGES
 
 
 def test_every_runbook_is_run_by_a_scenario() -> None:
@@ -38,7 +38,7 @@ def test_every_runbook_is_run_by_a_scenario() -> None:
 def test_runbook_has_all_headings_in_order(page: str) -> None:
     """Each page has all headings in this order, and none of the sections is empty."""
     assert runbooks.headings(page) == list(runbooks.HEADINGS)
-    assert all(len(section.strip()) > 10 for section in re.split(r"^## .*$", runbooks.text_of(page), flags=re.MULTILINE))
+    assert all(len(section.strip()) > 10 for section in re.split(r"^## .*$", runbooks.read_page(page), flags=re.MULTILINE))
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -52,9 +52,9 @@ def test_runbook_has_commands_only_under_what_to_run(page: str) -> None:
         assert block.language in {"sh", "text"}
         assert (block.language == "sh") == (block.heading == "What to run"), block
     assert [block for block in found if block.heading == "What it prints"]
-    assert len(re.findall(r"^```", runbooks.text_of(page), re.MULTILINE)) == 2 * len(found), "a fence that is none"
-    of_others = [text for text in re.findall(r"`([^`\n]+)`", runbooks.text_of(page)) if re.match(r"ansible-playbook|/usr/", text)]
-    assert not of_others
+    assert len(re.findall(r"^```", runbooks.read_page(page), re.MULTILINE)) == 2 * len(found), "a fence that is none"
+    inline_commands = [text for text in re.findall(r"`([^`\n]+)`", runbooks.read_page(page)) if re.match(r"ansible-playbook|/usr/", text)]
+    assert not inline_commands
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -64,21 +64,21 @@ def test_runbook_commands_use_known_programs_and_placeholders(page: str) -> None
         assert PROGRAMS.match(command), command
         assert ("ansible-playbook" in command) == ("-i INVENTORY" in command), command
         words = set(re.findall(r"(?<![A-Z_-])[A-Z]{3,}(?![A-Z_=])", command.partition("  #")[0])) - {"INVENTORY"}
-        assert words <= runbooks.WORDS, command
+        assert words <= runbooks.PLACEHOLDERS, command
 
 
 @pytest.mark.parametrize("page", PAGES)
 def test_runbook_names_only_existing_playbooks(page: str) -> None:
     """Names outside of commands are checked too."""
-    text = runbooks.text_of(page)
-    named = set(re.findall(r"holdfast\.sso\.(\w+)", text)) | set(re.findall(r"\b(\w+)\.yml\b", text))
-    missing = {name for name in named if not (PROJECT / "playbooks" / f"{name}.yml").is_file()}
+    text = runbooks.read_page(page)
+    playbooks = set(re.findall(r"holdfast\.sso\.(\w+)", text)) | set(re.findall(r"\b(\w+)\.yml\b", text))
+    missing = {name for name in playbooks if not (PROJECT / "playbooks" / f"{name}.yml").is_file()}
     assert missing == set()
 
 
 def test_runbooks_name_only_existing_ssoctl_commands() -> None:
     """Names outside of commands are checked too. For each command, `ssoctl COMMAND --help` must succeed."""
-    found = {verb for page in PAGES for verb in re.findall(r"[`\n]ssoctl ((?:[a-z][a-z-]+ ?){1,2})", runbooks.text_of(page))}
+    found = {verb for page in PAGES for verb in re.findall(r"[`\n]ssoctl ((?:[a-z][a-z-]+ ?){1,2})", runbooks.read_page(page))}
     assert found
     for verb in sorted(found):
         words = verb.split()
@@ -87,10 +87,10 @@ def test_runbooks_name_only_existing_ssoctl_commands() -> None:
 
 
 def test_runbook_output_check_reports_missing_lines() -> None:
-    """`not_printed` compares line by line. Three dots match anything, and blanks match any number of blanks."""
+    """`missing_output` compares line by line. Three dots match anything, and blanks match any number of blanks."""
     printed = "m1   attached    active   yes\nok\n"
     lines = [block.text for block in runbooks.blocks("master-lost") if block.heading == "What it prints"]
     assert lines
-    assert set(runbooks.not_printed("master-lost", printed)) == {line for text in lines for line in text.splitlines()} - {
+    assert set(runbooks.missing_output("master-lost", printed)) == {line for text in lines for line in text.splitlines()} - {
         "... attached active ... yes"
     }

@@ -11,7 +11,7 @@ from support.environment import Environment
 
 
 @pytest.fixture(autouse=True)
-def _nothing_changes(env: Environment, cluster: Cluster) -> Iterator[None]:
+def _assert_unchanged(env: Environment, cluster: Cluster) -> Iterator[None]:
     def state() -> tuple[str, int]:
         return env.ssh("c1", "cibadmin --query --scope configuration"), env.server("s1")["epoch"]
 
@@ -28,13 +28,13 @@ def test_member_refuses_to_be_activated_by_hand(env: Environment, cluster: Clust
 
 
 def test_other_topology_is_refused_while_the_cluster_manages_the_master(env: Environment) -> None:
-    assert "still manages the master" in env.run_refused("site", "-e", "sso_topology=standby_promotion").text
+    assert "still manages the master" in env.run_failing_playbook("site", "-e", "sso_topology=standby_promotion").text
 
 
 def test_promotion_of_a_host_outside_the_cluster_is_refused(env: Environment) -> None:
-    assert "not a member of the cluster" in env.run_refused("promote_master", "-e", "sso_new_master=s1").text
+    assert "not a member of the cluster" in env.run_failing_playbook("promote_master", "-e", "sso_new_master=s1").text
 
 
 def test_fence_device_that_does_not_answer_is_refused(env: Environment) -> None:
     silent = {"ip": "127.0.0.1", "ipport": 1, "username": "u", "password": "p", "systems_uri": "/{{ inventory_hostname }}"}
-    assert "does not answer" in env.run_refused("site", "--check", "-e", json.dumps({"sso_fence_parameters": silent})).text
+    assert "does not answer" in env.run_failing_playbook("site", "--check", "-e", json.dumps({"sso_fence_parameters": silent})).text

@@ -26,13 +26,13 @@ def downgrade_schema(env: Environment) -> None:
 
 
 @pytest.fixture(scope="module", autouse=True)
-def with_master(env: Environment, cluster: Cluster) -> str:
+def config_with_master(env: Environment, cluster: Cluster) -> str:
     cluster.wait_until_healthy()
     return configuration(env)
 
 
 @pytest.fixture
-def same_settings(env: Environment) -> list[str]:
+def current_settings(env: Environment) -> list[str]:
     """Options that keep a setting that another test has changed. Otherwise site.yml would restart the plain server while there is no master."""
     return ["-e", f"sso_refresh_interval={env.settings('s1')['master']['refresh_interval']}"]
 
@@ -49,18 +49,18 @@ def test_resource_agent_passes_ocf_tester(env: Environment) -> None:
     assert "passed all tests" in env.ssh("c1", f"ocf-tester -n sso-master {agent} 2>&1; rm {agent}", check=False)
 
 
-def test_foreign_resource_with_one_of_our_names_is_refused(env: Environment, same_settings: list[str]) -> None:
+def test_foreign_resource_with_one_of_our_names_is_refused(env: Environment, current_settings: list[str]) -> None:
     foreign = '<primitive id="sso-master-address" class="ocf" provider="pacemaker" type="Dummy"/>'
     env.ssh("c1", f"cibadmin --create --scope resources --xml-text '{foreign}'")
-    refusal = env.run_refused("site", "--check", *same_settings)
+    refusal = env.run_failing_playbook("site", "--check", *current_settings)
     env.ssh("c1", f"cibadmin --delete --xml-text '{foreign}'")
     assert "existing resource of the same name" in refusal.text
 
 
-def test_site_adds_the_master_again_to_an_older_schema(env: Environment, cluster: Cluster, with_master: str, same_settings: list[str]) -> None:
+def test_site_adds_the_master_again_to_an_older_schema(env: Environment, cluster: Cluster, config_with_master: str, current_settings: list[str]) -> None:
     downgrade_schema(env)
-    site = env.run_playbook("site", "--diff", *same_settings)
+    site = env.run_playbook("site", "--diff", *current_settings)
     assert "sso-master-clone" in site.output
     assert site.changed > 0
     cluster.wait_until_healthy()
-    assert sorted(configuration(env).split()) == sorted(with_master.split())
+    assert sorted(configuration(env).split()) == sorted(config_with_master.split())

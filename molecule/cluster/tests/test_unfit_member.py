@@ -19,7 +19,7 @@ def test_member_with_an_expired_certificate_is_not_promoted(env: Environment, cl
     wait_for(lambda: "expired" in " ".join(env.server(standby)["unfit"]), "the member reports that its certificate has expired")
     score = f"attrd_updater --query --name master-sso-master --node {standby}"
     wait_for(lambda: 'value="-1"' in env.ssh(master, score), "the cluster does not promote it")
-    assert "certificate expired" in env.run_refused("promote_master", "-e", f"sso_new_master={standby}").text
+    assert "certificate expired" in env.run_failing_playbook("promote_master", "-e", f"sso_new_master={standby}").text
 
 
 def test_site_renews_the_certificate_and_restarts_the_master_last(env: Environment, cluster: Cluster) -> None:

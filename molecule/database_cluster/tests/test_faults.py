@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 from support import cluster_faults as faults
 from support.cluster import Cluster
-from support.cluster_faults import Fault, Incident, selected, survived
+from support.cluster_faults import Fault, Incident, assert_survives, select_faults
 from support.environment import Environment
 from support.probes import Probes
 from support.report import FAULT_RUNS, Report
 from support.waiting import wait_for
 
-SOURCE = "/etc/postgresql/17/main/conf.d/sso-database-source.conf"
-FAULTS = selected(
+REPLICATION_SOURCE_FILE = "/etc/postgresql/17/main/conf.d/sso-database-source.conf"
+FAULTS = select_faults(
     faults.postgresql_killed,
     faults.master_moved,
     faults.disk_full,
@@ -24,7 +24,7 @@ FAULTS = selected(
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_cluster_recovers_and_loses_nothing(fault: Fault, cluster: Cluster, probes: Probes, report: Report) -> None:
-    with survived(fault.__name__, cluster, probes, report) as incident:
+    with assert_survives(fault.__name__, cluster, probes, report) as incident:
         fault(incident)
 
 
@@ -36,7 +36,7 @@ def best_standby(incident: Incident) -> str:
 
 def stop_replication(env: Environment, host: str) -> None:
     """Give a standby an address where no primary answers."""
-    env.ssh(host, f"cat >{SOURCE}", stdin=f"primary_conninfo = 'host=127.0.0.1 port=1 application_name={host}'\n".encode())
+    env.ssh(host, f"cat >{REPLICATION_SOURCE_FILE}", stdin=f"primary_conninfo = 'host=127.0.0.1 port=1 application_name={host}'\n".encode())
     env.sql(host, "SELECT pg_reload_conf()")
     wait_for(lambda: env.sql(host, "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'") == "0", "the standby receives nothing")
 
@@ -51,7 +51,7 @@ def lose_primary_while_the_best_standby_is_behind(incident: Incident) -> bool:
     if "received from" in env.ssh(behind, f"journalctl --no-pager -t sso-database --since @{incident.began:.0f}"):
         return True
     assert cluster.primary(behind) != behind, "a standby was promoted without the data that the other one had"
-    env.ssh(behind, f"rm -f {SOURCE}")
+    env.ssh(behind, f"rm -f {REPLICATION_SOURCE_FILE}")
     env.sql(behind, "SELECT pg_reload_conf()")
     return False
 
@@ -60,7 +60,7 @@ def lose_primary_while_the_best_standby_is_behind(incident: Incident) -> bool:
 def test_standby_that_is_behind_catches_up_before_its_promotion(_run: int, cluster: Cluster, probes: Probes, report: Report) -> None:
     """The test cannot choose when the primary updates the scores. So it cuts the power again if it has missed the case. Every cut is checked."""
     for _cut in range(4):
-        with survived("power_cut_with_a_standby_behind", cluster, probes, report) as incident:
+        with assert_survives("power_cut_with_a_standby_behind", cluster, probes, report) as incident:
             has_caught_up = lose_primary_while_the_best_standby_is_behind(incident)
         if has_caught_up:
             break

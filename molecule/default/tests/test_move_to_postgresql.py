@@ -14,25 +14,25 @@ pytestmark = pytest.mark.order(1)
 
 
 @pytest.fixture(scope="module")
-def with_database(env: Environment) -> Environment:
+def env_with_database(env: Environment) -> Environment:
     """The same hosts, in an inventory with a database host."""
     groups = env.state / "with-database.yml"
     groups.write_text("all: {children: {sso_master: {hosts: {sso1: {}}}, sso_database: {hosts: {db1: {}}}}}\n", encoding="utf-8")
     return Environment(env.name, PROJECT / "inventories" / "standby" / "groups.yml", *env.inventories[1:-1], groups)
 
 
-def test_site_refuses_to_create_a_second_environment(with_database: Environment) -> None:
-    refusal = with_database.run_refused("site")
+def test_site_refuses_to_create_a_second_environment(env_with_database: Environment) -> None:
+    refusal = env_with_database.run_failing_playbook("site")
     assert "has an environment already" in refusal.output
     assert refusal.changed == 0
 
 
-def test_password_survives_the_move(env: Environment, with_database: Environment, read_password: Callable[[], str], password: str) -> None:
+def test_password_survives_the_move(env: Environment, env_with_database: Environment, read_password: Callable[[], str], password: str) -> None:
     env.run_playbook("backup_environment")
     backup = max((env.state / "control" / "backup").rglob("database.sqlite")).parent
     (removal,) = re.findall(r"## On every SSO server\n```\n(.*?)```", (PROJECT / "docs" / "operations" / "removal.md").read_text(encoding="utf-8"), re.DOTALL)
     env.ssh("sso1", f"set -e\n{removal}")
-    with_database.run_playbook("recover", "-e", f"sso_recover_dump={backup}/database.sqlite", "-e", f"sso_recover_secret={backup}/secret.age")
+    env_with_database.run_playbook("recover", "-e", f"sso_recover_dump={backup}/database.sqlite", "-e", f"sso_recover_secret={backup}/secret.age")
     assert env.status("sso1")["database"]["kind"] == "postgresql"
     assert read_password() == password
-    with_database.wait_until_healthy()
+    env_with_database.wait_until_healthy()

@@ -12,9 +12,9 @@ from support.hosts import as_user
 
 @pytest.mark.usefixtures("read_password")
 def test_masked_password_is_hidden_by_default(env: Environment, password: str) -> None:
-    shown = env.host("sso1").check_output("ssoctl config get sftp-receive orders-in")
-    assert "sftp.example.com" in shown
-    assert password not in shown
+    output = env.host("sso1").check_output("ssoctl config get sftp-receive orders-in")
+    assert "sftp.example.com" in output
+    assert password not in output
 
 
 def test_password_can_be_read_after_a_restart(env: Environment, read_password: Callable[[], str], password: str) -> None:

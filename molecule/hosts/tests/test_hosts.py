@@ -45,9 +45,9 @@ def test_host_is_unreachable_only_while_its_network_is_cut(env: Environment) -> 
 
 def test_fence_agent_switches_a_host_with_a_full_disk(env: Environment) -> None:
     """Use the same fence agent as Pacemaker: Debian's own. It checks the certificate of the management controller."""
-    board = env.variables["thirteen"]["testhosts_redfish"]
-    parameters = {"ip": board["address"], "ipport": board["port"], "systems_uri": board["system"], "ssl_secure": 1}
-    parameters |= {"username": board["username"], "password": board["password"]}
+    bmc = env.variables["thirteen"]["testhosts_redfish"]
+    parameters = {"ip": bmc["address"], "ipport": bmc["port"], "systems_uri": bmc["system"], "ssl_secure": 1}
+    parameters |= {"username": bmc["username"], "password": bmc["password"]}
     assert "No space left on device" in env.host("thirteen").run("dd if=/dev/zero of=/var/filler bs=1M count=512").stderr
     steps = [("monitor", "", 0), ("off", "Powered OFF", 0), ("status", "OFF", 2), ("on", "Powered ON", 0), ("status", "ON", 0), ("reboot", "Rebooted", 0)]
     for action, output, code in steps:
@@ -106,12 +106,12 @@ def test_removal_leaves_nothing_behind_and_can_be_repeated(env: Environment) -> 
         "file": ["find", str(env.state.parent), "-maxdepth", "1", "-name", env.state.name],
     }
 
-    def existing() -> set[str]:
+    def existing_resources() -> set[str]:
         results = {what: subprocess.run(command, capture_output=True, text=True, check=False) for what, command in listings.items()}
         assert [result.stderr for result in results.values() if result.stderr] == []
         return {what for what, result in results.items() if tag in result.stdout or str(env.state) in result.stdout}
 
-    assert existing() >= {"mount", "loop device", "interface", "process", "management controller", "file"}
+    assert existing_resources() >= {"mount", "loop device", "interface", "process", "management controller", "file"}
     for _time in range(2):
         run_testhosts("down", env.name)
-        assert existing() == set()
+        assert existing_resources() == set()

@@ -23,7 +23,7 @@ HOST = "all1"
 
 
 @pytest.fixture(scope="module")
-def killed(env: Environment, scenario: Scenario) -> Iterator[Environment]:
+def interrupted_env(env: Environment, scenario: Scenario) -> Iterator[Environment]:
     """A second environment with an empty host."""
     name = f"{env.name}-killed"
     subprocess.run([TESTHOSTS, "down", name], check=True)
@@ -42,15 +42,15 @@ def effective_config(env: Environment) -> Any:
     return json.loads(text.replace(env.address(HOST), "ADDRESS").replace(env.name, "ENVIRONMENT"))
 
 
-def test_site_finishes_after_it_was_killed_at_every_point(killed: Environment, report: Report) -> None:
-    points = list(kill_site_until_it_finishes(killed))
+def test_site_finishes_after_it_was_killed_at_every_point(interrupted_env: Environment, report: Report) -> None:
+    points = list(kill_site_until_it_finishes(interrupted_env))
     report.figures["killed_at"] = points
     assert points
 
 
-def test_another_run_changes_nothing(killed: Environment) -> None:
-    assert killed.run_playbook("site").changed == 0
+def test_another_run_changes_nothing(interrupted_env: Environment) -> None:
+    assert interrupted_env.run_playbook("site").changed == 0
 
 
-def test_result_is_the_same_as_after_one_complete_run(env: Environment, killed: Environment) -> None:
-    assert effective_config(killed) == effective_config(env)
+def test_result_is_the_same_as_after_one_complete_run(env: Environment, interrupted_env: Environment) -> None:
+    assert effective_config(interrupted_env) == effective_config(env)

@@ -9,6 +9,6 @@ from support.prometheus import Prometheus
 
 @pytest.fixture(scope="session")
 def prometheus(env: Environment) -> Prometheus:
-    found = Prometheus(env)
-    found.wait_until_healthy()
-    return found
+    instance = Prometheus(env)
+    instance.wait_until_healthy()
+    return instance

@@ -37,7 +37,7 @@ def listener(env: Environment) -> Listener:
 
 @pytest.mark.parametrize("playbook", ["event_listener", "answer_lost_master"])
 def test_cluster_topology_is_refused(playbook: str, env: Environment, listener: Listener) -> None:
-    assert "replaces a lost" in env.run_refused(playbook, "-e", "sso_topology=cluster", "-e", "sso_event_mode=promote").output
+    assert "replaces a lost" in env.run_failing_playbook(playbook, "-e", "sso_topology=cluster", "-e", "sso_event_mode=promote").output
 
 
 class TestModePromote:
@@ -133,8 +133,8 @@ def test_mode_ask_promotes_once_and_only_after_the_approval(env: Environment, pr
         env.power("off", old)
         request = wait_for(listener.open_promotions, "the promotion is open")[0].read_text(encoding="utf-8")
         assert f"sso_new_master={new} -e sso_expected_epoch={before}" in request
-        asked = wait_for(lambda: listener.asked.exists() and listener.asked.read_text(encoding="utf-8"), "a person is asked")
-        assert asked.strip() == request.strip()
+        question = wait_for(lambda: listener.question_file.exists() and listener.question_file.read_text(encoding="utf-8"), "a person is asked")
+        assert question.strip() == request.strip()
         assert epoch(env) == before
 
         approval = {"promote": "yes", "environment": listener.variables()["sso_environment"], "epoch": before}

@@ -35,7 +35,7 @@ class Alerts:
         return bool(self._prometheus.query(self._prometheus.rules[alert]))
 
     @contextmanager
-    def causing(self, alert: str) -> Iterator[None]:
+    def expect_firing(self, alert: str) -> Iterator[None]:
         """The body of this context must make the expression true. Prometheus may still have the state from the previous test."""
         self.wait_until_false(alert)
         yield
@@ -73,7 +73,7 @@ def standby(roles: tuple[str, str]) -> str:
 
 
 def test_master_lost_and_old_master_returns(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoMasterLost"):
+    with alerts.expect_firing("SsoMasterLost"):
         env.power("off", master)
     with runbook("master-lost") as book:
         book.run(standby, HOST=standby)
@@ -86,7 +86,7 @@ def test_master_lost_and_old_master_returns(env: Environment, master: str, stand
 
 def test_master_cut_off(env: Environment, master: str, standby: str, runbook: OpenRunbook) -> None:
     env.power("cut", master)
-    wait_for(lambda: env.refuses_to_encrypt(standby), f"{standby} misses the master")
+    wait_for(lambda: env.encryption_refusal(standby), f"{standby} misses the master")
     with runbook("master-cut-off") as book:
         book.run(standby, HOST=standby)
     assert env.server(standby)["mastership"] == "active"
@@ -94,7 +94,7 @@ def test_master_cut_off(env: Environment, master: str, standby: str, runbook: Op
 
 
 def test_server_down(env: Environment, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoServerDown"):
+    with alerts.expect_firing("SsoServerDown"):
         env.ssh(standby, "systemctl stop ssod")
     with runbook("server-down") as book:
         book.run(standby)
@@ -102,7 +102,7 @@ def test_server_down(env: Environment, standby: str, alerts: Alerts, runbook: Op
 
 
 def test_server_detached(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoServerDetached"):
+    with alerts.expect_firing("SsoServerDetached"):
         blackhole(env, standby, [master])
     with runbook("server-detached") as book:
         book.run(standby, {"ssoctl status": 5})
@@ -127,16 +127,16 @@ def test_ssod_frozen(env: Environment, master: str, runbook: OpenRunbook) -> Non
 
 
 def test_not_backed_up(env: Environment, master: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoNotBackedUp"):
+    with alerts.expect_firing("SsoNotBackedUp"):
         env.sql(DATABASE, "DELETE FROM backup")
-    assert env.refuses_to_encrypt(master)
+    assert env.encryption_refusal(master)
     with runbook("not-backed-up") as book:
         book.run(master)
     alerts.wait_until_false("SsoNotBackedUp")
 
 
 def test_certificate_expires(env: Environment, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoCertificateExpires"):
+    with alerts.expect_firing("SsoCertificateExpires"):
         reissue_certificate(env, standby, days=10)
         env.ssh(standby, "systemctl reload ssod")
     with runbook("certificate-expires") as book:
@@ -152,7 +152,7 @@ def test_certificate_expired(env: Environment, standby: str, runbook: OpenRunboo
 
 
 def test_no_standby(env: Environment, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoNoPromotableStandby"):
+    with alerts.expect_firing("SsoNoPromotableStandby"):
         # With a directory in its place, the server cannot write the sealed copy, as on a read-only disk. It checks this when it starts.
         env.ssh(standby, f"rm {SEALED} && mkdir -p {SEALED}/in-the-way && systemctl restart ssod")
     with runbook("no-standby") as book:
@@ -163,7 +163,7 @@ def test_no_standby(env: Environment, standby: str, alerts: Alerts, runbook: Ope
 
 
 def test_database_unreachable(env: Environment, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoDatabaseUnreachable"):
+    with alerts.expect_firing("SsoDatabaseUnreachable"):
         env.ssh(DATABASE, "systemctl stop postgresql")
     with runbook("database-unreachable") as book:
         book.run(DATABASE)
@@ -172,15 +172,15 @@ def test_database_unreachable(env: Environment, alerts: Alerts, runbook: OpenRun
 
 def test_key_ids_differ(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
     others = [host for host in env.servers if host != standby]  # a standby would get the new secret from any of them
-    with alerts.causing("SsoKeyIdsDiffer"):
+    with alerts.expect_firing("SsoKeyIdsDiffer"):
         blackhole(env, standby, others)
-        wait_for(lambda: env.refuses_to_encrypt(standby), f"{standby} is detached")
+        wait_for(lambda: env.encryption_refusal(standby), f"{standby} is detached")
         rotate = f"ssoctl secret rotate --output /var/backups/without.age --passphrase-file - --without {standby} --yes"
         env.ssh(master, f"rm -f /var/backups/without.age; {rotate}", stdin=b"a passphrase of a test\n")
     with runbook("key-ids-differ") as book:
         book.run(standby)
         # The playbook asks the first server of the inventory. If that is the master, it gets no answer from the standby.
-        assert re.search(rf"{standby} +(detached +passive|NO ANSWER)", book.printed)
+        assert re.search(rf"{standby} +(detached +passive|NO ANSWER)", book.output)
         heal(env, standby, others)
         alerts.wait_until_false("SsoKeyIdsDiffer")
         env.wait_until_healthy()
@@ -199,13 +199,13 @@ def test_database_lost(env: Environment, master: str, runbook: OpenRunbook) -> N
     env.ssh(DATABASE, f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
     tables = env.sql(DATABASE, "SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'")
     env.sql(DATABASE, f"DROP TABLE {tables} CASCADE")
-    wait_for(lambda: env.refuses_to_encrypt(master), "the master misses the database")
+    wait_for(lambda: env.encryption_refusal(master), "the master misses the database")
     with runbook("database-lost") as book:
         book.run(DATABASE, FILE=DUMP, HOST=master)
 
 
 def test_sealed_copy_missing(env: Environment, master: str, standby: str, alerts: Alerts, runbook: OpenRunbook) -> None:
-    with alerts.causing("SsoNoKeyring"):
+    with alerts.expect_firing("SsoNoKeyring"):
         env.ssh(standby, f"systemctl stop ssod && rm {SEALED}")
         env.power("off", master)
         env.ssh(standby, "systemctl start ssod")
@@ -220,8 +220,8 @@ def test_disk_full(env: Environment, master: str, standby: str, runbook: OpenRun
     fill_disk(env, master)
     wait_for(lambda: env.server(master)["unfit"], f"{master} notices that its disk is full")
     # The audit log has reserved space.
-    assert not env.refuses_to_encrypt(master)
-    assert not env.refuses_to_encrypt(standby)
+    assert not env.encryption_refusal(master)
+    assert not env.encryption_refusal(standby)
     with runbook("disk-full") as book:
         book.run(master)
         free_disk(env, master)

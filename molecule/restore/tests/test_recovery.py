@@ -27,8 +27,8 @@ class Disaster(NamedTuple):
     environment: dict[str, Any]
 
     def options(self, dump: str = "database.dump") -> list[str]:
-        given = {"sso_recover_dump": dump, "sso_recover_secret": "secret.age", "sso_backup_passphrase_file": "passphrase"}
-        return ["-vvv", *(word for name, file in given.items() for word in ("-e", f"{name}={self.files / file}"))]
+        variables = {"sso_recover_dump": dump, "sso_recover_secret": "secret.age", "sso_backup_passphrase_file": "passphrase"}
+        return ["-vvv", *(word for name, file in variables.items() for word in ("-e", f"{name}={self.files / file}"))]
 
 
 def newest_manifest(backups: Path) -> Path:
@@ -41,7 +41,7 @@ def use_installed_ssod(env: Environment, host: str) -> None:
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _data(env: Environment) -> None:
+def _store_data(env: Environment) -> None:
     """Store what a recovery must bring back: a configuration, a group's account, and access rights."""
     access = {"enabled": True, "users": ["group:sso-admins", "group:old-team"], "fields": [{"name": "password", "masked": True}]}
     env.api("m1", "PUT", "/v1/applications/payroll", access)
@@ -62,11 +62,11 @@ def disaster(env: Environment, backups: Path) -> Iterator[Disaster]:
     variables = {"sso_environment": "elsewhere", "sso_pki_dir": f"{directory}/pki", "sso_backup_dir": f"{directory}/backup"}
     children = {"sso_database": {"hosts": {NEW_DATABASE: {}}}, "sso_servers": {"children": {"sso_master": {"hosts": {NEW_SERVER: {}}}}}}
     (directory / "hosts.yml").write_text(json.dumps({"all": {"vars": variables, "hosts": hosts, "children": children}}), encoding="utf-8")
-    found = Disaster(files, env.status("m1")["environment"])
+    state = Disaster(files, env.status("m1")["environment"])
     for host in OLD_SITE:
         env.power("off", host)
     with env.using(inventories=[directory / "hosts.yml"]):
-        yield found
+        yield state
     for host in OLD_SITE:
         env.power("on", host)
 
@@ -88,18 +88,18 @@ def test_drill_opens_a_sample_of_every_application(env: Environment, backups: Pa
     report.figures |= {f"drill_{step}_seconds": seconds for step, seconds in result["seconds"].items()}
     assert result["ok"]
     assert "GREEN" in drill.output
-    opened = {each["name"]: each["opened"] for each in result["proved"]["applications"]}
-    assert opened["payroll"] == opened["teams"] == 1
+    decrypted_counts = {each["name"]: each["opened"] for each in result["proved"]["applications"]}
+    assert decrypted_counts["payroll"] == decrypted_counts["teams"] == 1
 
 
 @pytest.mark.parametrize("name", ["database.dump", "secret.age"])
 def test_drill_fails_for_one_changed_byte(name: str, env: Environment, backups: Path) -> None:
     path = newest_manifest(backups).with_name(name)
-    good = path.read_bytes()
-    middle = len(good) // 2
-    path.write_bytes(good[:middle] + bytes([good[middle] ^ 1]) + good[middle + 1 :])
-    refusal = env.run_refused("drill")
-    path.write_bytes(good)
+    original = path.read_bytes()
+    middle = len(original) // 2
+    path.write_bytes(original[:middle] + bytes([original[middle] ^ 1]) + original[middle + 1 :])
+    refusal = env.run_failing_playbook("drill")
+    path.write_bytes(original)
     assert "RED" in refusal.output
     assert f"{name} is not what was written there" in refusal.output
 
@@ -115,11 +115,11 @@ def test_check_mode_predicts_the_recovery_and_changes_nothing(env: Environment, 
 
 
 def test_recovery_to_a_cluster_is_refused(env: Environment, disaster: Disaster) -> None:
-    assert "recover to standby_promotion first" in env.run_refused("recover", *disaster.options(), "-e", "sso_topology=cluster").output
+    assert "recover to standby_promotion first" in env.run_failing_playbook("recover", *disaster.options(), "-e", "sso_topology=cluster").output
 
 
 def test_group_that_the_new_hosts_lack_is_refused_by_name(env: Environment, disaster: Disaster) -> None:
-    assert f"{NEW_SERVER} has no group old-team" in env.run_refused("recover", *disaster.options()).output
+    assert f"{NEW_SERVER} has no group old-team" in env.run_failing_playbook("recover", *disaster.options()).output
 
 
 def test_recovery_that_was_killed_twice_is_completed(env: Environment, disaster: Disaster, report: Report) -> None:
@@ -158,4 +158,4 @@ def test_second_recovery_changes_nothing(env: Environment, disaster: Disaster) -
 
 def test_hosts_that_hold_an_environment_are_refused(env: Environment, disaster: Disaster) -> None:
     (disaster.files / "other.dump").write_bytes((disaster.files / "database.dump").read_bytes() + b"\0")
-    assert "holds an environment already" in env.run_refused("recover", *disaster.options("other.dump"), *RENAMED).output
+    assert "holds an environment already" in env.run_failing_playbook("recover", *disaster.options("other.dump"), *RENAMED).output

@@ -38,7 +38,7 @@ def passphrase(backups: Path) -> bytes:
     return (backups / "passphrase").read_bytes().strip()
 
 
-def refusal_of(env: Environment, backup: bytes, passphrase: bytes) -> str:
+def restore_error(env: Environment, backup: bytes, passphrase: bytes) -> str:
     """Try to restore a file on m2, which must fail and change nothing. Returns the message."""
 
     def state() -> tuple[Any, ...]:
@@ -61,36 +61,36 @@ def test_server_reports_that_it_holds_no_keyring(env: Environment) -> None:
 
 
 def test_wrong_passphrase_is_refused(env: Environment, backup: bytes) -> None:
-    assert "does not open with this passphrase" in refusal_of(env, backup, b"not the passphrase at all")
+    assert "does not open with this passphrase" in restore_error(env, backup, b"not the passphrase at all")
 
 
 def test_truncated_backup_is_refused(env: Environment, backup: bytes, passphrase: bytes) -> None:
-    assert "cut off or altered" in refusal_of(env, backup[:-40], passphrase)
+    assert "cut off or altered" in restore_error(env, backup[:-40], passphrase)
 
 
 def test_altered_backup_is_refused(env: Environment, backup: bytes, passphrase: bytes) -> None:
-    assert "cut off or altered" in refusal_of(env, backup[:-20] + bytes([backup[-20] ^ 1]) + backup[-19:], passphrase)
+    assert "cut off or altered" in restore_error(env, backup[:-20] + bytes([backup[-20] ^ 1]) + backup[-19:], passphrase)
 
 
 def test_file_that_is_no_backup_is_refused(env: Environment, passphrase: bytes) -> None:
-    assert "not an age file" in refusal_of(env, b"hello" * 100, passphrase)
+    assert "not an age file" in restore_error(env, b"hello" * 100, passphrase)
 
 
 def test_backup_of_another_environment_is_refused(env: Environment) -> None:
     foreign = bytes.fromhex(env.ssh("m2", f"bash {TOOLS}/other_environment.sh").split()[-1])
-    assert "belongs to another environment" in refusal_of(env, foreign, b"passphrase of another one")
+    assert "belongs to another environment" in restore_error(env, foreign, b"passphrase of another one")
 
 
 def test_backup_that_is_older_than_a_rotation_is_refused(env: Environment, backup: bytes, passphrase: bytes) -> None:
     key_id = "decode(repeat('ab', 16), 'hex')"
     env.sql("db1", f"INSERT INTO master_key VALUES ({key_id}, decode(repeat('cd', 64), 'hex'), now())")
-    refusal = refusal_of(env, backup, passphrase)
+    refusal = restore_error(env, backup, passphrase)
     env.sql("db1", f"DELETE FROM master_key WHERE key_id = {key_id}")
     assert "lacks a key that the database needs" in refusal
 
 
 def test_promotion_without_the_passphrase_is_refused(env: Environment) -> None:
-    env.run_refused("promote_master", "-vvv", "-e", "sso_new_master=m2", "-e", "sso_backup_passphrase_file=/dev/null")
+    env.run_failing_playbook("promote_master", "-vvv", "-e", "sso_new_master=m2", "-e", "sso_backup_passphrase_file=/dev/null")
     assert env.server("m2")["mastership"] == "passive"
 
 

@@ -19,11 +19,11 @@ HOLDERS = ["alice", "bob", "carol"]
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Has the holders' keys, and the directory `vault` for copies."""
-    made = tmp_path_factory.mktemp("shares")
-    (made / "vault").mkdir()
+    shares_dir = tmp_path_factory.mktemp("shares")
+    (shares_dir / "vault").mkdir()
     for name in HOLDERS:
-        subprocess.run(["age-keygen", "-o", made / f"{name}.key"], check=True, capture_output=True)
-    return made
+        subprocess.run(["age-keygen", "-o", shares_dir / f"{name}.key"], check=True, capture_output=True)
+    return shares_dir
 
 
 @pytest.fixture(scope="module")
@@ -39,24 +39,24 @@ def opened_shares(backups: Path, folder: Path, leak_search: LeakSearch) -> list[
     paths = [folder / f"{name}.share" for name in ("carol", "alice")]
     for path in paths:
         path.touch(0o600)
-        path.write_bytes(subprocess.check_output(["age", "-d", "-i", path.with_suffix(".key"), newest(backups, "shares-*") / f"{path.stem}.age"]))
+        path.write_bytes(subprocess.check_output(["age", "-d", "-i", path.with_suffix(".key"), newest_file(backups, "shares-*") / f"{path.stem}.age"]))
         leak_search.secrets[path.name] = base64.b64decode(json.loads(path.read_bytes())["value"])
     return [str(path) for path in paths]
 
 
-def newest(directory: Path, pattern: str) -> Path:
+def newest_file(directory: Path, pattern: str) -> Path:
     return max(directory.glob(pattern), key=lambda path: path.stat().st_mtime)
 
 
 def test_place_that_is_not_mounted_is_refused(env: Environment, folder: Path, variables: dict[str, Any]) -> None:
     absent = variables | {"sso_backup_copies": [{"directory": str(folder / "absent")}]}
-    assert "has no directory" in env.run_refused("backup_secret", "-e", json.dumps(absent)).output
+    assert "has no directory" in env.run_failing_playbook("backup_secret", "-e", json.dumps(absent)).output
 
 
 def test_each_holder_gets_a_share_and_each_place_a_copy(env: Environment, backups: Path, folder: Path, variables: dict[str, Any]) -> None:
     env.run_playbook("backup_secret", "-vvv", "-e", json.dumps(variables))
-    assert sorted(path.name for path in newest(backups, "shares-*").iterdir()) == [f"{name}.age" for name in HOLDERS]
-    backup = newest(backups, "*.age")
+    assert sorted(path.name for path in newest_file(backups, "shares-*").iterdir()) == [f"{name}.age" for name in HOLDERS]
+    backup = newest_file(backups, "*.age")
     assert (folder / "vault" / backup.name).read_bytes() == backup.read_bytes()
     assert env.host("db1").file(f"/srv/{backup.name}").content == backup.read_bytes()
 
@@ -66,15 +66,15 @@ def test_second_backup_changes_nothing(env: Environment, variables: dict[str, An
 
 
 def test_altered_copy_is_replaced(env: Environment, backups: Path, folder: Path, variables: dict[str, Any]) -> None:
-    backup = newest(backups, "*.age")
+    backup = newest_file(backups, "*.age")
     (folder / "vault" / backup.name).write_bytes(b"changed")
     env.run_playbook("backup_secret", "-e", json.dumps(variables))
     assert (folder / "vault" / backup.name).read_bytes() == backup.read_bytes()
 
 
 def test_one_share_is_refused(env: Environment, variables: dict[str, Any], opened_shares: list[str]) -> None:
-    given = variables | {"sso_restore_host": env.master_and_standby()[1], "sso_backup_share_files": opened_shares[:1]}
-    assert "2 shares are needed, 1 given" in env.run_refused("restore_secret", "-vvv", "-e", json.dumps(given)).output
+    restore_variables = variables | {"sso_restore_host": env.master_and_standby()[1], "sso_backup_share_files": opened_shares[:1]}
+    assert "2 shares are needed, 1 given" in env.run_failing_playbook("restore_secret", "-vvv", "-e", json.dumps(restore_variables)).output
 
 
 def test_two_shares_open_the_backup_and_none_is_left_on_the_host(env: Environment, variables: dict[str, Any], opened_shares: list[str]) -> None:

@@ -7,21 +7,21 @@ from collections.abc import Callable, Iterator
 
 import pytest
 from support.environment import Environment
-from support.probes import CALM_PERIOD, Recording, running_probes
+from support.probes import SLOW_PERIOD, Recording, running_probes
 
-STAYING = ["m1", "s1"]  # the servers that no test removes
+PERMANENT_SERVERS = ["m1", "s1"]  # the servers that no test removes
 
 
 @pytest.fixture(scope="session")
-def steady(env: Environment) -> Iterator[Recording]:
+def steady_recording(env: Environment) -> Iterator[Recording]:
     """The requests of probes on the servers that stay. They begin after the upgrades, which restart every server."""
-    env.wait_until_healthy(STAYING)
-    with running_probes(env, STAYING, CALM_PERIOD) as probes:
+    env.wait_until_healthy(PERMANENT_SERVERS)
+    with running_probes(env, PERMANENT_SERVERS, SLOW_PERIOD) as probes:
         yield probes.record()
 
 
 @pytest.fixture
-def no_restart(env: Environment, steady: Recording) -> Iterator[list[str]]:
+def unrestarted_servers(env: Environment, steady_recording: Recording) -> Iterator[list[str]]:
     """Checks that the test restarts none of the listed servers. A test that stops one removes it from the list."""
 
     def process(host: str) -> str:
@@ -34,7 +34,7 @@ def no_restart(env: Environment, steady: Recording) -> Iterator[list[str]]:
 
 
 @pytest.fixture
-def answer_to_certificate(env: Environment) -> Callable[..., str]:
+def request_keyring(env: Environment) -> Callable[..., str]:
     """A function that asks the server `at` for the keyring, with the certificate in a directory of the host `by`. It returns the status
     and the problem.
     """

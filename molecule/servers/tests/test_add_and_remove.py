@@ -10,8 +10,8 @@ import pytest
 from support.environment import Environment
 from support.report import Report
 
-pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("no_restart")]
-STOLEN = "/srv/stolen"
+pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("unrestarted_servers")]
+STOLEN_CERTIFICATE_DIR = "/srv/stolen"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -32,19 +32,19 @@ def test_adding_it_again_changes_nothing(env: Environment) -> None:
 
 
 def test_removal_must_say_whether_to_rotate_the_secret(env: Environment) -> None:
-    refusal = env.run_refused("remove_server", "-e", "sso_removed_server=s2")
+    refusal = env.run_failing_playbook("remove_server", "-e", "sso_removed_server=s2")
     assert "sso_rotate=yes" in refusal.text
     assert refusal.changed == 0
 
 
 def test_removal_of_the_master_is_refused(env: Environment) -> None:
-    refusal = env.run_refused("remove_server", "-e", "sso_removed_server=m1", "-e", "sso_rotate=no")
+    refusal = env.run_failing_playbook("remove_server", "-e", "sso_removed_server=m1", "-e", "sso_rotate=no")
     assert "promote_master.yml" in refusal.text
     assert refusal.changed == 0
 
 
 def test_removal_wipes_the_host_and_rotates_the_secret(env: Environment, report: Report) -> None:
-    env.ssh("s2", f"rm -rf {STOLEN} && cp -a /etc/ssod/tls {STOLEN}")
+    env.ssh("s2", f"rm -rf {STOLEN_CERTIFICATE_DIR} && cp -a /etc/ssod/tls {STOLEN_CERTIFICATE_DIR}")
     held = env.server("m1")["key_id"]
     removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=yes")
     report.seconds("remove_and_rotate", removal.seconds)
@@ -56,12 +56,12 @@ def test_removal_wipes_the_host_and_rotates_the_secret(env: Environment, report:
     assert host.run("systemctl is-active ssod").stdout.strip() in {"inactive", "unknown", "failed"}
 
 
-def test_servers_refuse_the_certificate_of_the_removed_server(env: Environment, answer_to_certificate: Callable[..., str]) -> None:
-    assert {answer_to_certificate(host, "s2", STOLEN) for host in env.servers} == {"403 urn:holdfast:problem:certificate-revoked"}
+def test_servers_refuse_the_certificate_of_the_removed_server(env: Environment, request_keyring: Callable[..., str]) -> None:
+    assert {request_keyring(host, "s2", STOLEN_CERTIFICATE_DIR) for host in env.servers} == {"403 urn:holdfast:problem:certificate-revoked"}
 
 
 def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environment) -> None:
-    files = f"sslrootcert={STOLEN}/ca.pem sslcert={STOLEN}/server.pem sslkey={STOLEN}/server.key"
+    files = f"sslrootcert={STOLEN_CERTIFICATE_DIR}/ca.pem sslcert={STOLEN_CERTIFICATE_DIR}/server.pem sslkey={STOLEN_CERTIFICATE_DIR}/server.key"
     url = f"host={env.address('m1')} dbname=sso user=ssod sslmode=verify-full {files} connect_timeout=30"
     done = env.host("s2").run(f"/opt/ssod/current/bin/python -c {shlex.quote(f'import psycopg; psycopg.connect({url!r})')}")
     assert done.failed

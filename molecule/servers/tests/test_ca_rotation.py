@@ -9,30 +9,30 @@ from support.environment import Environment
 from support.report import Report
 from support.waiting import wait_for
 
-pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("no_restart")]
+pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("unrestarted_servers")]
 
 
 def certificates(env: Environment) -> dict[str, Any]:
     return {host: env.server(host)["certificate"] for host in env.servers}
 
 
-def kill_rotation_in(step: str, env: Environment) -> None:
+def kill_rotation_at_step(step: str, env: Environment) -> None:
     """Start the rotation, and kill the playbook after it has stored the step, while it changes the first hosts."""
     stored = env.state / "control" / "pki" / "rollover"
     with env.start_playbook("rotate_ca", "-e", "sso_ca_rotate=now") as playbook:
 
-        def is_in_the_step() -> bool:
+        def has_reached_step() -> bool:
             playbook.require_running()
             applying = playbook.output.rpartition("PLAY [Apply the step to the SSO database]")[2]
             return stored.exists() and stored.read_text(encoding="utf-8").strip() == step and "TASK" in applying
 
-        wait_for(is_in_the_step, f"the rotation is in the step {step}")
+        wait_for(has_reached_step, f"the rotation is in the step {step}")
 
 
-def test_rotation_is_refused_while_a_server_is_down(env: Environment, no_restart: list[str]) -> None:
-    no_restart.remove("m2")
+def test_rotation_is_refused_while_a_server_is_down(env: Environment, unrestarted_servers: list[str]) -> None:
+    unrestarted_servers.remove("m2")
     env.ssh("m2", "systemctl stop ssod")
-    refusal = env.run_refused("rotate_ca", "-e", "sso_ca_rotate=now")
+    refusal = env.run_failing_playbook("rotate_ca", "-e", "sso_ca_rotate=now")
     env.ssh("m2", "systemctl start ssod")
     env.wait_until_healthy()
     assert "m2 does not answer" in refusal.text
@@ -41,14 +41,14 @@ def test_rotation_is_refused_while_a_server_is_down(env: Environment, no_restart
 
 def test_interrupted_rotation_can_be_undone(env: Environment) -> None:
     before = certificates(env)
-    kill_rotation_in("trust", env)
+    kill_rotation_at_step("trust", env)
     env.run_playbook("undo_rotate_ca")
     assert certificates(env) == before
 
 
 def test_interrupted_rotation_continues_until_both_cas_are_trusted(env: Environment, report: Report) -> None:
     before = certificates(env)
-    kill_rotation_in("issue", env)
+    kill_rotation_at_step("issue", env)
     report.seconds("both_cas", env.run_playbook("rotate_ca").seconds)
     for host, certificate in certificates(env).items():
         assert len(certificate["authorities"]) == 2

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from support.environment import Environment
 
-pytestmark = pytest.mark.usefixtures("no_restart")
+pytestmark = pytest.mark.usefixtures("unrestarted_servers")
 
 
 def serials(env: Environment) -> set[str]:
@@ -18,7 +18,7 @@ def serials(env: Environment) -> set[str]:
 
 def test_control_node_without_the_environments_files_is_refused(env: Environment, tmp_path: Path) -> None:
     before, nowhere = serials(env), tmp_path / "nowhere"
-    refusal = env.run_refused("renew_certificates", "-e", f"sso_pki_dir={nowhere}")
+    refusal = env.run_failing_playbook("renew_certificates", "-e", f"sso_pki_dir={nowhere}")
     assert f"{nowhere}/ca.key" in refusal.text
     assert refusal.changed == 0
     assert serials(env) == before

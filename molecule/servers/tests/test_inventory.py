@@ -11,13 +11,13 @@ from support.environment import Environment
 from support.hosts import PROJECT
 
 
-@pytest.mark.usefixtures("no_restart")
+@pytest.mark.usefixtures("unrestarted_servers")
 def test_inventory_that_would_lock_the_master_out_is_refused(env: Environment, tmp_path: Path) -> None:
     shutil.copy(PROJECT / "inventories" / "standby" / "groups.yml", tmp_path)
     groups = {"sso_master": "m1", "sso_standbys": "m2", "sso_servers": "s1", "sso_database": "m1"}
     children = {group: {"hosts": {name: env.variables[name]}} for group, name in groups.items()}
     (tmp_path / "hosts.yml").write_text(json.dumps({"all": {"children": children}}), encoding="utf-8")
     with env.using(inventories=[tmp_path / "hosts.yml"]):
-        refusal = env.run_refused("site")
+        refusal = env.run_failing_playbook("site")
     assert f"-i {tmp_path}" in refusal.text
     assert refusal.changed == 0

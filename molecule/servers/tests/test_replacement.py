@@ -16,8 +16,8 @@ pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 
 
 @pytest.fixture(autouse=True)
-def _only_m2_restarts(no_restart: list[str]) -> None:
-    no_restart.remove("m2")
+def _only_m2_restarts(unrestarted_servers: list[str]) -> None:
+    unrestarted_servers.remove("m2")
 
 
 def add_server(env: Environment, name: str, *options: str) -> Run:
@@ -29,7 +29,7 @@ def add_server(env: Environment, name: str, *options: str) -> Run:
         return env.run_playbook("add_server", "-e", f"sso_new_server={name}", *options)
 
 
-def says_it_was_removed(env: Environment, host: str) -> bool:
+def reports_removal(env: Environment, host: str) -> bool:
     try:
         return str(env.server(host)["sentence"]).startswith("REMOVED")
     except HostError:
@@ -49,7 +49,7 @@ def test_site_continues_without_a_dead_host_and_names_it(env: Environment) -> No
 
 
 def test_removal_of_a_host_that_may_come_back_is_refused(env: Environment) -> None:
-    refusal = env.run_refused("remove_server", "-e", "sso_removed_server=m2", "-e", "sso_rotate=no")
+    refusal = env.run_failing_playbook("remove_server", "-e", "sso_removed_server=m2", "-e", "sso_rotate=no")
     assert "sso_server_is_gone=true" in refusal.text
     assert refusal.changed == 0
 
@@ -65,16 +65,16 @@ def test_new_host_becomes_the_standby_under_the_old_name(env: Environment, repor
     assert standby["sealed_key_id"] == standby["key_id"]
 
 
-def test_old_host_comes_back_and_is_refused(env: Environment, answer_to_certificate: Callable[..., str]) -> None:
+def test_old_host_comes_back_and_is_refused(env: Environment, request_keyring: Callable[..., str]) -> None:
     env.power("on", "m2")
-    wait_for(lambda: says_it_was_removed(env, "m2"), "the old m2 reports that it was removed")
-    assert {answer_to_certificate(host, "m2", "/etc/ssod/tls") for host in ("m1", "s1")} == {"403 urn:holdfast:problem:certificate-revoked"}
+    wait_for(lambda: reports_removal(env, "m2"), "the old m2 reports that it was removed")
+    assert {request_keyring(host, "m2", "/etc/ssod/tls") for host in ("m1", "s1")} == {"403 urn:holdfast:problem:certificate-revoked"}
     env.wait_until_healthy(["m1", "s1", "s2"])
 
 
 def test_old_host_joins_again_under_another_name(env: Environment) -> None:
     add_server(env, "m3", "--check")
-    assert says_it_was_removed(env, "m2")
+    assert reports_removal(env, "m2")
     add_server(env, "m3")
     assert env.server("m2")["name"] == "m3"
     env.wait_until_healthy(["m1", "m2", "s1", "s2"])

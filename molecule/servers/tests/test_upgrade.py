@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from support import releases
 from support.environment import Environment
-from support.probes import CALM_PERIOD, Recording, acknowledged_lost, running_probes
+from support.probes import SLOW_PERIOD, Recording, count_lost_values, running_probes
 from support.releases import Release
 from support.report import Report
 
@@ -25,7 +25,7 @@ Restarts = dict[str, list[tuple[float, float]]]
 
 @pytest.fixture(scope="module", autouse=True)
 def recording(env: Environment) -> Iterator[Recording]:
-    with running_probes(env, env.servers, CALM_PERIOD) as probes:
+    with running_probes(env, env.servers, SLOW_PERIOD) as probes:
         yield probes.record()
 
 
@@ -36,16 +36,16 @@ def restarts() -> Restarts:
 
 
 @pytest.fixture(scope="module")
-def later(tmp_path_factory: pytest.TempPathFactory) -> Release:
+def next_release(tmp_path_factory: pytest.TempPathFactory) -> Release:
     """The next release, with one more migration."""
-    return releases.this().next(tmp_path_factory.mktemp("later"))
+    return releases.current().next(tmp_path_factory.mktemp("later"))
 
 
 def directory(env: Environment, host: str, release: Release) -> str:
     return release.directory(env.ssh(host, "python3 -c 'import sysconfig; print(sysconfig.get_python_version())'").strip())
 
 
-def half_install(env: Environment, release: Release, hosts: list[str]) -> None:
+def install_partially(env: Environment, release: Release, hosts: list[str]) -> None:
     """Leave an incomplete installation of a release: it has the dependencies, but another ssod. site.yml must complete it, which takes
     much less time than a whole installation.
     """
@@ -73,43 +73,43 @@ def install(env: Environment, release: Release, restarts: Restarts) -> float:
     assert {(server["version"], server["can_encrypt"]) for server in servers} == {(release.version, True)}
     periods = [last_restart(env, host) for host in RESTART_ORDER]
     assert periods[0][0] > run.started
-    assert all(earlier[1] < later[0] for earlier, later in pairwise(periods)), periods
+    assert all(earlier[1] < next_release[0] for earlier, next_release in pairwise(periods)), periods
     for host, period in zip(RESTART_ORDER, periods, strict=True):
         restarts[host].append(period)
     return run.seconds
 
 
-def test_upgrade_migrates_and_restarts_one_server_at_a_time(env: Environment, later: Release, restarts: Restarts, report: Report) -> None:
-    half_install(env, later, RESTART_ORDER[:1])
-    report.seconds("upgrade", install(env, later, restarts))
-    assert schema(env) == later.revision
+def test_upgrade_migrates_and_restarts_one_server_at_a_time(env: Environment, next_release: Release, restarts: Restarts, report: Report) -> None:
+    install_partially(env, next_release, RESTART_ORDER[:1])
+    report.seconds("upgrade", install(env, next_release, restarts))
+    assert schema(env) == next_release.revision
 
 
-def test_downgrade_keeps_the_schema_and_the_newer_installation(env: Environment, later: Release, restarts: Restarts, report: Report) -> None:
-    report.seconds("step_back", install(env, releases.this(), restarts))
-    assert schema(env) == later.revision
+def test_downgrade_keeps_the_schema_and_the_newer_installation(env: Environment, next_release: Release, restarts: Restarts, report: Report) -> None:
+    report.seconds("step_back", install(env, releases.current(), restarts))
+    assert schema(env) == next_release.revision
     for host in env.servers:
-        kept = {directory(env, host, release) for release in (releases.this(), later)}
-        assert set(env.host(host).file("/opt/ssod").listdir()) == {*kept, "current", "previous"}
+        expected_directories = {directory(env, host, release) for release in (releases.current(), next_release)}
+        assert set(env.host(host).file("/opt/ssod").listdir()) == {*expected_directories, "current", "previous"}
 
 
-def test_release_whose_schema_would_break_the_servers_is_refused(env: Environment, later: Release, tmp_path_factory: pytest.TempPathFactory) -> None:
+def test_release_whose_schema_would_break_the_servers_is_refused(env: Environment, next_release: Release, tmp_path_factory: pytest.TempPathFactory) -> None:
     def state() -> list[str]:
-        shown = "readlink /opt/ssod/current; systemctl show ssod -p MainPID --value; cat /etc/ssod/ssod.toml /etc/systemd/system/ssod.service"
-        return [schema(env), *(env.ssh(host, shown) for host in env.servers)]
+        show_state = "readlink /opt/ssod/current; systemctl show ssod -p MainPID --value; cat /etc/ssod/ssod.toml /etc/systemd/system/ssod.service"
+        return [schema(env), *(env.ssh(host, show_state) for host in env.servers)]
 
-    latest = later.next(tmp_path_factory.mktemp("latest"), tolerates_this=False)
-    half_install(env, latest, env.servers)
+    latest = next_release.next(tmp_path_factory.mktemp("latest"), tolerates_this=False)
+    install_partially(env, latest, env.servers)
     before = state()
     with env.using(collections=latest.collections):
-        refusal = env.run_refused("site")
+        refusal = env.run_failing_playbook("site")
     assert f"no host was switched to ssod {latest.version}" in refusal.text
     assert "stop ssod everywhere and use --stopped" in refusal.text
     assert state() == before
 
 
 def test_requests_fail_only_on_the_server_that_restarts(env: Environment, recording: Recording, restarts: Restarts, report: Report) -> None:
-    def failed_elsewhere(operation: str) -> list[dict[str, Any]]:
+    def failures_outside_restart(operation: str) -> list[dict[str, Any]]:
         """A restart ends when systemd reports the unit as ready. Shortly before that, ssod already answers, but has no keyring."""
         return [
             line
@@ -118,8 +118,8 @@ def test_requests_fail_only_on_the_server_that_restarts(env: Environment, record
         ]
 
     requests = recording.read()
-    report.figures |= {"upgrade_decrypts": requests.count("decrypt"), "upgrade_refused_encrypts_elsewhere": len(failed_elsewhere("encrypt"))}
+    report.figures |= {"upgrade_decrypts": requests.count("decrypt"), "upgrade_refused_encrypts_elsewhere": len(failures_outside_restart("encrypt"))}
     report.seconds("upgrade_longest_restart", max(end - start for periods in restarts.values() for start, end in periods))
     report.seconds("upgrade_longest_pause_of_encryption", max(requests.longest_pause(host, recording.began) for host in ("m2", "s1")))
-    assert failed_elsewhere("decrypt") == []
-    assert acknowledged_lost(env, requests, "s1") == 0
+    assert failures_outside_restart("decrypt") == []
+    assert count_lost_values(env, requests, "s1") == 0

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 from support.environment import Environment
-from support.probes import Recording, acknowledged_lost
+from support.probes import Recording, count_lost_values
 from support.report import Report
 
 
 @pytest.mark.order(2)
-def test_no_request_failed_and_no_value_is_lost(env: Environment, steady: Recording, report: Report) -> None:
-    requests = steady.read()
+def test_no_request_failed_and_no_value_is_lost(env: Environment, steady_recording: Recording, report: Report) -> None:
+    requests = steady_recording.read()
     report.figures["decrypts"] = requests.count("decrypt")
-    report.seconds("longest_pause_of_encryption", max(requests.longest_pause(host, steady.began) for host in requests.lines))
+    report.seconds("longest_pause_of_encryption", max(requests.longest_pause(host, steady_recording.began) for host in requests.lines))
     assert requests.failed("decrypt") == []
     assert requests.failed("encrypt") == []
-    assert acknowledged_lost(env, requests, "s1") == 0
+    assert count_lost_values(env, requests, "s1") == 0

@@ -35,25 +35,25 @@ class CallbackModule(CallbackBase):
     def __init__(self) -> None:
         super().__init__()
         self._file = Path(os.environ["HOLDFAST_INTERRUPTED"])
-        self._everywhere = os.environ.get("HOLDFAST_INTERRUPT") == "all"
+        self._after_every_change = os.environ.get("HOLDFAST_INTERRUPT") == "all"
         self._changed_by = ""
 
     def v2_runner_on_ok(self, result: Any) -> None:
         task = result._task
         # A task that only checks something reports "changed" if there is work to do, but changes nothing itself.
         is_question = task.get_name().rpartition(" : ")[2].startswith(("Check ", "Find ", "Read ", "See "))
-        if result._result.get("changed") and not is_question and (self._everywhere or not _acts_on_unit(task)):
+        if result._result.get("changed") and not is_question and (self._after_every_change or not _acts_on_unit(task)):
             # A task that is delegated to one host after the other has a point for each of them.
             self._changed_by = task.get_name() + (f" on {task.delegate_to}" if task.delegate_to else "")
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        self._boundary(task, puts_into_force=_acts_on_unit(task))
+        self._maybe_kill(task, applies_config=_acts_on_unit(task))
 
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
-        self._boundary(task, puts_into_force=True)
+        self._maybe_kill(task, applies_config=True)
 
-    def _boundary(self, task: Any, *, puts_into_force: bool) -> None:
-        if not self._changed_by or not (self._everywhere or puts_into_force):
+    def _maybe_kill(self, task: Any, *, applies_config: bool) -> None:
+        if not self._changed_by or not (self._after_every_change or applies_config):
             return
         line = f"{self._changed_by} | {task.get_name()}"
         killed = self._file.read_text(encoding="utf-8").splitlines() if self._file.exists() else []

@@ -44,23 +44,23 @@ def postgresql() -> dict[str, Any]:
     return {what: output(*psql, question) for what, question in POSTGRESQL.items()}
 
 
-def web(url: str) -> Any:
+def fetch_json(url: str) -> Any:
     with urllib.request.urlopen(url, timeout=10) as answer:
         return json.load(answer)
 
 
 def monitoring() -> dict[str, Any]:
-    rules = web("http://127.0.0.1:9090/api/v1/rules")["data"]["groups"]
-    targets = web("http://127.0.0.1:9090/api/v1/targets")["data"]["activeTargets"]
+    rules = fetch_json("http://127.0.0.1:9090/api/v1/rules")["data"]["groups"]
+    targets = fetch_json("http://127.0.0.1:9090/api/v1/targets")["data"]["activeTargets"]
     return {
-        "prometheus": web("http://127.0.0.1:9090/api/v1/status/config")["data"]["yaml"],
+        "prometheus": fetch_json("http://127.0.0.1:9090/api/v1/status/config")["data"]["yaml"],
         "rules": [[rule["name"], rule["query"], rule["duration"]] for group in rules for rule in group["rules"]],
         "targets": [[target["labels"], target["health"]] for target in targets],
-        "alertmanager": web("http://127.0.0.1:9093/api/v2/status")["config"]["original"],
+        "alertmanager": fetch_json("http://127.0.0.1:9093/api/v2/status")["config"]["original"],
     }
 
 
-class Local(http.client.HTTPConnection):
+class UnixConnection(http.client.HTTPConnection):
     """A connection to ssod's unix socket."""
 
     def connect(self) -> None:
@@ -69,11 +69,11 @@ class Local(http.client.HTTPConnection):
 
 
 def ssod() -> dict[str, Any]:
-    connection = Local("localhost")
+    connection = UnixConnection("localhost")
     connection.request("GET", "/v1/status")
     server = json.load(connection.getresponse())["server"]
-    same = ("name", "version", "state", "mastership", "may_become_master", "can_encrypt", "can_decrypt", "unfit", "master", "epoch")
-    return {what: server[what] for what in same}
+    comparable_fields = ("name", "version", "state", "mastership", "may_become_master", "can_encrypt", "can_decrypt", "unfit", "master", "epoch")
+    return {what: server[what] for what in comparable_fields}
 
 
 def files() -> list[str]:

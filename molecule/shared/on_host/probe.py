@@ -24,13 +24,13 @@ SOCKET = "/run/ssod/ssod.sock"
 TIMEOUT = 5.0
 
 
-class Asker:
+class Client:
     """One persistent connection, which is opened again after a failure. It avoids http.client, to save CPU time."""
 
     def __init__(self) -> None:
         self._connection: socket.socket | None = None
 
-    def ask(self, method: str, path: str, body: dict | None = None) -> tuple[int, dict]:
+    def request(self, method: str, path: str, body: dict | None = None) -> tuple[int, dict]:
         """Returns (status, document). Without an answer, returns (0, {"type": reason})."""
         content = b"" if body is None else json.dumps(body).encode()
         head = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: {len(content)}\r\n\r\n"
@@ -69,65 +69,65 @@ class Probe:
     def __init__(self, application: str, context: str, known: str, output: str, period: str) -> None:
         self._application = application
         self._context = context
-        self._known = known
+        self._known_ciphertext = known
         self._period = float(period)
         self._output = os.open(output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
-        self._writing = threading.Lock()
+        self._output_lock = threading.Lock()
         self._unwritten = b""
 
-    def _write(self, operation: str, asked: float, ok: bool, **more: object) -> None:
-        line = {"op": operation, "asked": asked, "answered": time.time(), "ok": ok, **more}
-        with self._writing:
+    def _write(self, operation: str, sent_at: float, ok: bool, **more: object) -> None:
+        line = {"op": operation, "asked": sent_at, "answered": time.time(), "ok": ok, **more}
+        with self._output_lock:
             self._unwritten += json.dumps(line).encode() + b"\n"
             # Lines that do not fit on a full disk are written as soon as there is space, so that the record of a fault is complete.
             with contextlib.suppress(OSError):
                 self._unwritten = self._unwritten[os.write(self._output, self._unwritten) :]
 
-    def _where(self) -> dict[str, str]:
+    def _context_fields(self) -> dict[str, str]:
         return {"application": self._application, "context": self._context}
 
-    def decrypt(self, asker: Asker, _number: int) -> None:
-        asked = time.time()
-        status, answer = asker.ask("POST", "/v1/decrypt", self._where() | {"ciphertext": self._known})
-        right = status == 200 and base64.b64decode(answer["plaintext"]) == b"known"
-        self._write("decrypt", asked, right, status=status, problem=answer.get("type"))
+    def decrypt(self, client: Client, _number: int) -> None:
+        sent_at = time.time()
+        status, answer = client.request("POST", "/v1/decrypt", self._context_fields() | {"ciphertext": self._known_ciphertext})
+        is_correct = status == 200 and base64.b64decode(answer["plaintext"]) == b"known"
+        self._write("decrypt", sent_at, is_correct, status=status, problem=answer.get("type"))
 
-    def encrypt(self, asker: Asker, number: int) -> None:
+    def encrypt(self, client: Client, number: int) -> None:
         value = f"{socket.gethostname()} {number}"
-        asked = time.time()
-        body = self._where() | {"plaintext": base64.b64encode(value.encode()).decode()}
-        status, answer = asker.ask("POST", "/v1/encrypt", body)
+        sent_at = time.time()
+        body = self._context_fields() | {"plaintext": base64.b64encode(value.encode()).decode()}
+        status, answer = client.request("POST", "/v1/encrypt", body)
         if status == 200:
-            self._write("encrypt", asked, True, value=value, ciphertext=answer["ciphertext"])
+            self._write("encrypt", sent_at, True, value=value, ciphertext=answer["ciphertext"])
         else:
             problem = {"problem": answer.get("type"), "detail": answer.get("detail"), "next": answer.get("next")}
-            self._write("encrypt", asked, False, status=status, **problem)
+            self._write("encrypt", sent_at, False, status=status, **problem)
 
-    def master(self, asker: Asker, _number: int) -> None:
-        asked = time.time()
-        status, answer = asker.ask("GET", "/v1/master")
+    def master(self, client: Client, _number: int) -> None:
+        sent_at = time.time()
+        status, answer = client.request("GET", "/v1/master")
         claim = {key: answer.get(key) for key in ("mastership", "master", "epoch")}
-        self._write("master", asked, status == 200, **claim)
+        self._write("master", sent_at, status == 200, **claim)
 
-    def configure(self, asker: Asker, number: int) -> None:
+    def configure(self, client: Client, number: int) -> None:
         value = f"{socket.gethostname()} {number}"
         name = f"probe-{socket.gethostname()}"
-        asked = time.time()
+        sent_at = time.time()
         path = f"/v1/applications/{self._application}/config/{name}"
-        status, answer = asker.ask("PUT", path, {"properties": {"password": value}})
-        self._write("configure", asked, status == 200, status=status, value=value, problem=answer.get("type"))
+        status, answer = client.request("PUT", path, {"properties": {"password": value}})
+        self._write("configure", sent_at, status == 200, status=status, value=value, problem=answer.get("type"))
 
-    def _forever(self, act: Callable[[Asker, int], None], period: float) -> None:
-        asker, number, due = Asker(), 0, time.monotonic()
+    def _repeat(self, action: Callable[[Client, int], None], period: float) -> None:
+        client, number, due = Client(), 0, time.monotonic()
         while True:
-            act(asker, number)
+            action(client, number)
             number += 1
             due = max(due + period, time.monotonic())
             time.sleep(max(0.0, due - time.monotonic()))  # until the next request is due
 
     def run(self) -> None:
-        acts = ((self.decrypt, self._period), (self.encrypt, self._period), (self.master, self._period), (self.configure, 1.0))
-        threads = [threading.Thread(target=self._forever, args=each, daemon=True) for each in acts]
+        actions = ((self.decrypt, self._period), (self.encrypt, self._period), (self.master, self._period), (self.configure, 1.0))
+        threads = [threading.Thread(target=self._repeat, args=each, daemon=True) for each in actions]
         for thread in threads:
             thread.start()
         for thread in threads:

@@ -85,8 +85,8 @@ class Cluster:
         try:
             wait_for_no_problem(self.health_problem, "the cluster is healthy")
         except WaitTimeout as timeout:
-            shown = self.env.ssh(self.members[-1], "crm_mon --one-shot --inactive --failcounts 2>&1", check=False)
-            raise WaitTimeout(f"{timeout}\n{shown}") from None
+            status_text = self.env.ssh(self.members[-1], "crm_mon --one-shot --inactive --failcounts 2>&1", check=False)
+            raise WaitTimeout(f"{timeout}\n{status_text}") from None
 
     def master_and_standby(self) -> tuple[str, str]:
         """Wait until the cluster is healthy. Returns the master and the next member."""

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from . import faults
 from .cluster import Cluster
 from .hosts import HostError
-from .probes import Probes, Requests, acknowledged_lost
+from .probes import Probes, Requests, count_lost_values
 from .report import FAULT_RUNS, IS_MEASURING, Report
 from .waiting import wait_for
 
@@ -28,13 +28,13 @@ class Incident:
     master: str
     standby: str
     began: float
-    struck: float  # the fault has taken effect by this time
+    effective_at: float  # the fault has taken effect by this time
     down: list[str] = field(default_factory=list)
 
     def power(self, verb: str, host: str) -> None:
         """Cut the power or the network of a host."""
         self.cluster.env.power(verb, host)
-        self.struck = time.time()
+        self.effective_at = time.time()
         self.down.append(host)
 
 
@@ -42,7 +42,7 @@ Fault = Callable[[Incident], None]
 
 
 @contextmanager
-def survived(name: str, cluster: Cluster, probes: Probes, report: Report) -> Iterator[Incident]:
+def assert_survives(name: str, cluster: Cluster, probes: Probes, report: Report) -> Iterator[Incident]:
     """The body of this context causes a fault. The cluster must then recover, and lose no value and no decrypt on a surviving server."""
     env = cluster.env
     old, standby = cluster.master_and_standby()
@@ -57,16 +57,16 @@ def survived(name: str, cluster: Cluster, probes: Probes, report: Report) -> Ite
     requests = recording.read()
     # The command that cuts the power takes a second. The host answers its probe every 0.1 s until the power is off, so its last answer
     # marks the start of the fault.
-    began = max((line["answered"] for line in requests.lines[old] if line["answered"] <= incident.struck), default=recording.began)
+    began = max((line["answered"] for line in requests.lines[old] if line["answered"] <= incident.effective_at), default=recording.began)
     survivors = [host for host in env.servers if host not in incident.down]
-    failed, lost, new = requests.failed("decrypt", survivors), acknowledged_lost(env, requests, survivors[-1]), env.master()
+    failed, lost, new = requests.failed("decrypt", survivors), count_lost_values(env, requests, survivors[-1]), env.master()
     figures = {
-        "encrypts_again_seconds": round(max(requests.encrypts_again(host, began) for host in survivors), 2),
+        "encrypts_again_seconds": round(max(requests.seconds_until_encrypting(host, began) for host in survivors), 2),
         "longest_pause_seconds": round(max(requests.longest_pause(host, began) for host in survivors), 2),
         "decrypts": requests.count("decrypt"),
         "failed_decrypts": len(failed),
         "acknowledged_lost": lost,
-        "masters_at_once": requests.masters_at_once(),
+        "masters_at_once": requests.max_concurrent_masters(),
         "moved": f"{old} to {new}" if new != old else "no",
         "epochs": env.server(new)["epoch"] - epoch,
         "settled_after_seconds": round(healthy_after, 1),
@@ -77,7 +77,7 @@ def survived(name: str, cluster: Cluster, probes: Probes, report: Report) -> Ite
     assert [host for host in survivors if len(requests.lines[host]) < healthy_after] == [], "a probe sent less than one request a second"
     assert failed == []
     assert lost == 0
-    assert requests.masters_at_once() <= 1
+    assert requests.max_concurrent_masters() <= 1
     assert requests.epochs() == sorted(set(requests.epochs()))
     # Pacemaker remembers failures, which would influence the next fault.
     cluster.clear_failures()
@@ -91,7 +91,7 @@ def _fencing_figures(cluster: Cluster, requests: Requests, began: float, old: st
     return {"fenced_seconds": round(fenced[0] - began, 2), "new_master_seconds": round(requests.first_claim(new, began) - began, 2)}
 
 
-def selected(*always: Fault, measured: tuple[Fault, ...] = ()) -> list[Fault]:
+def select_faults(*always: Fault, measured: tuple[Fault, ...] = ()) -> list[Fault]:
     """The faults to cause. Another scenario proves those in `measured`, so they run here only with HOLDFAST_FAULT_RUNS."""
     return [*always, *(measured if IS_MEASURING else ())] * FAULT_RUNS
 

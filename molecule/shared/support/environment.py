@@ -52,13 +52,13 @@ class Run:
     @property
     def changes(self) -> list[str]:
         """The names of the tasks that changed something, with their hosts."""
-        task, found = "", []
+        task, changes = "", []
         for line in self.output.splitlines():
-            if named := re.match(r"(?:TASK|RUNNING HANDLER) \[(.*)\] \*", line):
-                task = named[1]
+            if header := re.match(r"(?:TASK|RUNNING HANDLER) \[(.*)\] \*", line):
+                task = header[1]
             elif changed := re.match(r"changed: \[(.*)\]", line):
-                found.append(f"{task} on {changed[1]}")
-        return found
+                changes.append(f"{task} on {changed[1]}")
+        return changes
 
     def __repr__(self) -> str:
         return f"Run(code={self.code}, changes={self.changes})"
@@ -105,30 +105,30 @@ class Environment(Hosts):
         self.servers = sorted(self._members("sso_servers"))
 
     def _members(self, group: str) -> set[str]:
-        listed = self.groups.get(group, {})
-        return set(listed.get("hosts", [])).union(*(self._members(child) for child in listed.get("children", [])))
+        definition = self.groups.get(group, {})
+        return set(definition.get("hosts", [])).union(*(self._members(child) for child in definition.get("children", [])))
 
     @contextmanager
     def using(self, *, inventories: list[Path] | None = None, collections: Path | None = None) -> Iterator[None]:
         """Inside this context, playbooks read other inventories, or come from another collection."""
-        kept = self.inventories, self.collections
+        previous = self.inventories, self.collections
         self.inventories, self.collections = inventories or self.inventories, collections or self.collections
         try:
             yield
         finally:
-            self.inventories, self.collections = kept
+            self.inventories, self.collections = previous
 
     # --- Ansible
 
     def _process_environment(self) -> dict[str, str]:
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(("MOLECULE_", "ANSIBLE_", "PYTEST_"))}
-        own = {
+        overrides = {
             "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
             "ANSIBLE_NOCOLOR": "1",
             "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
             "PYTHONUNBUFFERED": "1",
         }
-        return inherited | own | self.environ
+        return inherited | overrides | self.environ
 
     def _inventory_options(self) -> list[str]:
         return [word for inventory in self.inventories for word in ("-i", str(inventory))]
@@ -181,7 +181,7 @@ class Environment(Hosts):
             raise HostError(f"{playbook} failed:\n{run.output[-6000:]}")
         return run
 
-    def run_refused(self, playbook: str, *arguments: str) -> Run:
+    def run_failing_playbook(self, playbook: str, *arguments: str) -> Run:
         """Run a playbook that must fail."""
         run = self.run_playbook(playbook, *arguments, check=False)
         if run.code == 0:
@@ -211,7 +211,7 @@ class Environment(Hosts):
         """The content of a server's ssod.toml."""
         return tomllib.loads(self.ssh(host, "cat /etc/ssod/ssod.toml"))
 
-    def refuses_to_encrypt(self, host: str) -> Any:
+    def encryption_refusal(self, host: str) -> Any:
         """The problem with which a server refuses. None if it encrypts."""
         status, problem = self.request(host, "POST", "/v1/selftest", {})
         return problem if status == 503 else None

@@ -16,11 +16,11 @@ CERTIFICATE = "/etc/ssod/tls/server.pem"
 
 def signal_ssod(env: Environment, host: str, signal: str) -> None:
     """Kill or freeze the daemon. Afterwards systemd starts a new one."""
-    shown = "systemctl show ssod -p MainPID --value"
-    pid = int(env.ssh(host, shown))
+    show_pid = "systemctl show ssod -p MainPID --value"
+    pid = int(env.ssh(host, show_pid))
     assert pid > 1, f"ssod of {host} does not run"
     env.ssh(host, f"kill -{signal} {pid}")
-    wait_for(lambda: env.ssh(host, shown).strip() not in {str(pid), "0"}, "systemd starts another ssod")
+    wait_for(lambda: env.ssh(host, show_pid).strip() not in {str(pid), "0"}, "systemd starts another ssod")
 
 
 def fill_disk(env: Environment, host: str) -> None:

@@ -12,8 +12,8 @@ from .hosts import HostError
 
 def kill_site_until_it_finishes(env: Environment) -> Iterator[str]:
     """Yields the point of each kill, before the next run starts. The last run must succeed."""
-    points, kept = env.state / "interrupted", env.environ
-    env.environ = kept | {
+    points, previous = env.state / "interrupted", env.environ
+    env.environ = previous | {
         "ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parents[1] / "callback"),
         "ANSIBLE_CALLBACKS_ENABLED": "interrupt",
         "HOLDFAST_INTERRUPTED": str(points),
@@ -22,6 +22,6 @@ def kill_site_until_it_finishes(env: Environment) -> Iterator[str]:
         while (run := env.run_playbook("site", check=False)).code == -signal.SIGKILL:
             yield points.read_text(encoding="utf-8").splitlines()[-1]
     finally:
-        env.environ = kept
+        env.environ = previous
     if run.code != 0:
         raise HostError(f"site failed:\n{run.output[-6000:]}")

@@ -21,7 +21,7 @@ from .waiting import wait_for
 
 # Open backups with the project's own dependency here. The restore scenario tests that Debian's `age` opens them too.
 OPEN_BACKUP = "import sys, pyrage; sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().strip()))"
-PLANTED = "/var/log/planted"
+CANARY_FILE = "/var/log/planted"
 FIND_FILES = (
     "find /var/log /var/lib/ssod /etc/ssod /var/backups /var/lib/systemd/coredump /run/ssod /tmp /var/tmp -type f -size -20M"
     " ! -name probe.jsonl ! -path '/var/log/journal/*' -print0; find / -xdev -name 'core*' -type f -size -20M -path '*/tmp/*' -print0"
@@ -30,35 +30,35 @@ FIND_FILES = (
 
 def passphrase_backups(environment: Environment) -> list[Path]:
     """The backups on the control node that are encrypted with a passphrase, the oldest first."""
-    found = [path for path in (environment.state / "control" / "backup").rglob("*.age") if b"\n-> scrypt " in path.read_bytes()[:100]]
-    return sorted(found, key=lambda path: path.stat().st_mtime)
+    matches = [path for path in (environment.state / "control" / "backup").rglob("*.age") if b"\n-> scrypt " in path.read_bytes()[:100]]
+    return sorted(matches, key=lambda path: path.stat().st_mtime)
 
 
 def _secrets_in_backups(environment: Environment) -> dict[str, bytes]:
     """The backup's passphrase, and every key in the backups on the control node that the passphrase opens."""
     directory = environment.state / "control" / "backup"
     passphrase = directory / "passphrase"
-    found = {"the backup's passphrase": passphrase.read_text(encoding="utf-8").strip().encode()}
+    matches = {"the backup's passphrase": passphrase.read_text(encoding="utf-8").strip().encode()}
     backups = passphrase_backups(environment)
     assert backups, f"there is no backup below {directory}"
     for backup in backups:
         done = subprocess.run([sys.executable, "-c", OPEN_BACKUP, str(backup), str(passphrase)], check=True, capture_output=True)
         for key in json.loads(done.stdout)["keys"]:
-            found[f"the master secret {key['id']}"] = base64.b64decode(key["secret"])
-    return found
+            matches[f"the master secret {key['id']}"] = base64.b64decode(key["secret"])
+    return matches
 
 
-def spellings(secret: bytes) -> list[bytes]:
+def encodings(secret: bytes) -> list[bytes]:
     """The forms of a secret to search for: its original bytes, hex and base64."""
     encoded = base64.b64encode(secret)
     return [secret, secret.hex().encode(), secret.hex().upper().encode(), encoded.rstrip(b"="), base64.urlsafe_b64encode(secret).rstrip(b"=")]
 
 
-def _found(secret: bytes, places: list[tuple[str, bytes]]) -> list[str]:
-    return [place for place, text in places if any(spelling in text for spelling in spellings(secret))]
+def _places_containing(secret: bytes, places: list[tuple[str, bytes]]) -> list[str]:
+    return [place for place, text in places if any(encoding in text for encoding in encodings(secret))]
 
 
-def _content(path: str) -> bytes:
+def _read_bytes(path: str) -> bytes:
     with open(path, "rb", buffering=0) as file:
         return file.read()
 
@@ -68,7 +68,7 @@ def _processes() -> list[int]:
 
 
 def _newest_process() -> int:
-    return int(_content("/proc/loadavg").split()[-1])
+    return int(_read_bytes("/proc/loadavg").split()[-1])
 
 
 class LeakSearch:
@@ -77,68 +77,68 @@ class LeakSearch:
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
         self.secrets: dict[str, bytes] = {}
-        self._seen: set[bytes] = set()
+        self._process_texts: set[bytes] = set()
         self._commands: set[tuple[int, bytes]] = set()
-        self._ended = threading.Event()
-        self._planted = f"planted-{secrets.token_hex(16)}"
+        self._stopped = threading.Event()
+        self._canary = f"planted-{secrets.token_hex(16)}"
         self._thread = threading.Thread(target=self._watch, daemon=True)
 
     def __enter__(self) -> LeakSearch:
         self._thread.start()
         # Plant a known text that the search must find. Otherwise a search that sees nothing would look like success.
-        with subprocess.Popen(["/bin/sh", "-c", "read _", self._planted], stdin=subprocess.PIPE) as process:
-            wait_for(lambda: any(self._planted.encode() in text for text in list(self._seen)), "the search sees an argv")
+        with subprocess.Popen(["/bin/sh", "-c", "read _", self._canary], stdin=subprocess.PIPE) as process:
+            wait_for(lambda: any(self._canary.encode() in text for text in list(self._process_texts)), "the search sees an argv")
             process.communicate(b"\n")
         for host in self._environment.variables:
-            self._environment.ssh(host, f"logger planted {self._planted}; echo {self._planted} >{PLANTED}")
+            self._environment.ssh(host, f"logger planted {self._canary}; echo {self._canary} >{CANARY_FILE}")
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._ended.set()
+        self._stopped.set()
         self._thread.join()
 
     def _watch(self) -> None:
         """Read the arguments of a new process every 25 ms for a second, because it has the arguments of its parent at first. Read the
         arguments of older processes only once a second, to save CPU time.
         """
-        young: dict[int, float] = {}
-        newest, all_read = _newest_process(), 0.0
-        while not self._ended.wait(0.025):
+        new_processes: dict[int, float] = {}
+        newest, last_full_scan = _newest_process(), 0.0
+        while not self._stopped.wait(0.025):
             now = time.monotonic()
             before, newest = newest, _newest_process()
             # Linux gives each process the next free number, and starts again with low numbers when it has reached the highest.
-            young |= dict.fromkeys(range(before + 1, newest + 1) if newest >= before else _processes(), now)
-            young = {process: since for process, since in young.items() if self._read(process) and now - since < 1}
-            if now - all_read >= 1:
-                all_read = now
+            new_processes |= dict.fromkeys(range(before + 1, newest + 1) if newest >= before else _processes(), now)
+            new_processes = {process: since for process, since in new_processes.items() if self._read(process) and now - since < 1}
+            if now - last_full_scan >= 1:
+                last_full_scan = now
                 for process in _processes():
                     self._read(process)
 
     def _read(self, process: int) -> bool:
         """Collect the arguments and the environment of a process. False if it has ended."""
         try:
-            command = _content(f"/proc/{process}/cmdline")
+            command = _read_bytes(f"/proc/{process}/cmdline")
             if (process, command) not in self._commands:
                 self._commands.add((process, command))
-                self._seen.add(b"argv: " + command)
-                self._seen.add(b"environment: " + _content(f"/proc/{process}/environ"))
+                self._process_texts.add(b"argv: " + command)
+                self._process_texts.add(b"environment: " + _read_bytes(f"/proc/{process}/environ"))
         except OSError:
             return False
         return True
 
     def leaks(self) -> list[str]:
         """The name of every place that contains one of the secrets."""
-        wanted = self.secrets | _secrets_in_backups(self._environment)
-        places = [(text[:80].decode(errors="replace"), text) for text in list(self._seen)]
+        all_secrets = self.secrets | _secrets_in_backups(self._environment)
+        places = [(text[:80].decode(errors="replace"), text) for text in list(self._process_texts)]
         places += [(log.name, log.read_bytes()) for log in self._environment.state.glob("*.log")]
         for host in self._environment.variables:
-            places += self._of_host(host)
-        planted = {place for host in self._environment.variables for place in (f"journal of {host}", f"{host}:{PLANTED}")}
-        blind = planted - set(_found(self._planted.encode(), places))
-        assert not blind, f"the search does not see what was planted: {', '.join(sorted(blind))}"
-        return sorted(f"{name} in {place}" for name, secret in wanted.items() for place in _found(secret, places))
+            places += self._host_contents(host)
+        canary_places = {place for host in self._environment.variables for place in (f"journal of {host}", f"{host}:{CANARY_FILE}")}
+        missed = canary_places - set(_places_containing(self._canary.encode(), places))
+        assert not missed, f"the search does not see what was planted: {', '.join(sorted(missed))}"
+        return sorted(f"{name} in {place}" for name, secret in all_secrets.items() for place in _places_containing(secret, places))
 
-    def _of_host(self, host: str) -> list[tuple[str, bytes]]:
+    def _host_contents(self, host: str) -> list[tuple[str, bytes]]:
         """Journal, logs, and every file to which a daemon may write plain text. Sealed and encrypted files are included."""
         ssh = self._environment.ssh_bytes
         places = [(f"journal of {host}", ssh(host, "journalctl --no-pager -o export"))]

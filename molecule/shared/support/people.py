@@ -37,7 +37,7 @@ class Response(NamedTuple):
         return "" if self.status < 400 else str(self.body["type"]).rpartition(":")[2]
 
 
-def new_value() -> str:
+def random_value() -> str:
     return f"value-{secrets.token_hex(16)}"
 
 

@@ -19,7 +19,7 @@ APPLICATION = "probe"
 PAUSE = 0.5  # seconds. A longer time without an encryption counts as a pause
 # The time between two requests of a probe (seconds). With this value, four probes take a sixth of a CPU core.
 PERIOD = 0.1
-CALM_PERIOD = 0.4  # for scenarios that do not measure failovers
+SLOW_PERIOD = 0.4  # for scenarios that do not measure failovers
 PROBE_OUTPUT = "/var/tmp/probe.jsonl"
 UNIT = f"""[Unit]
 After=ssod.service
@@ -40,8 +40,8 @@ def running_probes(env: Environment, hosts: Iterable[str], period: float = PERIO
         env.ssh(host, "id -u probe >/dev/null 2>&1 || useradd --system --user-group --no-create-home probe")
     application = {"enabled": True, "administrators": ["group:probe"], "fields": [{"name": "password", "masked": True}]}
     env.api(first, "PUT", f"/v1/applications/{APPLICATION}", application)
-    known = {"application": APPLICATION, "context": "probe", "plaintext": base64.b64encode(b"known").decode()}
-    ciphertext = env.api(first, "POST", "/v1/encrypt", known, user="probe")["ciphertext"]
+    encrypt_request = {"application": APPLICATION, "context": "probe", "plaintext": base64.b64encode(b"known").decode()}
+    ciphertext = env.api(first, "POST", "/v1/encrypt", encrypt_request, user="probe")["ciphertext"]
     for host in probes.hosts:
         env.ssh(host, f"cat >/var/tmp/known && install -o probe -m 644 /dev/null {PROBE_OUTPUT}", stdin=ciphertext.encode())
         start = f"systemctl daemon-reload && {'systemctl enable --quiet probe && ' if at_boot else ''}systemctl restart probe"
@@ -126,14 +126,14 @@ class Requests:
         found = (line["answered"] for line in self.lines[host] if line["op"] == operation and line["ok"] is ok and line["asked"] >= after)
         return min(found, default=None)
 
-    def last_first(self, operation: str, ok: bool, after: float, hosts: Iterable[str]) -> float:
+    def latest_first_answer(self, operation: str, ok: bool, after: float, hosts: Iterable[str]) -> float:
         """The latest result of `first` among these hosts."""
         firsts = {host: self.first(host, operation, ok, after) for host in hosts}
         missing = [host for host, first in firsts.items() if first is None]
         assert not missing, f"no {operation} with ok={ok} was ever seen on {', '.join(missing)}"
         return max(first for first in firsts.values() if first is not None)
 
-    def encrypts_again(self, host: str, began: float) -> float:
+    def seconds_until_encrypting(self, host: str, began: float) -> float:
         """Seconds from `began` to the end of the longest pause, or of the last one with a refusal. 0 if there was no pause."""
         pauses = self.pauses(host, began)
         longest = max(pauses, key=lambda pause: pause.ended - pause.began, default=None)
@@ -173,7 +173,7 @@ class Requests:
                 found.append((epoch, host))
         return [epoch for epoch, _host in found]
 
-    def masters_at_once(self) -> int:
+    def max_concurrent_masters(self) -> int:
         """The highest number of servers that claimed to be the active master at the same time. If two claims of a server are less
         than a second apart, the server is assumed to be the master between them.
         """
@@ -202,25 +202,25 @@ class Requests:
         return found
 
 
-def acknowledged_lost(env: Environment, requests: Requests, at: str) -> int:
+def count_lost_values(env: Environment, requests: Requests, at: str) -> int:
     """How many values that any host acknowledged cannot be decrypted on one host now. Configurations count too."""
-    kept = [line for lines in requests.lines.values() for line in lines if line["op"] == "encrypt" and line["ok"]]
+    acknowledged = [line for lines in requests.lines.values() for line in lines if line["op"] == "encrypt" and line["ok"]]
     lost = 0
-    for start in range(0, len(kept), 1000):
-        part = kept[start : start + 1000]
-        body = {"application": APPLICATION, "context": "probe", "ciphertexts": [line["ciphertext"] for line in part]}
+    for start in range(0, len(acknowledged), 1000):
+        batch = acknowledged[start : start + 1000]
+        body = {"application": APPLICATION, "context": "probe", "ciphertexts": [line["ciphertext"] for line in batch]}
         status, answer = env.request(at, "POST", "/v1/decrypt-batch", body, user="probe")
         if status != 200:
-            lost += len(part)
+            lost += len(batch)
             continue
-        opened = [base64.b64decode(value).decode() for value in answer["plaintexts"]]
-        lost += sum(1 for line, value in zip(part, opened, strict=True) if line["value"] != value)
+        plaintexts = [base64.b64decode(value).decode() for value in answer["plaintexts"]]
+        lost += sum(1 for line, value in zip(batch, plaintexts, strict=True) if line["value"] != value)
     for host, lines in requests.lines.items():
-        written = [line for line in lines if line["op"] == "configure" and line["ok"]]
-        if not written:
+        writes = [line for line in lines if line["op"] == "configure" and line["ok"]]
+        if not writes:
             continue
         path = f"/v1/applications/{APPLICATION}/config/probe-{host}?reveal=true"
         stored = env.api(at, "GET", path, user="probe")["properties"]["password"]
         # A write without an answer may have been stored too. So the stored value is the newest acknowledged one, or a later one.
-        lost += int(stored.rpartition(" ")[2]) < int(written[-1]["value"].rpartition(" ")[2])
+        lost += int(stored.rpartition(" ")[2]) < int(writes[-1]["value"].rpartition(" ")[2])
     return lost

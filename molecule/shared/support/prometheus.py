@@ -37,8 +37,8 @@ class Prometheus:
         return list(self._get(PROMETHEUS_PORT, f"/api/v1/query?query={quote(expression)}")["data"]["result"])
 
     def value(self, expression: str) -> float | None:
-        found = self.query(expression)
-        return float(found[0]["value"][1]) if found else None
+        series = self.query(expression)
+        return float(series[0]["value"][1]) if series else None
 
     def first_true(self, condition: str, after: float) -> float:
         """Wait until a condition has been true since `after`. Returns the first such time. Both times are seconds since 1970."""

@@ -53,62 +53,62 @@ class Release:
         return _wheelhouse(self.collection, python)["directory"]
 
     def _constant(self, file: str, name: str) -> str:
-        found = re.search(rf'^{name} = "(.*)"$', (self._source / file).read_text(encoding="utf-8"), re.MULTILINE)
-        if found is None:
+        match = re.search(rf'^{name} = "(.*)"$', (self._source / file).read_text(encoding="utf-8"), re.MULTILINE)
+        if match is None:
             raise LookupError(f"{name} is not in {file}")
-        return found[1]
+        return match[1]
 
     def _copy(self, directory: Path) -> Path:
-        made = directory / "ansible_collections" / "holdfast" / "sso"
+        collection = directory / "ansible_collections" / "holdfast" / "sso"
         for part in PARTS:
-            source, target = self.collection / part, made / part
+            source, target = self.collection / part, collection / part
             target.parent.mkdir(parents=True, exist_ok=True)
             if source.is_dir():
                 shutil.copytree(source, target, ignore=shutil.ignore_patterns("__pycache__", "*.egg-info", ".*_cache", "tests", "benchmarks"))
             else:
                 shutil.copyfile(source, target)
-        return made
+        return collection
 
-    def rebuilt(self, directory: Path) -> Release:
+    def another_build(self, directory: Path) -> Release:
         """Another build with the same number, created in an empty directory."""
-        made = self._copy(directory)
-        (made / "daemon" / "src" / "ssod" / "another_build.py").touch()
-        return Release(made)
+        collection = self._copy(directory)
+        (collection / "daemon" / "src" / "ssod" / "another_build.py").touch()
+        return Release(collection)
 
     def next(self, directory: Path, *, tolerates_this: bool = True) -> Release:
         """The release after this one, with one more migration, created in an empty directory."""
-        made = self._copy(directory)
+        collection = self._copy(directory)
         major, minor = self.number.split(".")[:2]
         version, revision = f"{major}.{int(minor) + 1}.0", f"{int(self.revision) + 1:04}"
         for file in ("galaxy.yml", "daemon/pyproject.toml", "daemon/src/ssod/__init__.py"):
-            _replace(made / file, self.number, version)
-        source = made / "daemon" / "src" / "ssod" / "storage"
+            _replace(collection / file, self.number, version)
+        source = collection / "daemon" / "src" / "ssod" / "storage"
         _replace(source / "schema.py", f'REVISION = "{self.revision}"', f'REVISION = "{revision}"')
         migration = MIGRATION.format(revision=revision, before=self.revision)
         (source / "migrations" / "versions" / f"{revision}_next.py").write_text(migration, encoding="utf-8")
         if not tolerates_this:
             oldest = self._constant("storage/migrations/__init__.py", "OLDEST_TOLERATED")
             _replace(source / "migrations" / "__init__.py", f'OLDEST_TOLERATED = "{oldest}"', f'OLDEST_TOLERATED = "{revision}"')
-        return Release(made)
+        return Release(collection)
 
 
-def this() -> Release:
+def current() -> Release:
     return Release(PROJECT / "collections" / "ansible_collections" / "holdfast" / "sso")
 
 
 def from_git(commit: str, directory: Path) -> Release:
     """An earlier release, created in an empty directory."""
-    made = directory / "ansible_collections" / "holdfast" / "sso"
-    made.mkdir(parents=True)
-    subprocess.run(["tar", "-x"], cwd=made, input=subprocess.check_output(["git", "archive", commit], cwd=PROJECT), check=True)
-    return Release(made)
+    collection = directory / "ansible_collections" / "holdfast" / "sso"
+    collection.mkdir(parents=True)
+    subprocess.run(["tar", "-x"], cwd=collection, input=subprocess.check_output(["git", "archive", commit], cwd=PROJECT), check=True)
+    return Release(collection)
 
 
 @cache
 def _wheelhouse(collection: Path, python: str) -> dict[str, str]:
     script = _first_existing(collection, "roles/server/files/wheelhouse", "scripts/wheelhouse")
-    found: dict[str, str] = json.loads(subprocess.check_output([sys.executable, script, "--python", python]))
-    return found
+    build: dict[str, str] = json.loads(subprocess.check_output([sys.executable, script, "--python", python]))
+    return build
 
 
 def _first_existing(directory: Path, *names: str) -> Path:

@@ -26,7 +26,7 @@ class Listener:
     def __init__(self, env: Environment) -> None:
         self._env = env
         self.directory = env.state / "control" / "events"
-        self.asked = env.state / "asked.txt"
+        self.question_file = env.state / "asked.txt"
         self.options: list[str] = []  # of the last run of event_listener.yml
         self._log = env.state / "rulebook.log"
         self.address = self._own_address(env.address("db1"))
@@ -37,22 +37,22 @@ class Listener:
             "sso_event_directory": str(self.directory),
         }
         # The webhook of every server also reports to this listener, so that the listener receives everything at least twice.
-        hook = {"sso_event_webhook": f"https://{self.address}:{PORT}/hook", "sso_event_webhook_ca": "/etc/ssod/tls/ca.pem"}
-        listed = {"sso_event_listener": {"hosts": {LISTENER: host}}, "sso_servers": {"vars": hook}}
-        inventory.write_text(json.dumps(listed), encoding="utf-8")
+        webhook_variables = {"sso_event_webhook": f"https://{self.address}:{PORT}/hook", "sso_event_webhook_ca": "/etc/ssod/tls/ca.pem"}
+        groups = {"sso_event_listener": {"hosts": {LISTENER: host}}, "sso_servers": {"vars": webhook_variables}}
+        inventory.write_text(json.dumps(groups), encoding="utf-8")
         env.inventories.append(inventory)
 
     @staticmethod
-    def _own_address(of_host: str) -> str:
+    def _own_address(peer_address: str) -> str:
         """This machine's address on the network bridge of the hosts."""
-        (route,) = json.loads(subprocess.run(["ip", "-json", "route", "get", of_host], check=True, capture_output=True).stdout)
+        (route,) = json.loads(subprocess.run(["ip", "-json", "route", "get", peer_address], check=True, capture_output=True).stdout)
         return str(route["prefsrc"])
 
     def prepare(self, mode: str, grace: int) -> None:
         """Do what a person does once: create the certificate and the variables. Also write the inventory as one directory, because the
         rulebook requires that.
         """
-        settings = {"sso_event_mode": mode, "sso_event_grace": grace, "sso_event_notify": ["tee", "--append", str(self.asked)]}
+        settings = {"sso_event_mode": mode, "sso_event_grace": grace, "sso_event_notify": ["tee", "--append", str(self.question_file)]}
         self.options = ["-e", json.dumps(settings)]
         self._env.run_playbook("event_listener", *self.options)
         inventory = self._env.state / "inventory-of-the-listener"
@@ -72,8 +72,8 @@ class Listener:
     def post(self, message: dict[str, Any], *, certificate: bool = True) -> int:
         """Post a message to the listener. Returns curl's exit code."""
         tls = self.directory / "tls"
-        mine = ["--cert", str(tls / "server.pem"), "--key", str(tls / "server.key")] if certificate else []
-        command = ["curl", "--silent", "--fail", "--cacert", str(tls / "ca.pem"), *mine, "--json", json.dumps(message)]
+        client_options = ["--cert", str(tls / "server.pem"), "--key", str(tls / "server.key")] if certificate else []
+        command = ["curl", "--silent", "--fail", "--cacert", str(tls / "ca.pem"), *client_options, "--json", json.dumps(message)]
         return subprocess.run([*command, f"https://{self.address}:{PORT}/alerts"], check=False, capture_output=True).returncode
 
     def alert(self) -> dict[str, Any]:
@@ -82,8 +82,8 @@ class Listener:
         return {"status": "firing", "commonLabels": labels, "groupKey": "by hand"}
 
     def variables(self) -> dict[str, Any]:
-        known: dict[str, Any] = yaml.safe_load((self.directory / "variables.yml").read_text(encoding="utf-8"))
-        return known
+        variables: dict[str, Any] = yaml.safe_load((self.directory / "variables.yml").read_text(encoding="utf-8"))
+        return variables
 
     def output(self) -> str:
         return self._log.read_text(encoding="utf-8")

@@ -21,7 +21,7 @@ from .report import Report
 DIRECTORY = PROJECT / "docs" / "runbooks"
 HEADINGS = ("What you see", "What still works", "What to run", "What it prints", "How long it takes", "How to undo it")
 # The placeholders that a command may contain, besides INVENTORY.
-WORDS = {"HOST", "FILE"}
+PLACEHOLDERS = {"HOST", "FILE"}
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 log = logging.getLogger(__name__)
@@ -39,31 +39,31 @@ class Block(NamedTuple):
         return [line for line in self.text.splitlines() if line.strip()] if self.language == "sh" else []
 
 
-def text_of(page: str) -> str:
+def read_page(page: str) -> str:
     return (DIRECTORY / f"{page}.md").read_text(encoding="utf-8")
 
 
 def headings(page: str) -> list[str]:
-    return re.findall(r"^## (.*)$", text_of(page), re.MULTILINE)
+    return re.findall(r"^## (.*)$", read_page(page), re.MULTILINE)
 
 
 def blocks(page: str) -> list[Block]:
-    parts = re.split(r"^## (.*)$", text_of(page), flags=re.MULTILINE)
+    parts = re.split(r"^## (.*)$", read_page(page), flags=re.MULTILINE)
     sections = zip(parts[1::2], parts[2::2], strict=True)
-    return [Block(heading, *found) for heading, section in sections for found in FENCE.findall(section)]
+    return [Block(heading, *fence) for heading, section in sections for fence in FENCE.findall(section)]
 
 
-def to_run(page: str) -> list[Block]:
+def command_blocks(page: str) -> list[Block]:
     """The blocks that contain commands, in order."""
     return [block for block in blocks(page) if block.commands]
 
 
-def not_printed(page: str, printed: str) -> list[str]:
+def missing_output(page: str, output: str) -> list[str]:
     """The lines under "What it prints" that were not printed. In such a line, `...` matches any text, and blanks match any number of
     blanks.
     """
     expected = [line for block in blocks(page) if block.heading == "What it prints" for line in block.text.splitlines() if line.strip()]
-    return [line for line in expected if not re.search(_pattern(line), printed)]
+    return [line for line in expected if not re.search(_pattern(line), output)]
 
 
 def _pattern(line: str) -> str:
@@ -76,38 +76,38 @@ class Runbook:
     def __init__(self, env: Environment, page: str) -> None:
         self._env = env
         self._page = page
-        self.remaining = to_run(page)
-        self.printed = ""
+        self.remaining = command_blocks(page)
+        self.output = ""
         self.seconds = 0.0
 
-    def run(self, at: str, codes: dict[str, int] | None = None, **words: str) -> None:
+    def run(self, at: str, codes: dict[str, int] | None = None, **placeholders: str) -> None:
         """Run the next block on host `at`. Every command must end with exit code 0, or with the code given for it in `codes`."""
         log.info("runbook %s, on %s", self._page, at)
         began = time.monotonic()
         for line in self.remaining.pop(0).commands:
-            code, printed = self._run_command(at, line, words)
-            assert code == (codes or {}).get(line.partition("  #")[0].strip(), 0), f"{line}\n{printed[-6000:]}"
-            self.printed += printed + "\n"
+            code, output = self._run_command(at, line, placeholders)
+            assert code == (codes or {}).get(line.partition("  #")[0].strip(), 0), f"{line}\n{output[-6000:]}"
+            self.output += output + "\n"
         self.seconds += time.monotonic() - began
 
-    def _run_command(self, at: str, line: str, words: dict[str, str]) -> tuple[int, str]:
-        for word, meaning in words.items():
-            line = re.sub(rf"\b{word}\b", meaning, line)
+    def _run_command(self, at: str, line: str, placeholders: dict[str, str]) -> tuple[int, str]:
+        for word, replacement in placeholders.items():
+            line = re.sub(rf"\b{word}\b", replacement, line)
         argv = shlex.split(line, comments=True)
         if argv[0] == "ansible-playbook":
             inventory = argv.index("-i")
             assert argv[1].startswith("holdfast.sso."), line
             run = self._env.run_playbook(argv[1].removeprefix("holdfast.sso."), *argv[2:inventory], *argv[inventory + 2 :], check=False)
             return run.code, run.output
-        printed, _newline, code = self._env.ssh(at, f"{{ {line}\n}} 2>&1; code=$?; echo; echo $code", check=False).rstrip("\n").rpartition("\n")
-        return int(code), printed
+        output, _newline, code = self._env.ssh(at, f"{{ {line}\n}} 2>&1; code=$?; echo; echo $code", check=False).rstrip("\n").rpartition("\n")
+        return int(code), output
 
 
 @contextmanager
 def runbook(page: str, env: Environment, report: Report) -> Iterator[Runbook]:
     """Inside this context, a test must run every block of the page. The commands must print what the page shows."""
-    book = Runbook(env, page)
-    yield book
-    assert book.remaining == [], f"{page}: these blocks were not run"
-    assert not_printed(page, book.printed) == [], book.printed
-    report.seconds(f"runbook_{page}", book.seconds)
+    page_runner = Runbook(env, page)
+    yield page_runner
+    assert page_runner.remaining == [], f"{page}: these blocks were not run"
+    assert missing_output(page, page_runner.output) == [], page_runner.output
+    report.seconds(f"runbook_{page}", page_runner.seconds)

@@ -45,10 +45,10 @@ def test_unit_is_hardened(host: Host) -> None:
 
 def test_unit_reports_readiness_and_status_to_systemd(host: Host) -> None:
     """The unit notifies systemd when it is ready, reports its status, and feeds the watchdog."""
-    shown = host.check_output("systemctl show ssod -p Type -p WatchdogUSec -p StatusText")
-    assert "Type=notify" in shown
-    assert "WatchdogUSec=0" not in shown
-    assert "StatusText=attached" in shown
+    output = host.check_output("systemctl show ssod -p Type -p WatchdogUSec -p StatusText")
+    assert "Type=notify" in output
+    assert "WatchdogUSec=0" not in output
+    assert "StatusText=attached" in output
 
 
 def test_daemon_runs_as_its_own_user_without_capabilities(host: Host) -> None:
@@ -85,9 +85,9 @@ def test_only_the_expected_sockets_and_ports_listen(host: Host) -> None:
     assert host.file("/run/ssod/ssod.sock").mode & 0o777 == 0o666
     assert host.file("/run/ssod/credentials.sock").mode & 0o777 == 0o600
     listening = host.check_output("ss -H -l -n -p -t -u -x").splitlines()
-    ours = [line.split() for line in listening if '"ssod"' in line or '"python' in line]
+    ssod_sockets = [line.split() for line in listening if '"ssod"' in line or '"python' in line]
     expected = ["/run/ssod/credentials.sock", "/run/ssod/ssod.sock", "0.0.0.0:7443", "127.0.0.1:7480", "127.0.0.1:8200"]
-    assert sorted(words[4] for words in ours) == expected, ours
+    assert sorted(words[4] for words in ssod_sockets) == expected, ssod_sockets
 
 
 def test_tls_port_refuses_clients_without_a_certificate(host: Host) -> None:

@@ -25,7 +25,7 @@ def probes(env: Environment) -> Iterator[Probes]:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def whole_run(probes: Probes) -> Recording:
+def session_recording(probes: Probes) -> Recording:
     return probes.record()
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import pytest
 from support.environment import Environment
-from support.probes import Probes, Recording, acknowledged_lost
+from support.probes import Probes, Recording, count_lost_values
 from support.report import Report
 from support.waiting import wait_for
 
@@ -32,23 +32,23 @@ def outage(env: Environment, probes: Probes, require_promotion: Callable[[str], 
     """Cut the power of the master."""
     require_promotion("manual")
     old, new = env.master_and_standby()
-    found = Outage(old, new, [host for host in env.servers if host != old], env.server(old)["epoch"], probes.record())
+    state = Outage(old, new, [host for host in env.servers if host != old], env.server(old)["epoch"], probes.record())
     env.power("off", old)
-    yield found
+    yield state
     probes.boot(old)
 
 
 def test_promotion_of_a_plain_server_is_refused(env: Environment) -> None:
     master = env.master_and_standby()[0]
     epoch = env.server(master)["epoch"]
-    assert "may_become_master" in env.run_refused("promote_master", "-e", "sso_new_master=s1").output
+    assert "may_become_master" in env.run_failing_playbook("promote_master", "-e", "sso_new_master=s1").output
     assert env.server("s1")["epoch"] == epoch
     assert env.server(master)["mastership"] == "active"
 
 
 def test_refusal_to_encrypt_names_the_lost_master_and_the_next_step(env: Environment, outage: Outage) -> None:
     for host in outage.survivors:
-        problem = wait_for(lambda host=host: env.refuses_to_encrypt(host), f"{host} refuses to encrypt")
+        problem = wait_for(lambda host=host: env.encryption_refusal(host), f"{host} refuses to encrypt")
         assert problem["type"] == "urn:holdfast:problem:master-lost"
         assert outage.old in problem["detail"]
         assert "promote" in problem["next"]
@@ -79,12 +79,12 @@ def test_old_master_returns_as_a_standby(env: Environment, probes: Probes, outag
 
 def test_promotion_loses_no_value_and_no_decrypt(env: Environment, outage: Outage, report: Report) -> None:
     requests, began, started = outage.recording.read(), outage.recording.began, outage.promotion_started
-    encrypted = requests.last_first("encrypt", True, started, outage.survivors)
-    report.seconds("refusal_seen_after", requests.last_first("encrypt", False, began, outage.survivors) - began, target=REFRESH_INTERVAL)
+    encrypted = requests.latest_first_answer("encrypt", True, started, outage.survivors)
+    report.seconds("refusal_seen_after", requests.latest_first_answer("encrypt", False, began, outage.survivors) - began, target=REFRESH_INTERVAL)
     report.seconds("promote", encrypted - started)
     report.seconds("activation_to_last_attached", encrypted - requests.first_claim(outage.new, started), target=10)
     assert requests.failed("decrypt", outage.survivors) == []
-    assert acknowledged_lost(env, requests, outage.survivors[-1]) == 0
+    assert count_lost_values(env, requests, outage.survivors[-1]) == 0
 
 
 def test_promoting_the_master_again_changes_nothing(env: Environment, outage: Outage) -> None:

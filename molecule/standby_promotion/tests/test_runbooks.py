@@ -31,14 +31,14 @@ WantedBy=multi-user.target
 """
 
 
-class Today(NamedTuple):
+class CurrentState(NamedTuple):
     master: str
     key_id: str
     ciphertext: str
 
 
 @pytest.fixture(scope="module")
-def today(env: Environment, require_promotion: Callable[[str], None]) -> Iterator[Today]:
+def current_state(env: Environment, require_promotion: Callable[[str], None]) -> Iterator[CurrentState]:
     """Copy the database and the master's state. Then rotate the secret, and encrypt a value."""
     require_promotion("manual")
     master = env.master_and_standby()[0]
@@ -50,33 +50,33 @@ def today(env: Environment, require_promotion: Callable[[str], None]) -> Iterato
     env.run_playbook("rotate_secret")
     env.wait_until_healthy()
     ciphertext = env.api("s1", "POST", "/v1/encrypt", VALUE | {"plaintext": PLAINTEXT}, user="probe")["ciphertext"]
-    yield Today(master, env.server("s1")["key_id"], ciphertext)
+    yield CurrentState(master, env.server("s1")["key_id"], ciphertext)
     env.ssh("s1", "systemctl disable --quiet --now job", check=False)
 
 
-def wait_until_noticed(env: Environment, today: Today) -> None:
+def wait_until_noticed(env: Environment, current_state: CurrentState) -> None:
     def has_noticed(host: str) -> bool:
         status = env.status(host)
-        return status["server"]["state"] == "attached" and status["server"]["key_id"] == today.key_id and status["rollback"] is not None
+        return status["server"]["state"] == "attached" and status["server"]["key_id"] == current_state.key_id and status["rollback"] is not None
 
     for host in env.servers:
         wait_for(lambda host=host: has_noticed(host), f"{host} has the new secret, and reports the rollback")
-        assert env.status(host)["rollback"]["lost"] == [f"the rotation to secret {today.key_id}"]
-        assert env.api(host, "POST", "/v1/decrypt", VALUE | {"ciphertext": today.ciphertext}, user="probe")["plaintext"] == PLAINTEXT
-        assert env.refuses_to_encrypt(host)["type"].endswith(":database-rolled-back")
+        assert env.status(host)["rollback"]["lost"] == [f"the rotation to secret {current_state.key_id}"]
+        assert env.api(host, "POST", "/v1/decrypt", VALUE | {"ciphertext": current_state.ciphertext}, user="probe")["plaintext"] == PLAINTEXT
+        assert env.encryption_refusal(host)["type"].endswith(":database-rolled-back")
     assert env.host("s1").run("ssoctl check-health").rc == 2
 
 
-def test_servers_keep_the_new_secret_when_master_and_database_go_back(env: Environment, today: Today) -> None:
-    env.ssh(today.master, f"systemctl stop ssod && tar --extract --file {IMAGE} --directory /var/lib/ssod && rm {IMAGE}")
+def test_servers_keep_the_new_secret_when_master_and_database_go_back(env: Environment, current_state: CurrentState) -> None:
+    env.ssh(current_state.master, f"systemctl stop ssod && tar --extract --file {IMAGE} --directory /var/lib/ssod && rm {IMAGE}")
     env.sql("db1", "ALTER ROLE ssod NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ssod'")
     env.ssh("db1", f"runuser -u postgres -- pg_restore --clean --if-exists --single-transaction --dbname=sso {DUMP}")
     env.sql("db1", "ALTER ROLE ssod LOGIN")
-    env.ssh(today.master, "systemctl start ssod")
-    wait_until_noticed(env, today)
+    env.ssh(current_state.master, "systemctl start ssod")
+    wait_until_noticed(env, current_state)
 
 
-def test_whole_site_boots_at_once_and_still_knows(env: Environment, probes: Probes, today: Today) -> None:
+def test_whole_site_boots_at_once_and_still_knows(env: Environment, probes: Probes, current_state: CurrentState) -> None:
     """The database comes last, so the unit on the plain server must wait for its credential."""
     for host in (*env.servers, "db1"):
         env.power("off", host)
@@ -85,14 +85,14 @@ def test_whole_site_boots_at_once_and_still_knows(env: Environment, probes: Prob
     for host in env.servers:
         env.wait_for_ssod(host)
         env.ssh(host, "systemctl start probe")
-    wait_until_noticed(env, today)
+    wait_until_noticed(env, current_state)
     wait_for(lambda: env.host("s1").file("/run/job-has-started").exists, "the unit has started with its credential")
 
 
-def test_runbook_repairs_the_database(env: Environment, probes: Probes, today: Today, report: Report) -> None:
-    assert "the database would be repaired" in env.run_playbook("promote_master", "--check", "-e", f"sso_new_master={today.master}").output
+def test_runbook_repairs_the_database(env: Environment, probes: Probes, current_state: CurrentState, report: Report) -> None:
+    assert "the database would be repaired" in env.run_playbook("promote_master", "--check", "-e", f"sso_new_master={current_state.master}").output
     with runbook("rolled-back", env, report) as book:
-        book.run(today.master)
+        book.run(current_state.master)
     probes.wait_for_encryption()
-    assert [(env.server(host)["key_id"], env.status(host)["rollback"]) for host in env.servers] == [(today.key_id, None)] * len(env.servers)
-    assert env.master_and_standby()[0] == today.master
+    assert [(env.server(host)["key_id"], env.status(host)["rollback"]) for host in env.servers] == [(current_state.key_id, None)] * len(env.servers)
+    assert env.master_and_standby()[0] == current_state.master

@@ -8,12 +8,12 @@ from typing import Any, NamedTuple
 
 import pytest
 from support.environment import Environment
-from support.probes import Pause, Probes, Recording, acknowledged_lost
+from support.probes import Pause, Probes, Recording, count_lost_values
 from support.report import FAULT_RUNS, IS_MEASURING, Report
 from support.waiting import wait_for
 
 MAY_BECOME_MASTER = ["m1", "m2", "s2"]  # in the order in which they take over
-BACK_SECONDS = 15  # after the loss of the master, no server may refuse to encrypt later than this
+MAX_RECOVERY_SECONDS = 15  # after the loss of the master, no server may refuse to encrypt later than this
 DATABASE_OUTAGE_SECONDS = 60 if IS_MEASURING else 15
 
 Action = Callable[[Probes, str], object]
@@ -46,7 +46,7 @@ LOSSES = [
 RESTARTS = [Fault("killed", systemctl("kill --signal=KILL"), 3), Fault("restarted", systemctl("restart"), 1)]
 
 
-class Before(NamedTuple):
+class InitialState(NamedTuple):
     master: str
     standbys: list[str]
     epoch: int
@@ -54,12 +54,12 @@ class Before(NamedTuple):
 
 
 @pytest.fixture
-def before(env: Environment, probes: Probes, require_promotion: Callable[[str], None]) -> Before:
+def initial(env: Environment, probes: Probes, require_promotion: Callable[[str], None]) -> InitialState:
     """A healthy environment with automatic takeovers."""
     require_promotion("automatic")
     master = env.master_and_standby()[0]
     env.api("s1", "POST", "/v1/master/resume", {})  # otherwise takeovers would stop after the third
-    return Before(master, [host for host in MAY_BECOME_MASTER if host != master], env.server(master)["epoch"], probes.record())
+    return InitialState(master, [host for host in MAY_BECOME_MASTER if host != master], env.server(master)["epoch"], probes.record())
 
 
 def wait_for_master(env: Environment, hosts: list[str], master: str, epoch: int) -> None:
@@ -84,16 +84,16 @@ def describe(env: Environment, pause: Pause, fault_began: float) -> dict[str, An
 
 def assert_nothing_lost(env: Environment, report: Report, name: str, recording: Recording, survivors: list[str], pause: float) -> None:
     requests = recording.read()
-    failed, lost = requests.failed("decrypt", survivors), acknowledged_lost(env, requests, survivors[-1])
+    failed, lost = requests.failed("decrypt", survivors), count_lost_values(env, requests, survivors[-1])
     longest = max(requests.longest_pause(host, recording.began) for host in survivors)
-    again = max(requests.encrypts_again(host, recording.began) for host in survivors)
+    again = max(requests.seconds_until_encrypting(host, recording.began) for host in survivors)
     figures = {"encrypt_again_seconds": round(again, 2), "longest_pause_seconds": round(longest, 2)}
     pauses = [describe(env, each, recording.began) for host in survivors for each in requests.pauses(host, recording.began)]
     report.add_fault(name, figures | {"failed_decrypts": len(failed), "acknowledged_lost": lost}, pauses=pauses)
     assert failed == []
     assert lost == 0
     report.check_duration(f"{name}: the pause in encryption", longest, pause)
-    report.check_duration(f"{name}: the time until encryption is back for good", again, max(pause, BACK_SECONDS))
+    report.check_duration(f"{name}: the time until encryption is back for good", again, max(pause, MAX_RECOVERY_SECONDS))
 
 
 def test_nobody_takes_over_while_site_restarts_the_master(env: Environment, require_promotion: Callable[[str], None]) -> None:
@@ -104,8 +104,8 @@ def test_nobody_takes_over_while_site_restarts_the_master(env: Environment, requ
 
 
 @pytest.mark.parametrize("fault", LOSSES * FAULT_RUNS, ids=lambda fault: fault.name)
-def test_first_standby_replaces_a_lost_master(fault: Fault, env: Environment, probes: Probes, before: Before, report: Report) -> None:
-    old, new, epoch = before.master, before.standbys[0], before.epoch + 1
+def test_first_standby_replaces_a_lost_master(fault: Fault, env: Environment, probes: Probes, initial: InitialState, report: Report) -> None:
+    old, new, epoch = initial.master, initial.standbys[0], initial.epoch + 1
     survivors = [host for host in env.servers if host != old]
     fault.cause(probes, old)
     wait_for_master(env, survivors, new, epoch)
@@ -114,32 +114,32 @@ def test_first_standby_replaces_a_lost_master(fault: Fault, env: Environment, pr
     if fault.repair:
         fault.repair(probes, old)
     assert master_and_epoch(env) == (new, epoch)
-    assert_nothing_lost(env, report, fault.name, before.recording, survivors, fault.pause)
+    assert_nothing_lost(env, report, fault.name, initial.recording, survivors, fault.pause)
 
 
 @pytest.mark.parametrize("fault", RESTARTS * FAULT_RUNS, ids=lambda fault: fault.name)
-def test_master_that_is_back_at_once_keeps_its_role(fault: Fault, env: Environment, probes: Probes, before: Before, report: Report) -> None:
-    fault.cause(probes, before.master)
-    assert master_and_epoch(env) == (before.master, before.epoch)
-    assert_nothing_lost(env, report, fault.name, before.recording, [host for host in env.servers if host != before.master], fault.pause)
+def test_master_that_is_back_at_once_keeps_its_role(fault: Fault, env: Environment, probes: Probes, initial: InitialState, report: Report) -> None:
+    fault.cause(probes, initial.master)
+    assert master_and_epoch(env) == (initial.master, initial.epoch)
+    assert_nothing_lost(env, report, fault.name, initial.recording, [host for host in env.servers if host != initial.master], fault.pause)
 
 
-def test_nobody_takes_over_when_the_database_is_lost(env: Environment, before: Before, report: Report) -> None:
+def test_nobody_takes_over_when_the_database_is_lost(env: Environment, initial: InitialState, report: Report) -> None:
     env.power("off", "db1")
     time.sleep(DATABASE_OUTAGE_SECONDS)  # the length of the fault
     env.power("on", "db1")
     returned = time.time()
-    assert master_and_epoch(env) == (before.master, before.epoch)
-    report.seconds("encryption_after_the_database", before.recording.read().last_first("encrypt", True, returned, env.servers) - returned, target=5)
-    assert_nothing_lost(env, report, "database_lost", before.recording, env.servers, DATABASE_OUTAGE_SECONDS + 30)
+    assert master_and_epoch(env) == (initial.master, initial.epoch)
+    report.seconds("encryption_after_the_database", initial.recording.read().latest_first_answer("encrypt", True, returned, env.servers) - returned, target=5)
+    assert_nothing_lost(env, report, "database_lost", initial.recording, env.servers, DATABASE_OUTAGE_SECONDS + 30)
 
 
-def test_second_standby_takes_over_if_the_first_is_lost_too(env: Environment, probes: Probes, before: Before, report: Report) -> None:
-    first, second = before.standbys
-    for host in (before.master, first):
+def test_second_standby_takes_over_if_the_first_is_lost_too(env: Environment, probes: Probes, initial: InitialState, report: Report) -> None:
+    first, second = initial.standbys
+    for host in (initial.master, first):
         env.power("off", host)
-    wait_for_master(env, ["s1", second], second, before.epoch + 1)
-    for host in (before.master, first):
+    wait_for_master(env, ["s1", second], second, initial.epoch + 1)
+    for host in (initial.master, first):
         probes.boot(host)
-    assert master_and_epoch(env) == (second, before.epoch + 1)
-    assert_nothing_lost(env, report, "master_and_first_standby_lost", before.recording, ["s1", second], 20)
+    assert master_and_epoch(env) == (second, initial.epoch + 1)
+    assert_nothing_lost(env, report, "master_and_first_standby_lost", initial.recording, ["s1", second], 20)

@@ -9,19 +9,19 @@ from pathlib import Path
 import pytest
 from support.environment import Environment, Run
 from support.leaks import LeakSearch
-from support.people import EVERYBODY, Person, new_value
+from support.people import EVERYBODY, Person, random_value
 from support.waiting import wait_for
 
 
 @pytest.fixture(scope="session")
 def values(leak_search: LeakSearch) -> dict[str, str]:
-    made = {name: new_value() for name in ("password", "alice", "program")}
-    leak_search.secrets |= {f"the value of {name}": value.encode() for name, value in made.items()}
-    return made
+    generated = {name: random_value() for name in ("password", "alice", "program")}
+    leak_search.secrets |= {f"the value of {name}": value.encode() for name, value in generated.items()}
+    return generated
 
 
 @pytest.fixture(scope="session")
-def declare(env: Environment) -> Callable[..., Run]:
+def apply_store(env: Environment) -> Callable[..., Run]:
     """Creates the Unix users. Returns a function that runs store.yml with some values and options."""
     users = " ".join(f"hf-{name}" for name in EVERYBODY)
     for host in env.servers:
@@ -36,9 +36,9 @@ def declare(env: Environment) -> Callable[..., Run]:
 
 
 @pytest.fixture(scope="session")
-def store(declare: Callable[..., Run], values: dict[str, str]) -> dict[str, str]:
+def store(apply_store: Callable[..., Run], values: dict[str, str]) -> dict[str, str]:
     """The content of store.yml is stored. Returns its values."""
-    declare(values)
+    apply_store(values)
     return values
 
 

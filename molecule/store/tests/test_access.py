@@ -10,12 +10,12 @@ from support.environment import Environment
 from support.hosts import PROJECT
 from support.people import EVERYBODY, PEOPLE, Person, Request
 
-DOCUMENT = PROJECT / "docs" / "guide" / "access-control.md"
+ACCESS_PAGE = PROJECT / "docs" / "guide" / "access-control.md"
 
 
 def allowed_people() -> dict[str, set[str]]:
     """The people who may do each action."""
-    lines = iter(DOCUMENT.read_text(encoding="utf-8").splitlines())
+    lines = iter(ACCESS_PAGE.read_text(encoding="utf-8").splitlines())
     header = next(cells for line in lines if (cells := _cells(line))[:1] == ["act"])
     next(lines)
     table = {}

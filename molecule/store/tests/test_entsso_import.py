@@ -7,10 +7,10 @@ import csv
 import pytest
 from support.environment import Environment
 from support.leaks import LeakSearch
-from support.people import Person, new_value
+from support.people import Person, random_value
 
 pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("store")]
-PASSWORD, PIN = new_value(), new_value()
+PASSWORD, PIN = random_value(), random_value()
 APPLICATIONS = r"""<sso>
   <application name="Cranes">
     <appUserAccount>HARBOUR\Pilots</appUserAccount>
@@ -54,7 +54,7 @@ def options(env: Environment, leak_search: LeakSearch) -> list[str]:
 
 
 def test_first_import_asks_who_the_windows_accounts_are(env: Environment, options: list[str]) -> None:
-    env.run_refused("import_original", *options)
+    env.run_failing_playbook("import_original", *options)
     listed = (env.state / "accounts.yml").read_text()
     assert r"HARBOUR\Pilots" in listed
     assert r"HARBOUR\alice" in listed

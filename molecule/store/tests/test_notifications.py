@@ -10,17 +10,17 @@ import pytest
 from support.environment import Environment
 from support.hosts import TOOLS
 from support.leaks import LeakSearch
-from support.people import Person, digest, new_value
+from support.people import Person, digest, random_value
 from support.report import Report
 from support.waiting import wait_for
 
-SEEN = "/var/tmp/watched.jsonl"
+WATCH_LOG = "/var/tmp/watched.jsonl"
 MAPPING = "/v1/applications/bank/mappings/user:hf-alice"
 
 
 def test_watching_program_gets_a_new_value(env: Environment, store: dict[str, str], leak_search: LeakSearch, report: Report) -> None:
     def seen_at(value: str) -> float | None:
-        lines = map(json.loads, env.ssh("s1", f"cat {SEEN}").splitlines())
+        lines = map(json.loads, env.ssh("s1", f"cat {WATCH_LOG}").splitlines())
         return next((line["at"] for line in lines if line["digests"]["password"] == digest(value)), None)
 
     def write(value: str) -> float:
@@ -29,10 +29,10 @@ def test_watching_program_gets_a_new_value(env: Environment, store: dict[str, st
         assert response.status == 200
         return response.at
 
-    changed = new_value()
+    changed = random_value()
     leak_search.secrets["the changed value"] = changed.encode()
-    watch = f"systemd-run --quiet --unit=watcher --uid=hf-alice /opt/ssod/current/bin/python {TOOLS}/watch.py {SEEN}"
-    env.ssh("s1", f"install -o hf-alice /dev/null {SEEN} && {watch}")
+    watch = f"systemd-run --quiet --unit=watcher --uid=hf-alice /opt/ssod/current/bin/python {TOOLS}/watch.py {WATCH_LOG}"
+    env.ssh("s1", f"install -o hf-alice /dev/null {WATCH_LOG} && {watch}")
     wait_for(lambda: seen_at(store["password"]), "the watcher has the current value")
     written = write(changed)
     seen = wait_for(lambda: seen_at(changed), "the watcher has the new value")

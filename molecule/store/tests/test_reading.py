@@ -29,8 +29,8 @@ def test_lookups_read_through_a_forwarded_socket(env: Environment, store: dict[s
 
 
 def test_config_get_reveals_the_password(env: Environment, alice: Person, store: dict[str, str]) -> None:
-    shown = env.host("s1").check_output(f"{alice.prefix} ssoctl config get files transfer --reveal --json")
-    assert json.loads(shown)["properties"]["password"] == store["password"]
+    output = env.host("s1").check_output(f"{alice.prefix} ssoctl config get files transfer --reveal --json")
+    assert json.loads(output)["properties"]["password"] == store["password"]
 
 
 def test_exec_gives_a_program_the_password_in_a_file(env: Environment, alice: Person, store: dict[str, str]) -> None:

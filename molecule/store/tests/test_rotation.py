@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from support.environment import Environment
 from support.hosts import TOOLS
-from support.probes import APPLICATION, CALM_PERIOD, Probes, Recording, acknowledged_lost, running_probes
+from support.probes import APPLICATION, SLOW_PERIOD, Probes, Recording, count_lost_values, running_probes
 from support.report import Report
 from support.waiting import wait_for
 
@@ -25,9 +25,9 @@ CONFIG = "/v1/applications/kept/config/in"
 POLL = f"""
 import sys, time
 sys.path.insert(0, '{TOOLS}')
-from probe import Asker
-asker = Asker()
-while not ((answer := asker.ask('GET', '/v1/secret/rotation'))[0] == 200 and eval(sys.argv[1], dict(r=answer[1]))):
+from probe import Client
+client = Client()
+while not ((answer := client.request('GET', '/v1/secret/rotation'))[0] == 200 and eval(sys.argv[1], dict(r=answer[1]))):
     time.sleep(0.03)  # between two checks of the condition
 print('now')
 """
@@ -41,7 +41,7 @@ FIRST_ROTATION = {
 
 
 @dataclass
-class Before:
+class InitialState:
     """The state in the dump. `later_key_ids` collects the secrets of the rotations."""
 
     key_id: str
@@ -60,12 +60,12 @@ def passwords(env: Environment) -> set[str]:
 
 @pytest.fixture(scope="module")
 def probes(env: Environment) -> Iterator[Probes]:
-    with running_probes(env, env.servers, CALM_PERIOD) as running:
+    with running_probes(env, env.servers, SLOW_PERIOD) as running:
         yield running
 
 
 @pytest.fixture(scope="module", autouse=True)
-def before(env: Environment, probes: Probes) -> Iterator[Before]:
+def initial(env: Environment, probes: Probes) -> Iterator[InitialState]:
     """Store many values, and dump the database. Afterwards, m1 is the master again."""
     recording = probes.record()
     access = {"enabled": True, "administrators": ["group:probe"], "users": ["group:probe"]}
@@ -78,7 +78,7 @@ def before(env: Environment, probes: Probes) -> Iterator[Before]:
     wait_for(lambda: all(env.request("s1", "GET", stored + host)[0] == 200 for host in env.servers), "every probe has stored its value")
     env.ssh("db1", f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
     state = rotation(env)
-    yield Before(state["current_key_id"], sum(state["values"].values()), recording)
+    yield InitialState(state["current_key_id"], sum(state["values"].values()), recording)
     env.run_playbook("promote_master", "-e", "sso_new_master=m1")
     for name in ("kept", "people"):
         env.api("m1", "DELETE", f"/v1/applications/{name}?with_data=true")
@@ -106,44 +106,44 @@ def test_check_mode_predicts_a_rotation_and_starts_none(env: Environment) -> Non
 
 
 @pytest.mark.parametrize("phase", FIRST_ROTATION)
-def test_standby_takes_over_in_the_middle_of_a_phase(phase: str, env: Environment, probes: Probes, before: Before, report: Report) -> None:
-    report.add_fault(phase, lose_master_when(FIRST_ROTATION[phase].format(old=before.key_id, values=before.values), probes))
+def test_standby_takes_over_in_the_middle_of_a_phase(phase: str, env: Environment, probes: Probes, initial: InitialState, report: Report) -> None:
+    report.add_fault(phase, lose_master_when(FIRST_ROTATION[phase].format(old=initial.key_id, values=initial.values), probes))
     assert passwords(env) == {"from before"}
 
 
-def test_next_run_finishes_the_rotation(env: Environment, before: Before) -> None:
+def test_next_run_finishes_the_rotation(env: Environment, initial: InitialState) -> None:
     if (state := rotation(env))["left"] or state["next"]:
         assert "every value is encrypted with it" in env.run_playbook("rotate_secret").output
     state = rotation(env)
-    assert state["current_key_id"] != before.key_id
+    assert state["current_key_id"] != initial.key_id
     assert not state["left"]
-    before.later_key_ids.append(state["current_key_id"])
+    initial.later_key_ids.append(state["current_key_id"])
 
 
-def test_second_rotation_survives_a_loss_before_it_retires_the_old_secret(env: Environment, probes: Probes, before: Before, report: Report) -> None:
-    report.add_fault("retire", lose_master_when(f"r['current_key_id'] != {before.later_key_ids[0]!r} and r['left'] == 0", probes))
+def test_second_rotation_survives_a_loss_before_it_retires_the_old_secret(env: Environment, probes: Probes, initial: InitialState, report: Report) -> None:
+    report.add_fault("retire", lose_master_when(f"r['current_key_id'] != {initial.later_key_ids[0]!r} and r['left'] == 0", probes))
     state = rotation(env)
-    assert state["current_key_id"] not in {before.key_id, *before.later_key_ids}
+    assert state["current_key_id"] not in {initial.key_id, *initial.later_key_ids}
     assert not state["left"]
-    before.later_key_ids.append(state["current_key_id"])
+    initial.later_key_ids.append(state["current_key_id"])
 
 
 def test_secret_that_is_younger_than_the_limit_is_not_rotated(env: Environment) -> None:
     assert env.run_playbook("rotate_secret", "-e", "sso_rotate_max_age=30").changed == 0
 
 
-def test_verified_backup_holds_the_newest_secret(env: Environment, before: Before) -> None:
+def test_verified_backup_holds_the_newest_secret(env: Environment, initial: InitialState) -> None:
     env.run_playbook("backup_secret")
-    assert env.api(env.master(), "GET", "/v1/secret")["backup"]["key_id"] == before.later_key_ids[-1]
+    assert env.api(env.master(), "GET", "/v1/secret")["backup"]["key_id"] == initial.later_key_ids[-1]
 
 
-def test_rotations_refuse_no_write_and_lose_no_value(env: Environment, before: Before) -> None:
-    requests = before.recording.read()
+def test_rotations_refuse_no_write_and_lose_no_value(env: Environment, initial: InitialState) -> None:
+    requests = initial.recording.read()
     assert [line for line in requests.failed("encrypt") if "master-lost" not in str(line.get("problem"))] == []
-    assert acknowledged_lost(env, requests, "s1") == 0
+    assert count_lost_values(env, requests, "s1") == 0
 
 
-def test_dump_from_before_both_rotations_can_be_restored(env: Environment, before: Before) -> None:
+def test_dump_from_before_both_rotations_can_be_restored(env: Environment, initial: InitialState) -> None:
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "from after"}})
     # Follow the runbook database-lost: a server that reads the database's tables during the restore would cause a deadlock.
     env.sql("db1", "ALTER ROLE ssod NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ssod'")
@@ -152,19 +152,19 @@ def test_dump_from_before_both_rotations_can_be_restored(env: Environment, befor
     wait_for(lambda: not env.server("s1")["can_encrypt"], "the older copy of the database is noticed")
     env.run_playbook("promote_master", "-e", "sso_new_master=m2")
     env.wait_until_healthy()
-    assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == before.later_key_ids[-1]
+    assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == initial.later_key_ids[-1]
     assert passwords(env) == {"from before"}
-    assert sum(rotation(env)["values"].values()) == before.values
+    assert sum(rotation(env)["values"].values()) == initial.values
 
 
-def test_prune_keeps_the_secret_that_the_restored_values_need(env: Environment, before: Before) -> None:
+def test_prune_keeps_the_secret_that_the_restored_values_need(env: Environment, initial: InitialState) -> None:
     env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
-    kept = sorted([before.key_id, before.later_key_ids[-1]])
-    wait_for(lambda: all(env.server(host)["held_key_ids"] == kept for host in env.servers), "no server holds the others any more")
+    expected_key_ids = sorted([initial.key_id, initial.later_key_ids[-1]])
+    wait_for(lambda: all(env.server(host)["held_key_ids"] == expected_key_ids for host in env.servers), "no server holds the others any more")
     assert passwords(env) == {"from before"}
 
 
-def test_no_decrypt_failed(before: Before, report: Report) -> None:
-    requests = before.recording.read()
-    report.figures |= {"rotated_values": before.values, "decrypts_during_rotations": requests.count("decrypt")}
+def test_no_decrypt_failed(initial: InitialState, report: Report) -> None:
+    requests = initial.recording.read()
+    report.figures |= {"rotated_values": initial.values, "decrypts_during_rotations": requests.count("decrypt")}
     assert requests.failed("decrypt") == []

@@ -30,10 +30,10 @@ TOKEN = {
     "sso_sealing_token_groups": ["softhsm"],
     "sso_sealing_token_paths": ["/var/lib/softhsm/tokens"],
 }
-WANTED: dict[str, dict[str, Any]] = {"m1": TOKEN, "m2": {"sso_sealing_with_key": "tpm2"}, "s1": {"sso_sealed_cache_max_age": "8h"}}
+SEALING_VARIABLES: dict[str, dict[str, Any]] = {"m1": TOKEN, "m2": {"sso_sealing_with_key": "tpm2"}, "s1": {"sso_sealed_cache_max_age": "8h"}}
 NAMES = {"m1": "pkcs11", "m2": "sealing-key-tpm2", "s1": "sealing-key"}
 KEYS = "ls /etc/ssod | grep -E '^(sealing|token)' | sort | xargs"
-LEFT = {"m1": "sealing-pin.cred token.toml", "m2": "sealing-key-tpm2.cred", "s1": "sealing-key.cred"}
+SEALING_FILES = {"m1": "sealing-pin.cred token.toml", "m2": "sealing-key-tpm2.cred", "s1": "sealing-key.cred"}
 
 # SoftHSM's own tool reads a PIN only from a terminal or an argument. So the token is created with a public PIN, which is then replaced.
 MAKE_TOKEN = """\
@@ -75,14 +75,14 @@ def _token_and_tpm2(env: Environment, store: dict[str, str], leak_search: LeakSe
 def options(env: Environment, *hosts: str) -> list[str]:
     """The options of site.yml that change the sealing of these hosts."""
     inventory = env.state / "sealing.yml"
-    inventory.write_text(json.dumps({"all": {"hosts": {host: WANTED[host] for host in hosts}}}))
+    inventory.write_text(json.dumps({"all": {"hosts": {host: SEALING_VARIABLES[host] for host in hosts}}}))
     return ["-vvv", "--diff", "-i", str(inventory)]
 
 
 def test_check_mode_predicts_the_change_and_makes_no_key(env: Environment) -> None:
-    before = {host: env.ssh(host, KEYS) for host in WANTED}
+    before = {host: env.ssh(host, KEYS) for host in SEALING_VARIABLES}
     assert env.run_playbook("site", "--check", *options(env, "m1", "m2")).changed > 0
-    assert {host: env.ssh(host, KEYS) for host in WANTED} == before
+    assert {host: env.ssh(host, KEYS) for host in SEALING_VARIABLES} == before
 
 
 def test_plain_server_decrypts_while_the_masters_change_their_sealing(env: Environment, decrypts: Callable[[str], bool], report: Report) -> None:
@@ -106,15 +106,15 @@ def test_plain_server_decrypts_while_the_masters_change_their_sealing(env: Envir
 
 def test_sealed_cache_is_added_once_and_the_pin_file_is_no_longer_needed(env: Environment) -> None:
     env.ssh("m1", "rm /srv/token-pin")
-    assert env.run_playbook("site", *options(env, *WANTED)).changed > 0
-    assert env.run_playbook("site", *options(env, *WANTED)).changed == 0
+    assert env.run_playbook("site", *options(env, *SEALING_VARIABLES)).changed > 0
+    assert env.run_playbook("site", *options(env, *SEALING_VARIABLES)).changed == 0
 
 
-@pytest.mark.parametrize("name", WANTED)
+@pytest.mark.parametrize("name", SEALING_VARIABLES)
 def test_copy_is_sealed_with_the_new_key_and_the_old_key_is_deleted(name: str, env: Environment, decrypts: Callable[[str], bool]) -> None:
     sealing = env.server(name)["sealing"]
     assert (sealing["key"], sealing["sealed_under"], sealing["problem"]) == (NAMES[name], NAMES[name], None)
-    assert env.host(name).check_output(KEYS) == LEFT[name]
+    assert env.host(name).check_output(KEYS) == SEALING_FILES[name]
     assert decrypts(name)
 
 

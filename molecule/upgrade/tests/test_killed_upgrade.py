@@ -64,7 +64,7 @@ def test_every_server_decrypts_after_each_kill_and_a_restart(env: Environment, d
 
 
 def test_status_and_ssoctl_show_the_new_build(env: Environment) -> None:
-    version = releases.this().version
+    version = releases.current().version
     assert running_versions(env) == {version}
     assert {env.ssh(host, "ssoctl --version").strip() for host in env.servers} == {version}
     assert version in env.ssh("s1", "ssoctl status")
@@ -75,14 +75,14 @@ def test_another_run_changes_nothing(env: Environment) -> None:
 
 
 def test_another_build_of_the_same_release_is_installed_beside_this_one(env: Environment, tmp_path_factory: pytest.TempPathFactory) -> None:
-    other = releases.this().rebuilt(tmp_path_factory.mktemp("other"))
+    other = releases.current().another_build(tmp_path_factory.mktemp("other"))
     before = checksums(env, "current")
     env.ssh("s1", "mkdir /opt/ssod/scripts-of-the-operator")
     install(env, other)
-    assert running_versions(env) == {other.version} != {releases.this().version}
+    assert running_versions(env) == {other.version} != {releases.current().version}
     assert checksums(env, "previous") == before
-    kept = {release.directory("3.13") for release in (releases.this(), other)}
-    assert set(env.host("s1").file("/opt/ssod").listdir()) == {*kept, "current", "previous", "scripts-of-the-operator"}
+    expected_directories = {release.directory("3.13") for release in (releases.current(), other)}
+    assert set(env.host("s1").file("/opt/ssod").listdir()) == {*expected_directories, "current", "previous", "scripts-of-the-operator"}
 
 
 def test_previous_release_goes_back_and_keeps_the_new_build(env: Environment, previous: Release, decrypts: Callable[[str], bool]) -> None:

@@ -13,7 +13,7 @@ import sys
 
 import pytest
 
-FIRST = {"ansible.builtin.include_role": {"name": "holdfast.sso.pki", "tasks_from": "control_node"}}
+FIRST_TASK = {"ansible.builtin.include_role": {"name": "holdfast.sso.pki", "tasks_from": "control_node"}}
 
 
 @pytest.mark.slow
@@ -26,7 +26,7 @@ def test_a_later_play_knows_an_address_that_is_made_from_facts(tmp_path: pathlib
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
     content = "{{ sso_address is defined }} {{ ansible_facts.fqdn is defined }}"
     use = {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/known"}}
-    plays = [{"hosts": "all", "gather_facts": False, "tasks": [task]} for task in (FIRST, use)]
+    plays = [{"hosts": "all", "gather_facts": False, "tasks": [task]} for task in (FIRST_TASK, use)]
     (tmp_path / "play.json").write_text(json.dumps(plays))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", f"sso_control_dir={tmp_path}"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)

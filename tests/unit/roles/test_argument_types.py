@@ -42,12 +42,12 @@ WRITERS = {"to_json", "to_nice_json", "to_yaml", "to_nice_yaml", "holdfast.sso.t
 
 def options() -> dict[str, str]:
     """The declared type of each variable. It is the same in every role that has the variable."""
-    found: dict[str, str] = {}
+    types: dict[str, str] = {}
     for path in sorted(ROOT.glob("roles/*/meta/argument_specs.yml")):
         for entry in yaml.safe_load(path.read_text(encoding="utf-8"))["argument_specs"].values():
             for name, option in (entry.get("options") or {}).items():
-                assert found.setdefault(name, option["type"]) == option["type"], f"{name} has two types"
-    return found
+                assert types.setdefault(name, option["type"]) == option["type"], f"{name} has two types"
+    return types
 
 
 OPTIONS = options()
@@ -85,10 +85,10 @@ def templates(path: pathlib.Path) -> t.Iterator[tuple[Expression, nodes.Template
         yield Expression(text), jinja2.Environment(**marks).parse(text)
 
 
-def walk(node: nodes.Node, above: tuple[nodes.Node, ...] = ()) -> t.Iterator[tuple[nodes.Node, tuple[nodes.Node, ...]]]:
-    yield node, above
+def walk(node: nodes.Node, ancestors: tuple[nodes.Node, ...] = ()) -> t.Iterator[tuple[nodes.Node, tuple[nodes.Node, ...]]]:
+    yield node, ancestors
     for child in node.iter_child_nodes():
-        yield from walk(child, (node, *above))
+        yield from walk(child, (node, *ancestors))
 
 
 def option_of(node: nodes.Node) -> str | None:
@@ -102,9 +102,9 @@ def option_of(node: nodes.Node) -> str | None:
     return name if name in OPTIONS else None
 
 
-def is_taken_as(kind: str, node: nodes.Node, above: tuple[nodes.Node, ...]) -> bool:  # noqa: PLR0911  one return for each kind of node
+def is_converted_to(kind: str, node: nodes.Node, ancestors: tuple[nodes.Node, ...]) -> bool:  # noqa: PLR0911  one return for each kind of node
     """Whether the result depends only on the declared type, and not on the way the value was written."""
-    for parent in above:
+    for parent in ancestors:
         if isinstance(parent, nodes.Test) and parent.name in ("defined", "undefined", "none"):
             return True
         if isinstance(parent, nodes.Filter):
@@ -126,17 +126,17 @@ def is_taken_as(kind: str, node: nodes.Node, above: tuple[nodes.Node, ...]) -> b
     return kind not in CONVERTERS
 
 
-def misread(path: pathlib.Path) -> t.Iterator[str]:
+def unconverted_uses(path: pathlib.Path) -> t.Iterator[str]:
     """Yield each place that uses a variable without converting it to its declared type. There, "false" and false give different results."""
     for expression, tree in templates(path):
-        for node, above in walk(tree):
+        for node, ancestors in walk(tree):
             name = option_of(node)
             if name is None or (expression.converts and expression.text.strip("{} ") == name):
                 continue
-            if not is_taken_as(OPTIONS[name], node, above):
+            if not is_converted_to(OPTIONS[name], node, ancestors):
                 yield f"{name} is {OPTIONS[name]}: {expression.text.splitlines()[node.lineno - 1].strip()}"
 
 
 @pytest.mark.parametrize("path", SOURCES, ids=lambda path: str(path.relative_to(ROOT)))
 def test_variables_are_converted_to_their_declared_type(path: pathlib.Path) -> None:
-    assert list(misread(path)) == [], "say its type where it is used: bool, int, string, holdfast.sso.as_list, holdfast.sso.as_dict"
+    assert list(unconverted_uses(path)) == [], "say its type where it is used: bool, int, string, holdfast.sso.as_list, holdfast.sso.as_dict"

@@ -12,9 +12,9 @@ import re
 import pytest
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
-IN_A_FILE = re.compile(r"/[\w-]*\{\{ sso_environment \}\}")
+NAME_IN_FILE_NAME = re.compile(r"/[\w-]*\{\{ sso_environment \}\}")
 
 
 @pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/*.yml"), *ROLES.glob("*/vars/*.yml")]), ids=lambda path: f"{path.parts[-3]}/{path.stem}")
 def test_no_file_is_named_after_an_environment_with_a_slash(path: pathlib.Path) -> None:
-    assert IN_A_FILE.findall(path.read_text(encoding="utf-8")) == []
+    assert NAME_IN_FILE_NAME.findall(path.read_text(encoding="utf-8")) == []

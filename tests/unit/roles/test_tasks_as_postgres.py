@@ -19,7 +19,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
-NEEDED = {"ansible_become_user": "postgres", "ansible_python_interpreter": "/usr/bin/python3"}
+REQUIRED_VARIABLES = {"ansible_become_user": "postgres", "ansible_python_interpreter": "/usr/bin/python3"}
 
 
 def tasks_as_postgres(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.Any]]:
@@ -37,7 +37,7 @@ def tasks_as_postgres(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.A
 @pytest.mark.parametrize("path", sorted([*ROLES.glob("*/tasks/*.yml"), *ROLES.glob("*/handlers/*.yml")]), ids=lambda path: "/".join(path.parts[-3:]))
 def test_a_task_as_postgres_ignores_the_variables_of_the_host(path: pathlib.Path) -> None:
     tasks = tasks_as_postgres(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
-    assert [task["name"] for task in tasks if not NEEDED.items() <= task.get("vars", {}).items()] == []
+    assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []
 
 
 def test_a_host_without_sudo_gets_it_with_postgresql() -> None:

@@ -17,7 +17,7 @@ import pytest
 import yaml
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
-NEEDED = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
+REQUIRED_VARIABLES = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}", "ansible_become": False}
 
 
 def tasks_on_localhost(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.Any]]:
@@ -31,7 +31,7 @@ def tasks_on_localhost(tasks: list[dict[str, t.Any]]) -> t.Iterator[dict[str, t.
 @pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/*.yml")), ids=lambda path: f"{path.parts[-3]}/{path.stem}")
 def test_a_task_on_the_control_node_ignores_the_variables_of_the_hosts(path: pathlib.Path) -> None:
     tasks = tasks_on_localhost(yaml.safe_load(path.read_text(encoding="utf-8")) or [])
-    assert [task["name"] for task in tasks if not NEEDED.items() <= task.get("vars", {}).items()] == []
+    assert [task["name"] for task in tasks if not REQUIRED_VARIABLES.items() <= task.get("vars", {}).items()] == []
 
 
 @pytest.mark.parametrize("path", sorted(ROLES.glob("*/tasks/*.yml")), ids=lambda path: f"{path.parts[-3]}/{path.stem}")

@@ -22,7 +22,7 @@ CANARY = "canary-31fe"
 WARNING = f"2026-01-02 03:04:05,678 WARNING: Parse error: Ignoring unknown option 'pasword={CANARY}'\n\n"
 
 
-def told(template: str, code: int) -> list[str]:
+def render_lines(template: str, code: int) -> list[str]:
     """The lines of a template, after c1 has asked the fence device of c2."""
     environment = jinja2.Environment(trim_blocks=True)
     environment.filters.update(FilterModule().filters() | {"holdfast.sso.as_dict": as_dict})
@@ -41,11 +41,11 @@ def told(template: str, code: int) -> list[str]:
 
 def test_a_misspelt_fence_parameter_is_named() -> None:
     """The agent ignores it, and may answer without it."""
-    assert told("fence_ignored.j2", 0) == ["fence_redfish ignores pasword in sso_fence_parameters of c2: correct its name, or remove it"]
+    assert render_lines("fence_ignored.j2", 0) == ["fence_redfish ignores pasword in sso_fence_parameters of c2: correct its name, or remove it"]
 
 
 @pytest.mark.parametrize("template", ["fence_ignored.j2", "fence_faults.j2"])
 def test_the_value_of_a_misspelt_fence_parameter_is_not_shown(template: str) -> None:
-    (line,) = told(template, 1)
+    (line,) = render_lines(template, 1)
     assert "pasword" in line
     assert CANARY not in line

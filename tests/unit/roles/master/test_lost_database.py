@@ -19,13 +19,13 @@ ROLE = pathlib.Path(__file__).resolve().parents[4] / "roles/master"
 
 @pytest.mark.slow
 def test_a_lost_database_is_named_before_the_master_is_looked_for(tmp_path: pathlib.Path) -> None:
-    look = {"server": {"name": "m1"}, "environment": None, "database": {"reachable": False, "detail": "connection refused"}}
+    server_info = {"server": {"name": "m1"}, "environment": None, "database": {"reachable": False, "detail": "connection refused"}}
     tasks = yaml.safe_load((ROLE / "tasks/activate.yml").read_text(encoding="utf-8"))
     files = [str(ROLE / path) for path in ("defaults/main.yml", "vars/main.yml")]
     # The first task has read this from the server.
     play = {"hosts": "all", "gather_facts": False, "vars_files": files, "tasks": tasks[1:]}
     (tmp_path / "play.json").write_text(json.dumps([play]))
-    (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": {"__sso_look": look, "__sso_environment": look}}}}))
+    (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": {"__sso_look": server_info, "__sso_environment": server_info}}}}))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert "m1 cannot reach the SSO database, which names the master (connection refused)" in " ".join(done.stdout.split()), done.stdout

@@ -23,7 +23,7 @@ LOST = "m1 cannot reach the SSO database, which decides whether a backup fits (c
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("host", "look", "reason"),
+    ("host", "server_info", "reason"),
     [
         ("m1", NO_DATABASE, LOST),
         ("m1", NO_BACKUP, "there is no backup of k1 in"),
@@ -32,10 +32,10 @@ LOST = "m1 cannot reach the SSO database, which decides whether a backup fits (c
         (None, NO_BACKUP, "sso_restore_host is not set: name a server"),
     ],
 )
-def test_the_reason_against_a_restore_is_named(tmp_path: pathlib.Path, host: str | None, look: dict[str, t.Any], reason: str) -> None:
+def test_the_reason_against_a_restore_is_named(tmp_path: pathlib.Path, host: str | None, server_info: dict[str, t.Any], reason: str) -> None:
     tasks = yaml.safe_load((ROLE / "tasks/restore.yml").read_text(encoding="utf-8"))
     (tmp_path / "passphrase").touch()
-    variables = {"__sso_look": look, "sso_control_dir": str(tmp_path), "sso_backup_dir": str(tmp_path), "_sso_restore_file": ""}
+    variables = {"__sso_look": server_info, "sso_control_dir": str(tmp_path), "sso_backup_dir": str(tmp_path), "_sso_restore_file": ""}
     variables |= {"_sso_restore_protection": "passphrase"} | ({"sso_restore_host": host} if host else {})
     files = [str(ROLE / path) for path in ("defaults/main.yml", "vars/main.yml")]
     refuse = next(task for task in tasks if task["name"].startswith("Refuse a restore"))

@@ -55,10 +55,10 @@ SERIES = {
 
 PROJECT = Path(__file__).parents[4]
 TEMPLATE = PROJECT / "roles/monitoring/templates/rules.yml.j2"
-STORY = PROJECT / "tests/monitoring/rules_test.yml"
+RULE_TESTS = PROJECT / "tests/monitoring/rules_test.yml"
 
 
-def rendered(**variables: int) -> str:
+def render_rules(**variables: int) -> str:
     """The rules as the role writes them with its defaults, except for these variables."""
     defaults = yaml.safe_load((PROJECT / "roles/monitoring/defaults/main.yml").read_text())
     environment = jinja2.Environment(variable_start_string="[[", variable_end_string="]]", undefined=jinja2.StrictUndefined)
@@ -74,29 +74,29 @@ def promtool(*arguments: str | Path) -> str:
 
 @pytest.mark.slow
 def test_every_alert_fires_after_its_delay(tmp_path: Path) -> None:
-    (tmp_path / "rules.yml").write_text(rendered())
-    shutil.copy(STORY, tmp_path)
+    (tmp_path / "rules.yml").write_text(render_rules())
+    shutil.copy(RULE_TESTS, tmp_path)
     promtool("check", "rules", tmp_path / "rules.yml")
-    promtool("test", "rules", tmp_path / STORY.name)
+    promtool("test", "rules", tmp_path / RULE_TESTS.name)
 
 
 def test_every_alert_has_a_test_and_a_runbook() -> None:
-    rules = yaml.safe_load(rendered())["groups"][0]["rules"]
+    rules = yaml.safe_load(render_rules())["groups"][0]["rules"]
     alerts = {rule["alert"] for rule in rules}
-    assert alerts == set(re.findall(r"\bSso[A-Za-z]+\b", STORY.read_text())), "no alert without a test, and no test of none"
+    assert alerts == set(re.findall(r"\bSso[A-Za-z]+\b", RULE_TESTS.read_text())), "no alert without a test, and no test of none"
     pages = {rule["annotations"]["runbook_url"].rpartition("/")[2] for rule in rules}
     missing = {page for page in pages if not (PROJECT / "docs/runbooks" / page).is_file()}
     assert missing == set()
 
 
-def seen(scrape: int, shape: str, expected: set[str]) -> dict[str, object]:
+def promtool_case(scrape: int, shape: str, expected: set[str]) -> dict[str, object]:
     """A test for promtool: the alerts that fired at any time. In `shape`, "+" is a scrape of a healthy system, and "-" one of a failing
     system.
     """
     series = [
-        {"series": name % alert, "values": " ".join(well if each == "+" else unwell for each in shape)}
-        for alert, its in SERIES.items()
-        for name, (well, unwell) in its.items()
+        {"series": name % alert, "values": " ".join(healthy if each == "+" else failing for each in shape)}
+        for alert, alert_series in SERIES.items()
+        for name, (healthy, failing) in alert_series.items()
     ]
     tests = []
     for alert in SERIES:
@@ -110,14 +110,14 @@ def seen(scrape: int, shape: str, expected: set[str]) -> dict[str, object]:
 @pytest.mark.parametrize(("told", "scrape"), [(3, 3), (15, 15), (60, 60), (3, 15), (3, 60)])
 def test_one_failed_scrape_causes_no_alert(tmp_path: Path, told: int, scrape: int) -> None:
     """A lasting failure always causes an alert. Both are true even if Prometheus scrapes less often than the role assumes."""
-    (tmp_path / "rules.yml").write_text(rendered(sso_monitoring_scrape_seconds=told))
+    (tmp_path / "rules.yml").write_text(render_rules(sso_monitoring_scrape_seconds=told))
     blip, lasting = "+" * 5 + "-" + "+" * 10, "+" * 5 + "-" * min(250, 4000 // scrape)
     slow = {alert for alert, held in (("SsoSecretOld", 3600), ("SsoTakeoversPaused", 900)) if scrape * len(lasting) < held}
-    tests = [seen(scrape, blip, set()), seen(scrape, lasting, set(SERIES) - slow)]
+    tests = [promtool_case(scrape, blip, set()), promtool_case(scrape, lasting, set(SERIES) - slow)]
     document = {"rule_files": ["rules.yml"], "evaluation_interval": f"{scrape}s", "tests": tests}
     (tmp_path / "test.yml").write_text(yaml.safe_dump(document))
     promtool("test", "rules", tmp_path / "test.yml")
 
 
 def test_scrape_interval_tests_cover_every_alert() -> None:
-    assert set(SERIES) == {rule["alert"] for rule in yaml.safe_load(rendered())["groups"][0]["rules"]}
+    assert set(SERIES) == {rule["alert"] for rule in yaml.safe_load(render_rules())["groups"][0]["rules"]}

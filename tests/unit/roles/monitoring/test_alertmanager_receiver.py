@@ -40,7 +40,7 @@ def test_a_mistake_in_the_receiver_is_named(tmp_path: pathlib.Path, receiver: di
     variables = {"sso_monitoring_directory": str(tmp_path), "sso_alertmanager_receiver": receiver, "ansible_python_interpreter": sys.executable}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "mon1,", "-c", "local", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    said = " ".join(done.stdout.split())
-    assert done.returncode == (2 if fault else 0), said
-    assert (f"does not accept sso_alertmanager_receiver: yaml: unmarshal errors: line 9: {fault}" in said) == bool(fault), said
+    output = " ".join(done.stdout.split())
+    assert done.returncode == (2 if fault else 0), output
+    assert (f"does not accept sso_alertmanager_receiver: yaml: unmarshal errors: line 9: {fault}" in output) == bool(fault), output
     assert "canary" not in done.stdout + done.stderr

@@ -20,22 +20,22 @@ PANELS = [panel for panel in DASHBOARD["panels"] if panel["type"] != "row"]
 TARGETS = [(panel["title"], target) for panel in PANELS for target in panel["targets"]]
 # The values that Grafana would insert.
 VARIABLES = {"$environment": "default", "$__rate_interval": "1m", "$__range": "1h"}
-PROMETHEUS_OWN = {"up", "ALERTS"}
+BUILTIN_METRICS = {"up", "ALERTS"}
 
 
-def documented() -> set[str]:
+def documented_metrics() -> set[str]:
     """The documented metrics. daemon/tests/processes/test_metrics.py compares them with those of a real ssod."""
     table = (PROJECT / "docs/operations/monitoring.md").read_text().partition("## The metrics")[2]
     cells = "".join(row.split("|")[1] for row in table.splitlines() if row.startswith("| `"))
     return set(re.findall(r"`(ssod_[a-z_]+)", cells))
 
 
-def missing(ours: Any, known: Any, at: str = "") -> list[str]:
+def differences(ours: Any, known: Any, at: str = "") -> list[str]:
     """The parts of our dashboard that are missing or different after Grafana's types have read and written it."""
     if isinstance(ours, dict) and isinstance(known, dict):
-        return [path for key in ours for path in (missing(ours[key], known[key], f"{at}.{key}") if key in known else [f"{at}.{key}"])]
+        return [path for key in ours for path in (differences(ours[key], known[key], f"{at}.{key}") if key in known else [f"{at}.{key}"])]
     if isinstance(ours, list) and isinstance(known, list) and len(ours) == len(known):
-        return [path for number, pair in enumerate(zip(ours, known, strict=True)) for path in missing(*pair, f"{at}[{number}]")]
+        return [path for number, pair in enumerate(zip(ours, known, strict=True)) for path in differences(*pair, f"{at}[{number}]")]
     return [] if ours == known else [at]
 
 
@@ -43,7 +43,7 @@ def test_grafana_knows_every_field_of_the_dashboard() -> None:
     """A field that is missing in Grafana's types is lost when they read and write the dashboard."""
     register_default_plugins()
     again = json.loads(JSONEncoder(sort_keys=True).encode(Dashboard.from_json(DASHBOARD)))
-    assert missing(DASHBOARD, again) == []
+    assert differences(DASHBOARD, again) == []
 
 
 def test_prometheus_parses_every_expression(tmp_path: Path) -> None:
@@ -61,7 +61,7 @@ def test_prometheus_parses_every_expression(tmp_path: Path) -> None:
 
 def test_dashboard_uses_only_documented_metrics() -> None:
     """Each expression must also select the chosen environment. Another test checks that the servers provide all documented metrics."""
-    known = documented() | PROMETHEUS_OWN
+    known = documented_metrics() | BUILTIN_METRICS
     for title, target in TARGETS:
         selectors = re.findall(r"([A-Za-z_:][\w:]*)\{([^}]*)\}", target["expr"])
         bare = set(re.findall(r"\bssod_\w+", target["expr"])) - {name for name, _labels in selectors}

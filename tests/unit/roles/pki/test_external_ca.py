@@ -23,11 +23,11 @@ NAME = "Refuse the next step of the CA"
 def test_the_ca_of_others_is_not_rotated(tmp_path: pathlib.Path, variables: dict[str, object]) -> None:
     task = next(each for each in yaml.safe_load((ROLES / "server/tasks/ca_step.yml").read_text(encoding="utf-8")) if each["name"] == NAME)
     certificate = {"authorities": ["aa"], "issuer": "aa"}
-    look = {"server": {"name": "m1", "certificate": certificate}, "environment": {"master": "m1"}, "servers": [{"name": "m1"}]}
+    server_info = {"server": {"name": "m1", "certificate": certificate}, "environment": {"master": "m1"}, "servers": [{"name": "m1"}]}
     play = {
         "hosts": "all",
         "gather_facts": False,
-        "vars": {"__sso_look": look, "sso_certificate_source": "files", "sso_pki_dir": str(tmp_path), "sso_control_dir": str(tmp_path), **variables},
+        "vars": {"__sso_look": server_info, "sso_certificate_source": "files", "sso_pki_dir": str(tmp_path), "sso_control_dir": str(tmp_path), **variables},
         "vars_files": [str(ROLES / path) for path in ("server/defaults/main.yml", "server/vars/main.yml", "pki/vars/main.yml")],
         "tasks": [task],
     }

@@ -96,8 +96,8 @@ def recover(directory: pathlib.Path, dump: bytes, clusters: str, candidate: str)
 )
 def test_a_recovery_to_an_older_postgresql_is_refused(tmp_path: pathlib.Path, clusters: str, candidate: str, is_refused: bool) -> None:
     """The installed PostgreSQL counts. If there is none, the version that would be installed counts."""
-    said = recover(tmp_path, FROM_17, clusters, candidate)
-    assert ("the dump is from PostgreSQL 17, and db1 has or would get PostgreSQL 15" in " ".join(said.split())) == is_refused, said
+    output = recover(tmp_path, FROM_17, clusters, candidate)
+    assert ("the dump is from PostgreSQL 17, and db1 has or would get PostgreSQL 15" in " ".join(output.split())) == is_refused, output
 
 
 @pytest.mark.needs("postgres")

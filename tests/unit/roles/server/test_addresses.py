@@ -19,7 +19,7 @@ GROUPS = {"sso_master": ["m1"], "sso_standbys": ["m2"], "sso_database": ["db1"],
 ALONE = {"sso_master": ["m1"], "sso_database": ["m1"], "sso_servers": ["m1"]}
 
 
-def refusal(directory: pathlib.Path, groups: dict[str, list[str]], **variables: t.Any) -> str:
+def preflight_output(directory: pathlib.Path, groups: dict[str, list[str]], **variables: t.Any) -> str:
     """What the first task of site.yml about the inventory says of these hosts, in check mode."""
     hosts = {name: LOCAL for names in groups.values() for name in names}
     inventory = {"all": {"hosts": hosts, "vars": variables}, **{group: {"hosts": {name: {} for name in names}} for group, names in groups.items()}}
@@ -37,8 +37,8 @@ def refusal(directory: pathlib.Path, groups: dict[str, list[str]], **variables: 
 @pytest.mark.slow
 def test_hosts_behind_forwarded_ports_are_refused(tmp_path: pathlib.Path) -> None:
     """Vagrant writes such an inventory. Each server would look for the others, and for the database, on itself."""
-    said = refusal(tmp_path, GROUPS, ansible_host="127.0.0.1")
-    assert "sso_address 127.0.0.1:7443 and sso_database_host 127.0.0.1 for m1 is an address" in said
+    output = preflight_output(tmp_path, GROUPS, ansible_host="127.0.0.1")
+    assert "sso_address 127.0.0.1:7443 and sso_database_host 127.0.0.1 for m1 is an address" in output
 
 
 @pytest.mark.slow
@@ -52,4 +52,4 @@ def test_hosts_behind_forwarded_ports_are_refused(tmp_path: pathlib.Path) -> Non
     ],
 )
 def test_hosts_that_reach_what_they_need_are_accepted(tmp_path: pathlib.Path, groups: dict[str, list[str]], variables: dict[str, t.Any]) -> None:
-    assert refusal(tmp_path, groups, **variables) == ""
+    assert preflight_output(tmp_path, groups, **variables) == ""

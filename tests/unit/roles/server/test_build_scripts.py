@@ -18,7 +18,7 @@ TEMPLATES = pathlib.Path(__file__).parents[4] / "roles/server/templates"
 OLDER, NEWER = "0.2.0+ffffffffffff-py3.13", "0.2.0+000000000000-py3.13"
 
 
-def program(path: pathlib.Path, text: str) -> None:
+def write_program(path: pathlib.Path, text: str) -> None:
     path.parent.mkdir(parents=True)
     path.write_text(f"#!/bin/sh\n{text}\n")
     path.chmod(0o755)
@@ -32,9 +32,9 @@ def run(template: str, root: pathlib.Path, **variables: object) -> None:
 @pytest.mark.parametrize(("before", "after"), [(OLDER, NEWER), (NEWER, OLDER)], ids=["upgrade", "going back"])
 def test_current_build_can_read_the_configuration_after_each_step_of_a_switch(tmp_path: pathlib.Path, before: str, after: str) -> None:
     config = tmp_path / "ssod.toml"
-    program(tmp_path / OLDER / "bin/ssoctl", f'grep -qF {OLDER} "$2"')
-    program(tmp_path / NEWER / "bin/ssoctl", "true")
-    program(tmp_path / "tools/mv", f'{shutil.which("mv")} "$@" && {tmp_path}/current/bin/ssoctl check {config}')
+    write_program(tmp_path / OLDER / "bin/ssoctl", f'grep -qF {OLDER} "$2"')
+    write_program(tmp_path / NEWER / "bin/ssoctl", "true")
+    write_program(tmp_path / "tools/mv", f'{shutil.which("mv")} "$@" && {tmp_path}/current/bin/ssoctl check {config}')
     (tmp_path / "current").symlink_to(tmp_path / before)
     config.write_text(before)
     config.with_name("ssod.toml.next").write_text(after)

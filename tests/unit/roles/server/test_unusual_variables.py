@@ -19,7 +19,7 @@ FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "syste
 
 
 @pytest.fixture(scope="module")
-def written(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """A directory with a file for each server: its faults, and its ssod.toml."""
     tmp_path = tmp_path_factory.mktemp("written")
     empty = dict.fromkeys(declared().keys() - with_default())
@@ -48,15 +48,15 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 
 @pytest.mark.slow
-def test_an_empty_variable_of_a_server_is_not_set(written: pathlib.Path) -> None:
+def test_an_empty_variable_of_a_server_is_not_set(output_dir: pathlib.Path) -> None:
     """In YAML, `sso_event_webhook:` without a value is null. For a variable without a default, that means the same as no variable."""
-    expected = (written / "unset").read_text()
+    expected = (output_dir / "unset").read_text()
     assert "ssod@db1:5432" in expected
-    assert (written / "empty").read_text() == expected.replace("unset", "empty")
+    assert (output_dir / "empty").read_text() == expected.replace("unset", "empty")
 
 
 @pytest.mark.slow
-def test_a_password_in_the_query_of_the_databases_url_is_accepted(written: pathlib.Path) -> None:
+def test_a_password_in_the_query_of_the_databases_url_is_accepted(output_dir: pathlib.Path) -> None:
     """An earlier version accepted such a URL, so `ssoctl check` and ssod only warn about it."""
-    assert "sso_database_url holds a password" not in (written / "password").read_text()
-    assert "password=pw" in (written / "password").read_text()
+    assert "sso_database_url holds a password" not in (output_dir / "password").read_text()
+    assert "password=pw" in (output_dir / "password").read_text()
