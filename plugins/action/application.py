@@ -8,19 +8,19 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import TextAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import YamlCheckingAction
 
 
-class ActionModule(TextAction):
-    """Lists the options in which people type text, so that TextAction checks them."""
+class ActionModule(YamlCheckingAction):
+    """Lists the options in which people type text, so that YamlCheckingAction checks them."""
 
-    NAMES = ("name", "description", "contact")
+    NAME_OPTIONS = ("name", "description", "contact")
 
-    def names(self) -> dict[str, t.Any]:
+    def name_values(self) -> dict[str, t.Any]:
         """Also return the names and labels of the application's fields."""
         fields = self._task.args.get("fields")
-        found = super().names()
+        values = super().name_values()
         for number, field in enumerate(fields if isinstance(fields, list) else ()):
             if isinstance(field, dict):
-                found.update({f"fields[{number}].{name}": field.get(name) for name in ("name", "label")})
-        return found
+                values.update({f"fields[{number}].{name}": field.get(name) for name in ("name", "label")})
+        return values

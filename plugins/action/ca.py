@@ -12,7 +12,7 @@ import datetime
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
@@ -24,7 +24,7 @@ def _now() -> datetime.datetime:
 
 
 class ActionModule(LocalAction):
-    PATHS = ("pki_dir",)
+    PATH_OPTIONS = ("pki_dir",)
     SPEC = {
         "act": {"type": "str", "choices": ["make", "issue", "revoke"], "required": True},
         "pki_dir": {"type": "path", "required": True},
@@ -41,7 +41,7 @@ class ActionModule(LocalAction):
         "trusted": {"type": "str"},
         "revoked": {"type": "list", "elements": "dict"},
     }
-    RULES = {
+    SPEC_RULES = {
         "required_if": [
             ("act", "make", ("environment", "days")),
             ("act", "issue", ("host", "names", "days", "renew_days", "found_in", "trusted")),
@@ -49,11 +49,11 @@ class ActionModule(LocalAction):
         ]
     }
 
-    def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         stem = f"{options['pki_dir']}/{options['name']}"
         try:
             return getattr(self, f"_{options['act']}")(options, files, stem)
-        except ca.AuthorityError as error:
+        except ca.CaError as error:
             raise ControlFileError(f"{stem}: {error}") from None
 
     def _make(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
@@ -67,47 +67,47 @@ class ActionModule(LocalAction):
             files.check_secret(key, like)  # before the old certificate is moved away
         if not self._task.check_mode:
             if is_replaced:
-                _retire(files, certificate, f"{options['pki_dir']}/former.pem")
+                _archive_certificate(files, certificate, f"{options['pki_dir']}/former.pem")
             if needs_key:
-                files.write_secret(key, ca.new_key(), like)
-            made = ca.new_certificate(files.read(key), options["environment"], options["days"], _now())
+                files.write_secret(key, ca.generate_key(), like)
+            new_certificate = ca.create_ca_certificate(files.read(key), options["environment"], options["days"], _now())
             if os.path.exists(crl):  # if PostgreSQL has a list for one CA, it needs a list for every CA
-                files.write_public(crl, ca.revocation_list(ca.load(made, files.read(key)), None, [], _now()) or b"")
-            files.write_public(certificate, made)
+                files.write_public(crl, ca.update_crl(ca.load(new_certificate, files.read(key)), None, [], _now()) or b"")
+            files.write_public(certificate, new_certificate)
         return {"changed": True, "certificate": certificate, "key": key}
 
     def _issue(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
         """Return the files that the host needs. Empty if it has them already. While the CA's key is lost, the host keeps its
         certificate.
 
-        Without a signing request, issue nothing, and only check whether the host has all files. The host's public key in `found` is
+        Without a signing request, issue nothing, and only check whether the host has all files. The host's public key in `host_files` is
         enough for that.
         """
         now, request, directory = _now(), (options["request"] or "").encode(), options["found_in"]
-        authority = certificates_in(files.read(f"{stem}.pem"))[0]
-        wanted = ca.Wanted(options["host"], ca.alternative_names(options["names"]), options["days"])
-        found = ownership.files_in(options["found"])
-        before = {name: found.get(f"{directory}/{name}", ownership.FoundFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
+        authority = load_certificates(files.read(f"{stem}.pem"))[0]
+        spec = ca.CertificateSpec(options["host"], ca.alternative_names(options["names"]), options["days"])
+        host_files = ownership.parse_host_files(options["found"])
+        before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
         if not request and not ca.is_host_key(before["server.key"].content):
             return {"complete": False}
-        current = next(iter(certificates_in(before["server.pem"].content)), None)
-        is_due = ca.is_due(current, authority, request or before["server.key"].content, wanted, options["renew_days"], now)
-        stays = is_due and current is not None and not os.path.exists(f"{stem}.key")
-        is_due = is_due and not stays
+        current = next(iter(load_certificates(before["server.pem"].content)), None)
+        is_due = ca.needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
+        keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
+        is_due = is_due and not keeps_certificate
         if is_due and not request:
             return {"complete": False}
         if is_due and not self._task.check_mode:
-            current = ca.issue(ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, wanted, now)
-        certificate = ca.pem(current) if current else ""
-        contents = {"server.pem": "" if stays else certificate, "ca.pem": options["trusted"]}
+            current = ca.issue(ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
+        certificate = ca.to_pem(current) if current else ""
+        contents = {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]}
         install = [
             {"name": name, "content": content}
             for name, content in contents.items()
-            if content and (before[name].access != "644 root root" or before[name].content != content.strip().encode())
+            if content and (before[name].permissions != "644 root root" or before[name].content != content.strip().encode())
         ]
         if install and not request:
             return {"complete": False}
-        warning = ca.warning_of(authority, options["days"], now)
+        warning = ca.expiry_warning(authority, options["days"], now)
         return {
             "changed": is_due,
             "complete": not is_due and not install,
@@ -119,22 +119,22 @@ class ActionModule(LocalAction):
     def _revoke(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
         """Add certificates to the list of revoked ones."""
         path = f"{stem}.crl"
-        revoked = [ca.Revoked(int(each["serial"], 16), _moment(each["revoked_at"])) for each in options["revoked"]]
+        revoked = [ca.Revocation(int(each["serial"], 16), _parse_time(each["revoked_at"])) for each in options["revoked"]]
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
         authority = ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        made = ca.revocation_list(authority, files.read(path) if os.path.exists(path) else None, revoked, _now())
-        if made is not None and not self._task.check_mode:
-            files.write_public(path, made)
-        return {"changed": made is not None}
+        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, revoked, _now())
+        if crl is not None and not self._task.check_mode:
+            files.write_public(path, crl)
+        return {"changed": crl is not None}
 
 
-def _retire(files: ControlFiles, certificate: str, former: str) -> None:
+def _archive_certificate(files: ControlFiles, certificate: str, former: str) -> None:
     """Move the certificate of a CA to the file of former CAs, which is used to recognize hosts."""
     files.write_public(former, (files.read(former) if os.path.exists(former) else b"") + files.read(certificate))
     os.unlink(certificate)
 
 
-def _moment(written: str) -> datetime.datetime:
+def _parse_time(text: str) -> datetime.datetime:
     """Parse a time that ssod has written, and convert it to UTC."""
-    return datetime.datetime.fromisoformat(written.replace("Z", "+00:00")).astimezone(datetime.timezone.utc)
+    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).astimezone(datetime.timezone.utc)

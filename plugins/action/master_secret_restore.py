@@ -6,10 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import TextAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import YamlCheckingAction
 
 
-class ActionModule(TextAction):
-    """Lists the options in which people type text, so that TextAction checks them."""
+class ActionModule(YamlCheckingAction):
+    """Lists the options in which people type text, so that YamlCheckingAction checks them."""
 
-    TEXTS = ("passphrase",)
+    TEXT_OPTIONS = ("passphrase",)

@@ -20,10 +20,10 @@ LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bi
 
 
 class ActionModule(LocalAction):
-    PATHS = ("path", "encrypted_like")
+    PATH_OPTIONS = ("path", "encrypted_like")
     SPEC = {"path": {"type": "path", "required": True}, "encrypted_like": {"type": "path", "required": True}}
 
-    def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         if os.path.exists(options["path"]):
             return {"encrypted": files.is_encrypted(options["path"])}
         if self._task.check_mode:

@@ -13,15 +13,15 @@ import re
 import typing as t
 
 from ansible.errors import AnsibleError
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in, ends_at
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates, not_after
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 # The names that ssod accepts when it revokes a certificate (NAME in its service/authority.py).
-NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
+PROGRAM_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
 # Matches the host variables whose names and addresses may be in the host's certificate.
-VARIABLES = re.compile(r"ansible_host|sso_(.*_)?(address|host|names)")
+ADDRESS_VARIABLES = re.compile(r"ansible_host|sso_(.*_)?(address|host|names)")
 
 
 class ActionModule(LocalAction):
@@ -37,9 +37,9 @@ class ActionModule(LocalAction):
         "renew_days": {"type": "int", "required": True},
     }
 
-    def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         name, stem = options["program"].lower(), f"{options['pki_dir']}/{options['issuer']}"
-        if not NAME.fullmatch(name):
+        if not PROGRAM_NAME.fullmatch(name):
             raise ControlFileError(f"{name!r} cannot be the name of a program: use a DNS name of 1 to 128 letters, digits, and . _ - inside")
         for server in options["servers"]:
             if name == server.lower() or _is_mentioned(name, self._task_vars["hostvars"][server]):
@@ -54,7 +54,7 @@ class ActionModule(LocalAction):
             )
         try:
             return self._issue(name, stem, options, files)
-        except ca.AuthorityError as error:
+        except ca.CaError as error:
             raise ControlFileError(f"{name}: {error}") from None
 
     def _issue(self, name: str, stem: str, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
@@ -66,14 +66,14 @@ class ActionModule(LocalAction):
         if options["request"]:
             request = files.read(options["request"])
         else:
-            new_key = None if os.path.exists(key_file) else ca.new_key()
-            request = ca.new_request(new_key or files.read(key_file))
-        wanted = ca.Wanted(name, ca.alternative_names([f"DNS:{name}"]), options["days"], ca.client_usages())
-        current = _certificate(certificate_file, files)
-        if current is None or ca.is_due(current, authority.certificate, request, wanted, options["renew_days"], now):
-            current = ca.issue(authority, request, wanted, now)
+            new_key = None if os.path.exists(key_file) else ca.generate_key()
+            request = ca.create_csr(new_key or files.read(key_file))
+        spec = ca.CertificateSpec(name, ca.alternative_names([f"DNS:{name}"]), options["days"], ca.client_usages())
+        current = _read_certificate(certificate_file, files)
+        if current is None or ca.needs_renewal(current, authority.certificate, request, spec, options["renew_days"], now):
+            current = ca.issue(authority, request, spec, now)
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
-        contents = {certificate_file: ca.pem(current).encode(), ca_file: trusted}
+        contents = {certificate_file: ca.to_pem(current).encode(), ca_file: trusted}
         changed = {path: content for path, content in contents.items() if not os.path.exists(path) or files.read(path) != content}
         if not self._task.check_mode:
             if new_key:
@@ -82,29 +82,29 @@ class ActionModule(LocalAction):
                 files.write_public(path, content)
         elif new_key:
             files.check_secret(key_file, like=f"{stem}.key")
-        warning = ca.warning_of(authority.certificate, options["days"], now)
+        warning = ca.expiry_warning(authority.certificate, options["days"], now)
         return {
             "changed": bool(new_key or changed),
             "files": [*([] if options["request"] else [key_file]), *contents],
             "principal": f"certificate:{name}",
-            "expires_on": f"{ends_at(current):%Y-%m-%d}",
+            "expires_on": f"{not_after(current):%Y-%m-%d}",
             "encrypted": not options["request"] and (files.has_password if new_key else files.is_encrypted(key_file)),
             **({"warnings": [warning]} if warning else {}),
         }
 
 
 def _is_mentioned(name: str, variables: t.Mapping[str, t.Any]) -> bool:
-    """Whether one of the host's `VARIABLES` contains the name. The names in the host's certificate come from these variables."""
-    whole = re.compile(rf"(?<![\w.-]){re.escape(name)}(?![\w.-])", re.IGNORECASE)
-    for variable in filter(VARIABLES.fullmatch, variables):
+    """Whether one of the host's `ADDRESS_VARIABLES` contains the name. The names in the host's certificate come from these variables."""
+    pattern = re.compile(rf"(?<![\w.-]){re.escape(name)}(?![\w.-])", re.IGNORECASE)
+    for variable in filter(ADDRESS_VARIABLES.fullmatch, variables):
         with contextlib.suppress(AnsibleError):  # the value needs facts, which were not gathered
-            if whole.search(str(variables[variable])):
+            if pattern.search(str(variables[variable])):
                 return True
     return False
 
 
-def _certificate(path: str, files: ControlFiles) -> t.Any:
+def _read_certificate(path: str, files: ControlFiles) -> t.Any:
     """The certificate in a file. None if there is none, or if it is damaged."""
     with contextlib.suppress(ValueError):
-        return next(iter(certificates_in(files.read(path))), None) if os.path.exists(path) else None
+        return next(iter(load_certificates(files.read(path))), None) if os.path.exists(path) else None
     return None

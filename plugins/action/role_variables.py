@@ -15,12 +15,12 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Read, misread_number, misread_variable, misspelt
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import FileReader, check_number_variable, check_spelling, check_text_variable
 
 ROLES = pathlib.Path(__file__).resolve().parents[2] / "roles"
-TEXT = {"str", "path"}
+TEXT_TYPES = {"str", "path"}
 # The values of these variables are yes and no. YAML may read them as true and false, which is no fault.
-ANSWERS = {"sso_rotate"}
+YES_NO_VARIABLES = {"sso_rotate"}
 # If one of these is empty, the role uses its default.
 MAY_BE_EMPTY = {"sso_cluster_link_address", "sso_database_host"}
 # Here, an empty text has a meaning of its own.
@@ -30,7 +30,7 @@ DAY = 86400  # seconds
 CENTURY = 36500  # days
 PORTS = (1, 65535)
 # Variables that only a playbook or a lookup reads.
-OTHERS = {"sso_drill_host", "sso_lookup_socket", "sso_store_host"}
+NON_ROLE_VARIABLES = {"sso_drill_host", "sso_lookup_socket", "sso_store_host"}
 # The least and the greatest value of each number.
 LIMITS = {
     "sso_alert_certificate_days": (0, 3650),
@@ -61,57 +61,57 @@ LIMITS = {
 }
 
 # A function that returns the faults of a variable. It gets the variable's name and value.
-Check = t.Callable[[str, t.Any, Read], list[str]]
+Check = t.Callable[[str, t.Any, FileReader], list[str]]
 
 
-def declared() -> dict[str, dict[str, t.Any]]:
+def load_variable_specs() -> dict[str, dict[str, t.Any]]:
     """The specification of each variable."""
-    found: dict[str, dict[str, t.Any]] = {}
+    specs: dict[str, dict[str, t.Any]] = {}
     for path in ROLES.glob("*/meta/argument_specs.yml"):
         specification = yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
         for entry in specification["argument_specs"].values():
-            found.update(entry.get("options") or {})
-    return found
+            specs.update(entry.get("options") or {})
+    return specs
 
 
-def changed_by_yaml(option: t.Mapping[str, t.Any]) -> Check | None:
+def choose_yaml_check(option: t.Mapping[str, t.Any]) -> Check | None:
     """Choose the check for a variable by its type. One check is for text, including text in lists and dictionaries. The other is for numbers."""
-    if option["type"] in {*TEXT, "dict"} or option.get("elements") in TEXT:
-        return misread_variable
-    return misread_number if option["type"] in ("int", "float") else None
+    if option["type"] in {*TEXT_TYPES, "dict"} or option.get("elements") in TEXT_TYPES:
+        return check_text_variable
+    return check_number_variable if option["type"] in ("int", "float") else None
 
 
-def out_of_limits(name: str, value: t.Any) -> list[str]:
+def range_errors(name: str, value: t.Any) -> list[str]:
     """The fault of a number that is outside its limits. If the value is not a number, the role's specification refuses it."""
-    least, greatest = LIMITS[name]
+    minimum, maximum = LIMITS[name]
     try:
-        is_allowed = least <= int(value) <= greatest
+        is_allowed = minimum <= int(value) <= maximum
     except (TypeError, ValueError, OverflowError):
         return []
-    return [] if is_allowed else [f"{name} is {value}: use {least} to {greatest}"]
+    return [] if is_allowed else [f"{name} is {value}: use {minimum} to {maximum}"]
 
 
-def misspelt_keys(name: str, value: t.Any, known: t.Collection[str]) -> list[str]:
+def unknown_key_errors(name: str, value: t.Any, known: t.Collection[str]) -> list[str]:
     """The fault of each key that the role would ignore. `value` is a dictionary, or a list of dictionaries."""
-    found = []
+    errors = []
     for each in value if isinstance(value, list) else [value]:
         try:
-            found += misspelt(check_type_dict(each), known, f"{name}.")
+            errors += check_spelling(check_type_dict(each), known, f"{name}.")
         except TypeError:
             continue  # the role's specification refuses it
-    return found
+    return errors
 
 
-def similar_names(variables: t.Iterable[str], known: t.Collection[str]) -> list[str]:
+def typo_warnings(variables: t.Iterable[str], known: t.Collection[str]) -> list[str]:
     """A warning for each variable whose name is close to one of ours. This is not an error, because people may have variables of their own."""
-    found = []
+    warnings = []
     for name in variables:
         nearest = difflib.get_close_matches(name, known, 1, 0.9) if name.startswith("sso_") and name not in known else []
-        found += [f"no role uses the variable {name}: did you mean {each}?" for each in nearest]
-    return found
+        warnings += [f"no role uses the variable {name}: did you mean {each}?" for each in nearest]
+    return warnings
 
 
-def with_default() -> set[str]:
+def variables_with_default() -> set[str]:
     """The variables with a default that is not empty. In YAML, `sso_port:` without a value replaces the default with nothing."""
     defaults = [yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.SafeLoader) for path in ROLES.glob("*/defaults/main.yml")]
     return {name for each in defaults for name, value in each.items() if value not in ("", [], {})} - MAY_BE_EMPTY
@@ -119,41 +119,41 @@ def with_default() -> set[str]:
 
 class ActionModule(LocalAction):
     SPEC = {"hosts": {"type": "list", "elements": "str", "required": True}}
-    PACKAGES = ()
+    REQUIRED_PACKAGES = ()
 
-    def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
-        self._declared, self._filled = declared(), with_default()
+    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+        self._specs, self._with_default = load_variable_specs(), variables_with_default()
         self._empty, self._changed, self._refused = dict[str, None](), dict[str, None](), dict[str, None]()
         self._similar = dict[str, None]()
         # Check the task's own variables too, because `hostvars` lacks the variables that the play sets.
         self._check(self._task_vars, self._templar.template)
         for host in options["hosts"]:
             self._check(self._task_vars["hostvars"][host], lambda value: value)
-        faults = []
+        errors = []
         if self._empty:
             names = ", ".join(sorted(self._empty))
-            faults.append(f"These variables have no value: {names}. Next: write one, or remove the line to get the default.")
+            errors.append(f"These variables have no value: {names}. Next: write one, or remove the line to get the default.")
         if self._changed:
-            faults.append(f"These values are not what was written: {'; '.join(self._changed)}. Next: put them in quotes, unless the message says otherwise.")
+            errors.append(f"These values are not what was written: {'; '.join(self._changed)}. Next: put them in quotes, unless the message says otherwise.")
         if self._refused:
-            faults.append(f"These variables cannot be used: {'; '.join(self._refused)}. Next: correct them.")
-        return {"failed": True, "msg": " ".join(faults)} if faults else {"warnings": list(self._similar)}
+            errors.append(f"These variables cannot be used: {'; '.join(self._refused)}. Next: correct them.")
+        return {"failed": True, "msg": " ".join(errors)} if errors else {"warnings": list(self._similar)}
 
-    def _check(self, variables: t.Mapping[str, t.Any], templated: t.Callable[[t.Any], t.Any]) -> None:
-        self._similar.update(dict.fromkeys(similar_names(variables, self._declared.keys() | OTHERS)))
-        for name in sorted(self._declared.keys() & set(variables)):
+    def _check(self, variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> None:
+        self._similar.update(dict.fromkeys(typo_warnings(variables, self._specs.keys() | NON_ROLE_VARIABLES)))
+        for name in sorted(self._specs.keys() & set(variables)):
             try:
-                value = templated(variables[name])
+                value = evaluate(variables[name])
             except AnsibleError:
                 continue  # the value needs the result of a later task
-            option = self._declared[name]
-            if name in self._filled and (value is None or (value == "" and name not in MAY_BE_EMPTY_TEXT)):
+            option = self._specs[name]
+            if name in self._with_default and (value is None or (value == "" and name not in MAY_BE_EMPTY_TEXT)):
                 self._empty[name] = None
                 continue
-            check = changed_by_yaml(option)
-            if check and name not in ANSWERS:
+            check = choose_yaml_check(option)
+            if check and name not in YES_NO_VARIABLES:
                 self._changed.update(dict.fromkeys(check(name, value, self._loader.get_text_file_contents)))
             if name in LIMITS:
-                self._refused.update(dict.fromkeys(out_of_limits(name, value)))
+                self._refused.update(dict.fromkeys(range_errors(name, value)))
             if option.get("options") and value:
-                self._refused.update(dict.fromkeys(misspelt_keys(name, value, option["options"])))
+                self._refused.update(dict.fromkeys(unknown_key_errors(name, value, option["options"])))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._files import misread_mode
+from ansible_collections.holdfast.sso.plugins.module_utils._files import mode_error
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
 
@@ -26,11 +26,11 @@ class ActionModule(LocalAction):
         "mode": {"type": "raw", "default": "0600"},  # not "str": YAML reads 0640 as the number 416, which would become the mode "416"
     }
 
-    def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
-        fault = misread_mode(options["mode"])
-        if fault:
-            return {"failed": True, "msg": fault}
-        with files.in_the_clear(self._find_needle("files", options["src"])) as path:
+    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+        error = mode_error(options["mode"])
+        if error:
+            return {"failed": True, "msg": error}
+        with files.decrypted_path(self._find_needle("files", options["src"])) as path:
             task = self._task.copy()
             task.args = {name: value for name, value in options.items() if value is not None} | {"src": path}
             task.diff = False  # it would print the content
@@ -43,6 +43,6 @@ class ActionModule(LocalAction):
                 templar=self._templar,
                 shared_loader_obj=self._shared_loader_obj,
             )
-            done = copy.run(task_vars=self._task_vars)
+            result = copy.run(task_vars=self._task_vars)
         # Leave out the checksum, because anybody could use it to check a guess.
-        return {name: value for name, value in done.items() if name in ("changed", "failed", "msg", "dest", "owner", "group", "mode", "exception")}
+        return {name: value for name, value in result.items() if name in ("changed", "failed", "msg", "dest", "owner", "group", "mode", "exception")}

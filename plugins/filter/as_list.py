@@ -55,7 +55,7 @@ def as_list(value: t.Any) -> list[t.Any]:
     if value is None:
         return []
     if isinstance(value, str):
-        value = _read(value) if value.lstrip().startswith("[") else _split(value)
+        value = _parse_list(value) if value.lstrip().startswith("[") else _split(value)
     elif isinstance(value, (bool, int, float)):
         value = [value]
     elif isinstance(value, t.Mapping):
@@ -68,12 +68,12 @@ def _split(text: str) -> list[t.Any]:
     return [part.strip() for part in text.split(",") if part.strip()]
 
 
-def _read(text: str) -> list[t.Any]:
-    for read in (json.loads, ast.literal_eval):
+def _parse_list(text: str) -> list[t.Any]:
+    for parse in (json.loads, ast.literal_eval):
         with contextlib.suppress(ValueError, SyntaxError):
-            return read(text)
-    if found := _UNQUOTED.fullmatch(text):
-        return _split(found[1])
+            return parse(text)
+    if match := _UNQUOTED.fullmatch(text):
+        return _split(match[1])
     raise AnsibleFilterError(f"a list is wanted, but this text is not valid JSON: {text}")
 
 

@@ -44,7 +44,7 @@ import typing as t
 
 from ansible.errors import AnsibleFilterError
 
-NAME = re.compile(r"\.?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*")
+HOST_NAME = re.compile(r"\.?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*")
 
 
 def client_address(text: str) -> str:
@@ -52,23 +52,23 @@ def client_address(text: str) -> str:
     bare = text.strip("[]")
     if not re.search(r"[a-zA-Z]", bare) or ":" in bare or "/" in bare:
         return str(ipaddress.ip_network(bare, strict=False))
-    if not NAME.fullmatch(text):
+    if not HOST_NAME.fullmatch(text):
         raise ValueError(text)
     return text
 
 
-def client_addresses(given: t.Iterable[str]) -> list[str]:
-    found, wrong = [], []
-    for text in (each.strip() for each in given):
+def client_addresses(texts: t.Iterable[str]) -> list[str]:
+    addresses, invalid = [], []
+    for text in (each.strip() for each in texts):
         try:
-            found.append(client_address(text))
+            addresses.append(client_address(text))
         except ValueError:
-            wrong.append(text)
-    if wrong:
-        raise AnsibleFilterError(f"neither an address, a network nor a name: {', '.join(wrong)}. Right is 192.0.2.11, 192.0.2.0/24 or db1.example.com")
-    if not found:
+            invalid.append(text)
+    if invalid:
+        raise AnsibleFilterError(f"neither an address, a network nor a name: {', '.join(invalid)}. Right is 192.0.2.11, 192.0.2.0/24 or db1.example.com")
+    if not addresses:
         raise AnsibleFilterError("no address is given, so nobody would be let in (sso_database_allow_from)")
-    return found
+    return addresses
 
 
 class FilterModule:

@@ -68,7 +68,7 @@ import typing as t
 
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import asking, names_in, one_of, read_options
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import flatten_terms, get_field, read_options, ssod_client
 
 
 class LookupModule(LookupBase):
@@ -76,14 +76,14 @@ class LookupModule(LookupBase):
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
         read_options(self, variables, kwargs)
-        with asking(self) as api:
-            return [self._one(api, term) for term in names_in(terms)]
+        with ssod_client(self) as api:
+            return [self._look_up(api, term) for term in flatten_terms(terms)]
 
-    def _one(self, api: t.Any, term: str) -> t.Any:
+    def _look_up(self, api: t.Any, term: str) -> t.Any:
         application, _unused, name = term.partition("/")
         if not application or not name:
             raise SsodError("invalid-value", f"'{term}' names no configuration", "write APPLICATION/NAME")
         query = {"reveal": "true"} if self.get_option("reveal") else {}
-        found = api.get("applications", application, "config", name, **query)
+        response = api.get("applications", application, "config", name, **query)
         field = self.get_option("field")
-        return found["properties"] if field is None else one_of(found["properties"], field, f"configuration {term}")
+        return response["properties"] if field is None else get_field(response["properties"], field, f"configuration {term}")

@@ -57,7 +57,7 @@ _raw:
 import typing as t
 
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import asking, names_in, one_of, read_options
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import flatten_terms, get_field, read_options, ssod_client
 
 
 class LookupModule(LookupBase):
@@ -65,12 +65,12 @@ class LookupModule(LookupBase):
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
         read_options(self, variables, kwargs)
-        with asking(self) as api:
-            return [self._one(api, term) for term in names_in(terms)]
+        with ssod_client(self) as api:
+            return [self._look_up(api, term) for term in flatten_terms(terms)]
 
-    def _one(self, api: t.Any, application: str) -> t.Any:
-        found = api.get("applications", application, "credentials")
+    def _look_up(self, api: t.Any, application: str) -> t.Any:
+        response = api.get("applications", application, "credentials")
         field = self.get_option("field")
         if field is None:
-            return {name: found[name] for name in ("external_id", "credentials")}
-        return one_of(found["credentials"], field, f"the mapping of {found['principal']} in {application}")
+            return {name: response[name] for name in ("external_id", "credentials")}
+        return get_field(response["credentials"], field, f"the mapping of {response['principal']} in {application}")

@@ -20,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 from ansible_collections.holdfast.sso.plugins.module_utils._text import IDENTITY_PREFIX, NotText, former_lines, identities_in, line_of, text_of
 
 # Much larger than any passphrase or age identity file, so that a wrong path is noticed before its content is sent.
-LARGEST_CREDENTIAL = 64 * 1024
+MAX_CREDENTIAL_BYTES = 64 * 1024
 
 PASSPHRASE_SPEC: dict[str, dict[str, t.Any]] = {
     "passphrase": {"type": "str", "no_log": True},
@@ -31,17 +31,17 @@ PASSPHRASE_SPEC: dict[str, dict[str, t.Any]] = {
 Result = t.TypeVar("Result")
 
 
-def opening_credential(module: SsoModule) -> dict[str, str | list[str]]:
+def backup_credential(module: SsoModule) -> dict[str, str | list[str]]:
     """The member of a request body that opens a backup: a passphrase, an identity or shares. Empty if no option gives one."""
-    given = _given_passphrase(module)
-    if given is not None:
-        content, source = given
-        return {"passphrase": _masked(module, only_line(content, source), source)}
+    passphrase = _read_passphrase(module)
+    if passphrase is not None:
+        content, source = passphrase
+        return {"passphrase": _mask(module, parse_passphrase(content, source), source)}
     if module.params.get("identity_file") is not None:
         path = module.params["identity_file"]
-        return {"identity": _masked(module, only_identity(read_credential(path), path), path)}
+        return {"identity": _mask(module, parse_identity(read_credential(path), path), path)}
     if module.params.get("share_files") is not None:
-        return {"shares": [_masked(module, text_in(read_credential(path), path), path) for path in module.params["share_files"]]}
+        return {"shares": [_mask(module, decode_credential(read_credential(path), path), path) for path in module.params["share_files"]]}
     return {}
 
 
@@ -50,14 +50,14 @@ def open_with_credential(module: SsoModule, attempt: t.Callable[[dict[str, str |
 
     Earlier versions read some passphrase files differently, so an older backup may need another passphrase from the same file.
     """
-    given = _given_passphrase(module)
-    former = [{"passphrase": _masked(module, each, given[1])} for each in former_lines(given[0])] if given else []
+    passphrase = _read_passphrase(module)
+    legacy_credentials = [{"passphrase": _mask(module, each, passphrase[1])} for each in former_lines(passphrase[0])] if passphrase else []
     try:
-        return attempt(opening_credential(module))
+        return attempt(backup_credential(module))
     except SsodError as error:
         if error.problem not in ("wrong-passphrase", "credential-unusable"):
             raise
-        for key in former:
+        for key in legacy_credentials:
             try:
                 return attempt(key)
             except SsodError as refusal:
@@ -66,7 +66,7 @@ def open_with_credential(module: SsoModule, attempt: t.Callable[[dict[str, str |
         raise
 
 
-def _given_passphrase(module: SsoModule) -> tuple[bytes, str] | None:
+def _read_passphrase(module: SsoModule) -> tuple[bytes, str] | None:
     """The bytes that contain the passphrase, and the name of their source."""
     if module.params.get("passphrase") is not None:
         return module.params["passphrase"].encode("utf-8", "surrogateescape"), "the option passphrase"
@@ -75,30 +75,30 @@ def _given_passphrase(module: SsoModule) -> tuple[bytes, str] | None:
     return None
 
 
-def text_in(content: bytes, path: str) -> str:
+def decode_credential(content: bytes, path: str) -> str:
     """The text of a credential, without the byte-order mark that some editors write before it."""
     try:
         return text_of(content)
     except NotText as error:
-        raise _unusable(path, str(error), "save it as UTF-8, or check the path") from None
+        raise _credential_error(path, str(error), "save it as UTF-8, or check the path") from None
 
 
-def only_line(content: bytes, path: str) -> str:
+def parse_passphrase(content: bytes, path: str) -> str:
     """The only line of a credential, without line ends."""
-    text = text_in(content, path)
+    text = decode_credential(content, path)
     try:
         return line_of(text) if text.strip() else ""
     except NotText as error:
-        raise _unusable(path, str(error), "put the credential there, on one line") from None
+        raise _credential_error(path, str(error), "put the credential there, on one line") from None
 
 
-def only_identity(content: bytes, path: str) -> str:
+def parse_identity(content: bytes, path: str) -> str:
     """The only identity in a file of age-keygen."""
     identities = identities_in(content)
     if not identities:
-        raise _unusable(path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1")
+        raise _credential_error(path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1")
     if len(identities) > 1:
-        raise _unusable(path, f"it holds {len(identities)} identities", "name a file with one of them")
+        raise _credential_error(path, f"it holds {len(identities)} identities", "name a file with one of them")
     return identities[0]
 
 
@@ -109,25 +109,25 @@ def read_credential(path: str) -> bytes:
         descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     except OSError as error:
         next_step = "put it on the managed host, owned by the user of this task"
-        raise _unusable(path, os.strerror(error.errno or 0), next_step) from error
+        raise _credential_error(path, os.strerror(error.errno or 0), next_step) from error
     with os.fdopen(descriptor, "rb") as stream:
-        found = os.fstat(descriptor)
-        if not stat.S_ISREG(found.st_mode):
-            raise _unusable(path, "it is not a regular file", "name a file that holds the credential alone")
-        if found.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
-            mode = format(stat.S_IMODE(found.st_mode), "04o")
-            raise _unusable(path, f"others than its owner can use it (mode {mode})", f"chmod 0600 {path}")
-        if found.st_size > LARGEST_CREDENTIAL:
-            raise _unusable(path, f"{found.st_size} bytes are too many for a credential", "check the path")
+        status = os.fstat(descriptor)
+        if not stat.S_ISREG(status.st_mode):
+            raise _credential_error(path, "it is not a regular file", "name a file that holds the credential alone")
+        if status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
+            mode = format(stat.S_IMODE(status.st_mode), "04o")
+            raise _credential_error(path, f"others than its owner can use it (mode {mode})", f"chmod 0600 {path}")
+        if status.st_size > MAX_CREDENTIAL_BYTES:
+            raise _credential_error(path, f"{status.st_size} bytes are too many for a credential", "check the path")
         return stream.read()
 
 
-def _masked(module: SsoModule, credential: str, source: str) -> str:
+def _mask(module: SsoModule, credential: str, source: str) -> str:
     if not credential.strip():
         raise SsodError("invalid-value", f"the credential in {source} is empty", "put it there, or name another")
     module.no_log_values.add(credential)
     return credential
 
 
-def _unusable(path: str, why: str, next_step: str) -> SsodError:
-    return SsodError("credential-unusable", f"the credential in {path} is not usable: {why}", next_step)
+def _credential_error(path: str, reason: str, next_step: str) -> SsodError:
+    return SsodError("credential-unusable", f"the credential in {path} is not usable: {reason}", next_step)

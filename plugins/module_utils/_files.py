@@ -26,15 +26,15 @@ def read_bytes(path: str) -> bytes | None:
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise _unusable(path, "read", error) from error
+        raise _file_error(path, "read", error) from error
 
 
-def sha256_of(content: bytes | None) -> str | None:
+def sha256_hex(content: bytes | None) -> str | None:
     """The SHA-256 of a file's content in hex, or None if there is no file."""
     return None if content is None else hashlib.sha256(content).hexdigest()
 
 
-class Draft:
+class StagedFile:
     """A temporary file beside its destination. It is private to its owner until it is published."""
 
     def __init__(self, path: str, destination: str) -> None:
@@ -50,20 +50,20 @@ class Draft:
                 os.fsync(stream.fileno())
                 os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         except OSError as error:
-            raise _unusable(self._destination, "written", error) from error
+            raise _file_error(self._destination, "written", error) from error
 
-    def publish(self) -> None:
+    def commit(self) -> None:
         """Replace the destination in one step."""
         try:
             os.replace(self.path, self._destination)
             _sync_directory(os.path.dirname(self._destination))
         except OSError as error:
-            raise _unusable(self._destination, "replaced", error) from error
+            raise _file_error(self._destination, "replaced", error) from error
 
 
 @contextlib.contextmanager
-def draft_of(destination: str) -> t.Iterator[Draft]:
-    """Create a draft in the directory of the destination, so that `publish` can replace the destination in one step. At the end, delete the
+def staged_file(destination: str) -> t.Iterator[StagedFile]:
+    """Create a draft in the directory of the destination, so that `commit` can replace the destination in one step. At the end, delete the
     draft if it was not published.
     """
     directory = os.path.dirname(destination)
@@ -71,16 +71,16 @@ def draft_of(destination: str) -> t.Iterator[Draft]:
         # mkstemp creates it with mode 0600 before it has any content.
         descriptor, path = tempfile.mkstemp(prefix="." + os.path.basename(destination) + ".", dir=directory)
     except OSError as error:
-        raise _unusable(destination, "written", error) from error
+        raise _file_error(destination, "written", error) from error
     os.close(descriptor)
     try:
-        yield Draft(path, destination)
+        yield StagedFile(path, destination)
     finally:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(path)
 
 
-def misread_mode(mode: t.Any) -> str | None:
+def mode_error(mode: t.Any) -> str | None:
     """Why a mode is probably wrong. Without quotes, YAML reads 0600 as an octal number, but 600 as a decimal one, which is the mode 1130.
 
     Such a number nearly always gives a mode that nobody wants for a file: with special bits, writing without reading, or more rights for
@@ -94,7 +94,7 @@ def misread_mode(mode: t.Any) -> str | None:
     return f'mode is the number {mode}, which would be the mode {mode:04o}: write it in quotes, such as "0600"'
 
 
-def own_as(module: AnsibleModule, path: str, mode: str) -> bool:
+def set_permissions(module: AnsibleModule, path: str, mode: str) -> bool:
     """Set the mode, and the owner and group from the options. Returns whether that is, or would be, a change."""
     changed = module.set_mode_if_different(path, mode, False)
     changed = module.set_owner_if_different(path, module.params["owner"], changed)
@@ -109,9 +109,9 @@ def _sync_directory(directory: str) -> None:
         os.close(descriptor)
 
 
-def _unusable(path: str, act: str, error: OSError) -> SsodError:
+def _file_error(path: str, operation: str, error: OSError) -> SsodError:
     return SsodError(
         "file-unusable",
-        f"{path} cannot be {act}: {os.strerror(error.errno) if error.errno else error}",
+        f"{path} cannot be {operation}: {os.strerror(error.errno) if error.errno else error}",
         f"check that {os.path.dirname(path)} exists and that the user of this task may write there",
     )

@@ -16,14 +16,14 @@ import dataclasses
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SOCKET, Ssod, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._text import principals_in
 
 # Python evaluates this line, unlike annotations. `dict[...]` would fail here if the managed host has an old Python.
 Fields = t.Dict[str, t.Any]  # noqa: UP006
 
 # Shorter values are hidden only in their own option, and not in other text. If Ansible masked "5432" or "m1" everywhere, messages would be unreadable.
-SHORTEST_MASKED = 8
+MIN_MASKED_LENGTH = 8
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,7 +43,7 @@ class SsoModule(AnsibleModule):
         super().__init__(argument_spec=spec, supports_check_mode=True, **rules)
         trim_lists(self.params, spec)
         self._returns = returns
-        self.api = Ssod(self.params["socket"], self.params["caller"])
+        self.api = SsodClient(self.params["socket"], self.params["caller"])
 
     @contextlib.contextmanager
     def reporting_errors(self) -> t.Iterator[None]:
@@ -52,31 +52,31 @@ class SsoModule(AnsibleModule):
             yield
         except SsodError as error:
             self.fail_json(
-                msg=error.sentence(),
+                msg=error.full_message(),
                 problem=error.problem,
                 conditions=error.conditions,
                 next=error.next_step,
                 tracking_id=error.tracking_id,
             )
 
-    def carry_out(self, plan: Plan, act: t.Callable[[], t.Any]) -> t.Any:
+    def apply_plan(self, plan: Plan, action: t.Callable[[], t.Any]) -> t.Any:
         """Carry out the plan, and return the new state. In check mode, or if nothing changes, return the predicted state."""
         if self.check_mode or not plan.changed:
             return plan.predicted
-        return act()
+        return action()
 
-    def finish(self, planned: Plan, before: Fields, after: Fields, /, result: Fields | None = None, **more: t.Any) -> None:
+    def finish(self, plan: Plan, before: Fields, after: Fields, /, result: Fields | None = None, **extra: t.Any) -> None:
         """End the module. `before` and `after` are public fields for the diff. The module returns `result`, or `after` if there is none."""
-        ending: Fields = {"changed": planned.changed, self._returns: after if result is None else result, **more}
+        output: Fields = {"changed": plan.changed, self._returns: after if result is None else result, **extra}
         if self._diff:
-            ending["diff"] = {"before": before, "after": after}
-        self.exit_json(**ending)
+            output["diff"] = {"before": before, "after": after}
+        self.exit_json(**output)
 
-    def report(self, **found: t.Any) -> None:
+    def report(self, **result: t.Any) -> None:
         """End an info module with its result."""
-        self.exit_json(changed=False, **found)
+        self.exit_json(changed=False, **result)
 
-    def take_values(self, option: str) -> dict[str, t.Any]:
+    def pop_secret_values(self, option: str) -> dict[str, t.Any]:
         """Return the values of a secret option, which is a dictionary, and remove them from `params`. The names stay there.
 
         Ansible masks these values wherever they occur in a result, except those that this function excludes. Masking "5432" would hide half
@@ -87,7 +87,7 @@ class SsoModule(AnsibleModule):
         public = " ".join(str(self.params[name]) for name in self.params)
         # Do not mask short values, or text that is also in a public option. `no_log_values` contains only values of this option. If a value
         # is a list, each item is a separate entry there.
-        self.no_log_values.difference_update([value for value in self.no_log_values if len(value) < SHORTEST_MASKED or value in public])
+        self.no_log_values.difference_update([value for value in self.no_log_values if len(value) < MIN_MASKED_LENGTH or value in public])
         return values
 
 
@@ -98,6 +98,6 @@ def trim_lists(params: Fields, spec: t.Mapping[str, t.Any]) -> None:
             params[name] = [part.strip() for each in params[name] for part in principals_in(each) if part.strip()]
 
 
-def chosen(fields: t.Mapping[str, t.Any] | None, names: t.Iterable[str]) -> Fields:
+def pick(fields: t.Mapping[str, t.Any] | None, names: t.Iterable[str]) -> Fields:
     """The named fields, for a diff. Empty if `fields` is None."""
     return {name: fields.get(name) for name in names} if fields is not None else {}

@@ -15,7 +15,7 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 
-def warn_of_unknown(module: AnsibleModule, principals: t.Iterable[str]) -> None:
+def warn_about_unknown_principals(module: AnsibleModule, principals: t.Iterable[str]) -> None:
     """Print one warning that lists all unknown users and groups."""
     unknown = [each for each in principals if not _is_known(each)]
     if unknown:

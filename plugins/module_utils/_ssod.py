@@ -27,7 +27,7 @@ DEFAULT_SOCKET = "/run/ssod/ssod.sock"
 DEFAULT_TIMEOUT = 60.0
 
 # The problems which mean that an object does not exist. Any other 404 means that this version of the daemon does not have the path.
-ABSENT = frozenset(
+NOT_FOUND_PROBLEMS = frozenset(
     {
         "application-not-found",
         "config-not-found",
@@ -40,8 +40,8 @@ ABSENT = frozenset(
 
 # SsodError
 #  +-- SsodUnreachable     no answer: ssod does not listen, or this user may not connect
-#  +-- SsodAnswerLost      the request was sent, but the answer did not arrive
-#  +-- SsodAnswerUnknown   an answer that is not described in docs/reference/api.md
+#  +-- SsodResponseLost      the request was sent, but the answer did not arrive
+#  +-- SsodUnexpectedResponse   an answer that is not described in docs/reference/api.md
 #  +-- SsodRefusal         a problem document: the daemon refuses, and gives the reason
 class SsodError(Exception):
     """An error for people: what is wrong and with which object (detail), what to do next, and every failed condition."""
@@ -61,14 +61,14 @@ class SsodError(Exception):
         self.conditions = list(conditions)
         self.tracking_id = tracking_id
 
-    def sentence(self) -> str:
+    def full_message(self) -> str:
         """The whole error on one line, for msg."""
-        parts = [_ended(self.detail)]
+        parts = [_add_period(self.detail)]
         # Some details already contain their conditions.
-        untold = [condition for condition in self.conditions if condition not in self.detail]
-        parts.extend(_ended(f"({number}) {text}") for number, text in enumerate(untold, start=1))
+        remaining = [condition for condition in self.conditions if condition not in self.detail]
+        parts.extend(_add_period(f"({number}) {text}") for number, text in enumerate(remaining, start=1))
         if self.next_step:
-            parts.append(_ended(f"Next: {self.next_step}"))
+            parts.append(_add_period(f"Next: {self.next_step}"))
         return " ".join(parts)
 
 
@@ -76,11 +76,11 @@ class SsodUnreachable(SsodError):
     """No answer: ssod does not listen on the socket, or this user may not open it."""
 
 
-class SsodAnswerLost(SsodError):
+class SsodResponseLost(SsodError):
     """The request was sent and the connection broke, so it may have been carried out."""
 
 
-class SsodAnswerUnknown(SsodError):
+class SsodUnexpectedResponse(SsodError):
     """An answer that is not part of the API, for example from another program or another version."""
 
 
@@ -99,7 +99,7 @@ class SsodRefusal(SsodError):
         self.status = status
 
 
-class Ssod:
+class SsodClient:
     """The API of the ssod on this host. The methods get the segments of a path below /v1, and encode them for the URL.
 
     ssod identifies the caller by the Unix user that connects. This is the user of this process. To connect as another user,
@@ -111,27 +111,27 @@ class Ssod:
         self._caller = caller
 
     def get(self, *segments: str, **query: str) -> dict[str, t.Any]:
-        return self._call("GET", segments, query=query)
+        return self._request("GET", segments, query=query)
 
     def find(self, *segments: str, **query: str) -> dict[str, t.Any] | None:
         """The object at this path. None if the daemon answers that it does not exist. Raises SsodError for every other problem."""
         try:
             return self.get(*segments, **query)
         except SsodRefusal as refusal:
-            if refusal.status == 404 and refusal.problem in ABSENT:
+            if refusal.status == 404 and refusal.problem in NOT_FOUND_PROBLEMS:
                 return None
             raise
 
     def post(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_TIMEOUT) -> dict[str, t.Any]:
-        return self._call("POST", segments, body=body, timeout=timeout)
+        return self._request("POST", segments, body=body, timeout=timeout)
 
     def put(self, *segments: str, body: t.Mapping[str, t.Any], **flags: bool) -> dict[str, t.Any]:
-        return self._call("PUT", segments, body=body, query=_raised(flags))
+        return self._request("PUT", segments, body=body, query=_flags_to_query(flags))
 
     def delete(self, *segments: str, **flags: bool) -> dict[str, t.Any]:
-        return self._call("DELETE", segments, query=_raised(flags))
+        return self._request("DELETE", segments, query=_flags_to_query(flags))
 
-    def _call(
+    def _request(
         self,
         method: str,
         segments: t.Sequence[str],
@@ -144,10 +144,10 @@ class Ssod:
         except UnicodeEncodeError:
             raise SsodError("invalid-value", "a name is not text: it has half of a character", "nothing was sent; fix it") from None
         target = f"{path}?{urlencode(sorted(query.items()))}" if query else path
-        status, content = self._exchange(method, target, body, timeout)
-        return _understood(status, content, f"{method} {target}")
+        status, content = self._send(method, target, body, timeout)
+        return _parse_response(status, content, f"{method} {target}")
 
-    def _exchange(self, method: str, target: str, body: t.Mapping[str, t.Any] | None, timeout: float) -> tuple[int, bytes]:
+    def _send(self, method: str, target: str, body: t.Mapping[str, t.Any] | None, timeout: float) -> tuple[int, bytes]:
         headers = {"Accept": "application/json, application/problem+json"}
         payload = None
         if body is not None:
@@ -156,22 +156,22 @@ class Ssod:
         connection = _UnixConnection(self._socket_path, timeout)
         try:
             try:
-                with acting_as(self._caller):
+                with impersonate(self._caller):
                     connection.connect()
             except OSError as error:
-                raise _unreachable(self._socket_path, error) from error
+                raise _connection_error(self._socket_path, error) from error
             try:
                 connection.request(method, target, body=payload, headers=headers)
                 response = connection.getresponse()
                 return response.status, response.read()
             except socket.timeout as error:
-                raise SsodAnswerLost(
+                raise SsodResponseLost(
                     "no-answer",
                     f"ssod did not answer {method} {target} within {timeout:g} s",
                     "see `journalctl -u ssod`, then run the task again: it reads the present state first",
                 ) from error
             except (OSError, http.client.HTTPException) as error:
-                raise SsodAnswerLost(
+                raise SsodResponseLost(
                     "answer-lost",
                     f"the connection to ssod broke during {method} {target} ({type(error).__name__}): it may have been carried out",
                     "see `systemctl status ssod`, then run the task again: it reads the present state first",
@@ -194,7 +194,7 @@ class _UnixConnection(http.client.HTTPConnection):
 
 
 @contextlib.contextmanager
-def acting_as(user: str | None) -> t.Iterator[None]:
+def impersonate(user: str | None) -> t.Iterator[None]:
     """While this context is open, the kernel treats this process as that user, with all of the user's groups. Without a user, nothing
     changes.
     """
@@ -223,11 +223,11 @@ def acting_as(user: str | None) -> t.Iterator[None]:
         os.setgroups(own_groups)
 
 
-def _raised(flags: t.Mapping[str, bool]) -> dict[str, str]:
+def _flags_to_query(flags: t.Mapping[str, bool]) -> dict[str, str]:
     return {name: "true" for name, value in flags.items() if value}
 
 
-def _understood(status: int, content: bytes, call: str) -> dict[str, t.Any]:
+def _parse_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
     try:
         document = json.loads(content) if content else {}
     except ValueError:
@@ -236,7 +236,7 @@ def _understood(status: int, content: bytes, call: str) -> dict[str, t.Any]:
         raise SsodRefusal(status, document)
     if status < 200 or status >= 300 or not isinstance(document, dict):
         # Leave out the content, because it comes from an unknown program.
-        raise SsodAnswerUnknown(
+        raise SsodUnexpectedResponse(
             "answer-unknown",
             f"{call} was answered with status {status} and no document that this collection knows",
             "compare the versions of the collection and of ssod (`/opt/ssod/current/bin/ssod --version`), and the option `socket`",
@@ -244,7 +244,7 @@ def _understood(status: int, content: bytes, call: str) -> dict[str, t.Any]:
     return document
 
 
-def _unreachable(path: str, error: OSError) -> SsodUnreachable:
+def _connection_error(path: str, error: OSError) -> SsodUnreachable:
     running = "is ssod running on this host? systemctl status ssod"
     if isinstance(error, FileNotFoundError):
         return SsodUnreachable("ssod-unreachable", f"there is no socket {path}", running)
@@ -260,6 +260,6 @@ def _unreachable(path: str, error: OSError) -> SsodUnreachable:
     return SsodUnreachable("ssod-unreachable", f"the socket {path} cannot be used: {error} {reason}".rstrip(), running)
 
 
-def _ended(text: str) -> str:
+def _add_period(text: str) -> str:
     text = text.strip()
     return text if text.endswith((".", "!", "?")) else text + "."

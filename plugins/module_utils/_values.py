@@ -19,24 +19,24 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 END_OF_SSH_KEY = "-----END OPENSSH PRIVATE KEY-----"
 
 
-def texts(option: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
+def to_strings(option: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
     """The values as text. Only strings and whole numbers are allowed, because YAML may have changed others."""
-    others = {name: value for name, value in values.items() if isinstance(value, bool) or not isinstance(value, (str, int))}
-    odd = sorted(f"{name} has no value" if value is None else f"{name} is {type(value).__name__}" for name, value in others.items())
-    if odd:
+    invalid = {name: value for name, value in values.items() if isinstance(value, bool) or not isinstance(value, (str, int))}
+    conditions = sorted(f"{name} has no value" if value is None else f"{name} is {type(value).__name__}" for name, value in invalid.items())
+    if conditions:
         # Quotes around a template do not help, because Ansible keeps the type of its result.
         next_step = "put them in quotes, or end their template with `| string`; leave out what has no value"
-        raise SsodError("invalid-value", f"the values of {option} must be strings", next_step, conditions=odd)
+        raise SsodError("invalid-value", f"the values of {option} must be strings", next_step, conditions=conditions)
     return {name: str(value) for name, value in values.items()}
 
 
-def sealed_or_texts(module: SsoModule, option: str) -> Fields:
+def values_body(module: SsoModule, option: str) -> Fields:
     """The member of a request body with the values. Empty if neither the option nor ciphertexts are given."""
     if module.params["ciphertexts"] is not None:
-        return {"ciphertexts": texts("ciphertexts", module.params["ciphertexts"])}
+        return {"ciphertexts": to_strings("ciphertexts", module.params["ciphertexts"])}
     if module.params[option] is None:
         return {}
-    values = texts(option, module.take_values(option))
+    values = to_strings(option, module.pop_secret_values(option))
     for name in sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
         module.warn(f"{name} is an SSH key without its last line end, which OpenSSH cannot load: give the lookup file rstrip=false")
     return {option: values}

@@ -16,46 +16,46 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
 
 
-def secret_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def secret_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module master_secret returns for this answer to GET /v1/secret."""
-    view = {name: value for name, value in answer.items() if name != "keys"}
+    view = {name: value for name, value in response.items() if name != "keys"}
     # Rename `keys` to `keyring`: in a template, `secret.keys` would be the method that every dictionary has.
-    coming = next((key["key_id"] for key in answer["keys"] if key["state"] == "next"), None)
-    return {**view, "keyring": answer["keys"], "next_key_id": coming, "state": "present" if answer["current_key_id"] else "absent"}
+    next_key_id = next((key["key_id"] for key in response["keys"] if key["state"] == "next"), None)
+    return {**view, "keyring": response["keys"], "next_key_id": next_key_id, "state": "present" if response["current_key_id"] else "absent"}
 
 
-def master_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def master_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module master_server returns for this answer to GET /v1/master. An unconfirmed mastership does not count as active."""
-    return {**answer, "state": "active" if answer["mastership"] == "active" else "inactive"}
+    return {**response, "state": "active" if response["mastership"] == "active" else "inactive"}
 
 
-def server_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def server_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module server returns for this server from GET /v1/servers."""
-    return {**answer, "state": "enrolled"}
+    return {**response, "state": "enrolled"}
 
 
-def application_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def application_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module application returns for this application."""
-    return {**answer, "state": "present"}
+    return {**response, "state": "present"}
 
 
-def role_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def role_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module sso_role returns for this role from GET /v1/roles."""
-    return {name: answer[name] for name in ("role", "members", "configured")}
+    return {name: response[name] for name in ("role", "members", "configured")}
 
 
-def config_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def config_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module application_config_info returns for this configuration. Masked values are left out."""
-    masked = list(answer["masked"])
-    properties = {name: value for name, value in answer["properties"].items() if name not in masked}
-    return {**answer, "properties": properties, "masked": masked, "state": "present"}
+    masked = list(response["masked"])
+    properties = {name: value for name, value in response["properties"].items() if name not in masked}
+    return {**response, "properties": properties, "masked": masked, "state": "present"}
 
 
-def mapping_view(application: str, answer: t.Mapping[str, t.Any]) -> Fields:
+def mapping_view(application: str, response: t.Mapping[str, t.Any]) -> Fields:
     """What the module credential_mapping returns for this mapping: the names of the credentials that are set, but no value."""
-    return {"application": application, **answer, "state": "present"}
+    return {"application": application, **response, "state": "present"}
 
 
-def unit_credential_view(answer: t.Mapping[str, t.Any]) -> Fields:
+def unit_credential_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module unit_credential returns for this credential of a unit: the place of its value."""
-    return {**{name: answer[name] for name in ("application", "unit", "credential", "config", "field")}, "state": "present"}
+    return {**{name: response[name] for name in ("application", "unit", "credential", "config", "field")}, "state": "present"}

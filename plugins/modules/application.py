@@ -226,8 +226,8 @@ plan:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_of_unknown
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod
+from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
 from ansible_collections.holdfast.sso.plugins.module_utils._views import application_view
 
 SPEC: dict[str, t.Any] = {
@@ -261,76 +261,76 @@ SPEC: dict[str, t.Any] = {
     "data_loss": {"type": "str", "choices": ["refuse", "accept"], "default": "refuse"},
 }
 # Always send these fields, because the daemon resets them if a request lacks them. Other missing fields keep their value.
-REPLACED: Fields = {"description": "", "contact": "", "administrators": [], "users": [], "fields": []}
-KEPT = ("enabled", "type")
+ALWAYS_SENT: Fields = {"description": "", "contact": "", "administrators": [], "users": [], "fields": []}
+SENT_IF_SET = ("enabled", "type")
 
 
-def absent(name: str) -> Fields:
+def absent_application(name: str) -> Fields:
     """An application that does not exist."""
     return {"name": name, "state": "absent"}
 
 
-def wanted_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> Fields:
+def request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> Fields:
     """The wanted state of the application. Options that are missing keep their value. With `if_version`, the daemon refuses the change if
     somebody else has changed the application in the meantime.
     """
-    body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in REPLACED.items()}
-    body.update({name: params[name] for name in KEPT if params[name] is not None})
+    body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in ALWAYS_SENT.items()}
+    body.update({name: params[name] for name in SENT_IF_SET if params[name] is not None})
     flags = {name: value for name, value in (params["flags"] or {}).items() if value is not None}
     if flags:
         body["flags"] = flags
     return {**body, "data_loss": params["data_loss"], "if_version": before.get("version", 0)}
 
 
-class Change:
+class ApplicationChange:
     """A change of an application. The daemon plans and makes it, because only the daemon knows the stored data."""
 
-    def __init__(self, api: Ssod, before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> None:
+    def __init__(self, api: SsodClient, before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> None:
         self._api = api
         self._before = before
         self._params = params
-        self.told: Fields = {"changes": [], "destroys": []}
+        self.summary: Fields = {"changes": [], "destroys": []}
 
-    def foresee(self) -> Plan:
+    def plan(self) -> Plan:
         """Get the plan. If the change would be refused, this fails too, so that check mode is correct."""
         if self._params["state"] == "absent":
             if self._before["state"] == "absent":
                 return Plan(changed=False, predicted=self._before)
-            self.told = {"changes": ["the application is deleted"], "destroys": self._delete(dry_run=True)}
-            return Plan(changed=True, predicted=absent(self._before["name"]))
+            self.summary = {"changes": ["the application is deleted"], "destroys": self._delete(dry_run=True)}
+            return Plan(changed=True, predicted=absent_application(self._before["name"]))
         after = self._put(dry_run=True)
-        return Plan(bool(self.told["changes"]), after)
+        return Plan(bool(self.summary["changes"]), after)
 
-    def make(self) -> Fields:
+    def apply(self) -> Fields:
         if self._params["state"] == "absent":
             self._delete(dry_run=False)
-            return absent(self._before["name"])
+            return absent_application(self._before["name"])
         return self._put(dry_run=False)
 
     def _put(self, dry_run: bool) -> Fields:
-        answer = self._api.put("applications", self._before["name"], body=wanted_body(self._before, self._params), dry_run=dry_run)
-        self.told = answer.pop("plan")
-        return application_view(answer)
+        response = self._api.put("applications", self._before["name"], body=request_body(self._before, self._params), dry_run=dry_run)
+        self.summary = response.pop("plan")
+        return application_view(response)
 
     def _delete(self, dry_run: bool) -> list[str]:
         with_data = self._params["data_loss"] == "accept"
         return self._api.delete("applications", self._before["name"], with_data=with_data, dry_run=dry_run)["destroys"]
 
 
-def find_application(api: Ssod, name: str) -> Fields:
-    found = api.find("applications", name)
-    return absent(name) if found is None else application_view(found)
+def find_application(api: SsodClient, name: str) -> Fields:
+    response = api.find("applications", name)
+    return absent_application(name) if response is None else application_view(response)
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="application")
     with module.reporting_errors():
         before = find_application(module.api, module.params["name"])
-        change = Change(module.api, before, module.params)
-        plan = change.foresee()
-        after = module.carry_out(plan, change.make)
-        warn_of_unknown(module, [*(after.get("administrators") or ()), *(after.get("users") or ())])
-        module.finish(plan, before, after, plan=change.told)
+        change = ApplicationChange(module.api, before, module.params)
+        plan = change.plan()
+        after = module.apply_plan(plan, change.apply)
+        warn_about_unknown_principals(module, [*(after.get("administrators") or ()), *(after.get("users") or ())])
+        module.finish(plan, before, after, plan=change.summary)
 
 
 if __name__ == "__main__":

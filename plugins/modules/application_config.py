@@ -111,8 +111,8 @@ changes:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, chosen
-from ansible_collections.holdfast.sso.plugins.module_utils._values import sealed_or_texts
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._values import values_body
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
@@ -121,38 +121,38 @@ SPEC: dict[str, t.Any] = {
     "ciphertexts": {"type": "dict", "no_log": False},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
 }
-KINDS = ("added", "changed", "removed")
+CHANGE_KINDS = ("added", "changed", "removed")
 
 
 def find_config(configs: t.Iterable[t.Mapping[str, t.Any]], application: str, name: str) -> Fields:
     """The configuration with this name: the names of its fields, or `absent`."""
-    named = {"application": application, "name": name}
+    identity = {"application": application, "name": name}
     for config in configs:
         if config["name"] == name:
-            return {**named, "state": "present", "version": config["version"], "fields": sorted(config["fields"])}
-    return {**named, "state": "absent"}
+            return {**identity, "state": "present", "version": config["version"], "fields": sorted(config["fields"])}
+    return {**identity, "state": "absent"}
 
 
-def fields_of(values: Fields) -> list[str]:
+def field_names(values: Fields) -> list[str]:
     """The names of the fields that have values in a request body."""
     return sorted(field for member in values.values() for field in member)
 
 
-def first_answer(fields: t.Iterable[str]) -> Fields:
+def predicted_response(fields: t.Iterable[str]) -> Fields:
     """The daemon's answer for a new configuration."""
     return {"version": 1, "changes": {"added": sorted(fields), "changed": [], "removed": []}}
 
 
-def plan_present(before: Fields, answer: t.Mapping[str, t.Any], fields: t.Iterable[str]) -> Plan:
+def plan_present(before: Fields, response: t.Mapping[str, t.Any], fields: t.Iterable[str]) -> Plan:
     """What the daemon has changed or, in check mode, would change. Creating an empty configuration is a change too."""
-    changed = before["state"] == "absent" or any(answer["changes"][kind] for kind in KINDS)
-    after = {**before, "state": "present", "version": answer["version"], "fields": sorted(fields)}
+    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in CHANGE_KINDS)
+    after = {**before, "state": "present", "version": response["version"], "fields": sorted(fields)}
     return Plan(changed, after)
 
 
 def plan_absent(before: Fields) -> Plan:
     """Delete the configuration, if it exists."""
-    return Plan(before["state"] != "absent", {**chosen(before, ("application", "name")), "state": "absent"})
+    return Plan(before["state"] != "absent", {**pick(before, ("application", "name")), "state": "absent"})
 
 
 def marked(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
@@ -161,11 +161,11 @@ def marked(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
     return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
 
 
-def write(module: SsoModule, before: Fields, values: Fields, application_is_there: bool) -> dict[str, t.Any]:
+def write_config(module: SsoModule, before: Fields, values: Fields, application_exists: bool) -> dict[str, t.Any]:
     """Write the configuration. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
-    if module.check_mode and not application_is_there:
+    if module.check_mode and not application_exists:
         module.warn(f"the application {before['application']} is absent: check mode expects an earlier task to make it")
-        return first_answer(fields_of(values))
+        return predicted_response(field_names(values))
     # Send the version, so that a change by somebody else in the meantime is not overwritten.
     body = {**values, "if_version": before.get("version", 0)}
     address = ("applications", before["application"], "config", before["name"])
@@ -181,18 +181,18 @@ def main() -> None:
     )
     with module.reporting_errors():
         application, name = module.params["application"], module.params["name"]
-        values = sealed_or_texts(module, "properties")
+        values = values_body(module, "properties")
         listing = module.api.find("applications", application, "config")
         before = find_config(listing["configs"] if listing else (), application, name)
         if module.params["state"] == "present":
-            answer = write(module, before, values, application_is_there=listing is not None)
-            plan = plan_present(before, answer, fields_of(values))
-            shown, changes = marked(plan.predicted, answer["changes"]), answer["changes"]
+            response = write_config(module, before, values, application_exists=listing is not None)
+            plan = plan_present(before, response, field_names(values))
+            diff_after, changes = marked(plan.predicted, response["changes"]), response["changes"]
         else:
             plan = plan_absent(before)
-            module.carry_out(plan, lambda: module.api.delete("applications", application, "config", name))
-            shown, changes = plan.predicted, {"added": [], "changed": [], "removed": before.get("fields", [])}
-        module.finish(plan, before, shown, result=plan.predicted, changes=changes)
+            module.apply_plan(plan, lambda: module.api.delete("applications", application, "config", name))
+            diff_after, changes = plan.predicted, {"added": [], "changed": [], "removed": before.get("fields", [])}
+        module.finish(plan, before, diff_after, result=plan.predicted, changes=changes)
 
 
 if __name__ == "__main__":

@@ -78,19 +78,19 @@ configs:
 """
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
 from ansible_collections.holdfast.sso.plugins.module_utils._views import config_view
 
 
-def read_configs(api: Ssod, application: str, name: str | None) -> list[Fields]:
+def read_configs(api: SsodClient, application: str, name: str | None) -> list[Fields]:
     """All existing configurations. If one is deleted between the list and the reading, it is left out."""
     if name is not None:
         names = [name]
     else:
         listing = api.find("applications", application, "config")
         names = [config["name"] for config in listing["configs"]] if listing else []
-    found = [api.find("applications", application, "config", each) for each in names]
-    return [config_view(config) for config in found if config is not None]
+    configs = [api.find("applications", application, "config", each) for each in names]
+    return [config_view(config) for config in configs if config is not None]
 
 
 def main() -> None:

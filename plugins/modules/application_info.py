@@ -49,16 +49,16 @@ applications:
 """
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
 from ansible_collections.holdfast.sso.plugins.module_utils._views import application_view
 
 
-def read_applications(api: Ssod, name: str | None) -> list[Fields]:
+def read_applications(api: SsodClient, name: str | None) -> list[Fields]:
     """The named application, or an empty list if it does not exist. Without a name, all applications that the caller may see."""
     if name is None:
-        return [application_view(found) for found in api.get("applications")["applications"]]
-    one = api.find("applications", name)
-    return [] if one is None else [application_view(one)]
+        return [application_view(each) for each in api.get("applications")["applications"]]
+    application = api.find("applications", name)
+    return [] if application is None else [application_view(application)]
 
 
 def main() -> None:

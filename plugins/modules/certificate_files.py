@@ -107,39 +107,43 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def outcome(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) -> dict[str, t.Any]:
+def check_files(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) -> dict[str, t.Any]:
     """The result of the module, on the host or on the control node. `read` raises OSError if a file cannot be read."""
     files, unreadable = [], []
     for option in ("certificate", "key", "ca"):
         try:
-            files.append(validate.File(options[option], read(options[option])))
+            files.append(validate.PemFile(options[option], read(options[option])))
         except OSError as error:
             unreadable.append(f"{options[option]} cannot be read: {error.strerror}")
-    wanted = validate.Wanted(options["server_name"], options["database_login"], options["reached_at"], options["usages"])
-    faults = unreadable or validate.faults(*files, wanted, datetime.datetime.now(datetime.timezone.utc)) or _openssl_faults(files[0], files[2], wanted.usages)
-    if faults:
-        return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you brought does not fit", *faults])}
+    requirements = validate.Requirements(options["server_name"], options["database_login"], options["reached_at"], options["usages"])
+    errors = (
+        unreadable
+        or validate.certificate_errors(*files, requirements, datetime.datetime.now(datetime.timezone.utc))
+        or _openssl_errors(files[0], files[2], requirements.usages)
+    )
+    if errors:
+        return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you brought does not fit", *errors])}
     return {}
 
 
-def _openssl_faults(certificate: validate.File, authorities: validate.File, usages: t.Sequence[str]) -> list[str]:
+def _openssl_errors(certificate: validate.PemFile, ca_file: validate.PemFile, usages: t.Sequence[str]) -> list[str]:
     """What else OpenSSL refuses, such as a name for which the CA must not issue certificates. Certificates are public, so they can be in temporary files."""
     openssl = shutil.which("openssl")
     if openssl is None:
         return []
-    said = []
+    reasons = []
     with tempfile.TemporaryDirectory(prefix="holdfast-") as directory:
         paths = [os.path.join(directory, name) for name in ("certificate.pem", "ca.pem")]
-        for path, file in zip(paths, (certificate, authorities)):
+        for path, file in zip(paths, (certificate, ca_file)):
             with open(path, "wb") as stream:
                 stream.write(file.content)
         for usage in usages:
             purpose = {"serverAuth": "sslserver", "clientAuth": "sslclient"}[usage]
             command = [openssl, "verify", "-purpose", purpose, "-CAfile", paths[1], "-untrusted", paths[0], paths[0]]
-            done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
-            said += re.findall(r"^error \d+ at \d+ depth lookup: ?(.+)$", done.stdout + done.stderr, re.MULTILINE)
+            process = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
+            reasons += re.findall(r"^error \d+ at \d+ depth lookup: ?(.+)$", process.stdout + process.stderr, re.MULTILINE)
     hint = " (its CA may certify only the names and addresses in its name constraints)"
-    return [f"OpenSSL refuses {certificate.path}: {reason}{hint if 'subtree' in reason else ''}" for reason in dict.fromkeys(said)]
+    return [f"OpenSSL refuses {certificate.path}: {reason}{hint if 'subtree' in reason else ''}" for reason in dict.fromkeys(reasons)]
 
 
 def _read(path: str) -> bytes:
@@ -153,7 +157,7 @@ def main() -> None:
         if module.check_mode:
             module.exit_json(changed=False, skipped=True, msg="Python's cryptography is not installed here yet: the files cannot be checked")
         module.fail_json(msg=missing_required_lib("cryptography"))
-    result = outcome(module.params, _read)
+    result = check_files(module.params, _read)
     if result:
         module.fail_json(**result)
     module.exit_json(changed=False)

@@ -144,16 +144,16 @@ import xml.etree.ElementTree as ET
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.cib import (
     Change,
-    Refused,
-    changed_cib,
-    left_over,
-    masked,
+    CibError,
+    apply_changes,
+    format_diff,
+    mask_secrets,
+    obsolete_elements,
+    parse_desired,
     plan_absent,
     plan_present,
-    read_wish,
-    shown,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.compat import fitted, placements
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.compat import adapt_to_cluster, placement_constraints
 
 SPEC: dict[str, t.Any] = {
     # `xml` contains the parameters of fence devices, so it must not be in a result or a log.
@@ -165,12 +165,12 @@ SPEC: dict[str, t.Any] = {
     "wait": {"type": "int", "default": 60},
 }
 # Exit codes of Pacemaker's tools (crm_exit_t).
-NOT_CONFORMING = 78
-NOT_CONNECTED = 102
-WAS_OLDER = 103
-NO_QUORUM = 106
-TIMED_OUT = 124
-ATTEMPTS = 20
+EXIT_INVALID_CONFIG = 78
+EXIT_NOT_CONNECTED = 102
+EXIT_OUTDATED = 103
+EXIT_NO_QUORUM = 106
+EXIT_TIMEOUT = 124
+MAX_ATTEMPTS = 20
 
 
 class Cluster:
@@ -179,28 +179,28 @@ class Cluster:
     def __init__(self, module: AnsibleModule) -> None:
         self._module = module
 
-    def run(self, *words: str, data: str | None = None, environment: dict[str, str] | None = None) -> tuple[int, str, str]:
-        tool = self._module.get_bin_path(words[0])
+    def run(self, *command: str, data: str | None = None, environment: dict[str, str] | None = None) -> tuple[int, str, str]:
+        tool = self._module.get_bin_path(command[0])
         if tool is None:
-            raise Refused([f"{words[0]} is not installed here"], "run this on a member of the cluster (Debian: pacemaker-cli-utils)")
-        return self._module.run_command([tool, *words[1:]], data=data, environ_update={"LC_ALL": "C", **(environment or {})})
+            raise CibError([f"{command[0]} is not installed here"], "run this on a member of the cluster (Debian: pacemaker-cli-utils)")
+        return self._module.run_command([tool, *command[1:]], data=data, environ_update={"LC_ALL": "C", **(environment or {})})
 
     def read(self) -> ET.Element:
         """The whole CIB. It contains a version, by which `push` notices changes by others."""
         code, out, err = self.run("cibadmin", "--query")
         if code != 0:
-            faults = ["the cluster is not running on this host" if code == NOT_CONNECTED else "the configuration cannot be read"]
-            raise Refused(faults, f"see `systemctl status corosync pacemaker` here (cibadmin: {_last_line(err or out)})")
+            errors = ["the cluster is not running on this host" if code == EXIT_NOT_CONNECTED else "the configuration cannot be read"]
+            raise CibError(errors, f"see `systemctl status corosync pacemaker` here (cibadmin: {_last_line(err or out)})")
         cib = ET.fromstring(out)
         if cib.get("have-quorum") != "1":
-            raise Refused(
+            raise CibError(
                 ["the cluster has no quorum here, so its configuration must not be changed"],
                 "bring the missing members or the quorum device back; see `corosync-quorumtool` and `crm_mon -1`",
             )
         return cib
 
     @contextlib.contextmanager
-    def files(self, *trees: ET.Element) -> t.Iterator[list[str]]:
+    def temporary_files(self, *trees: ET.Element) -> t.Iterator[list[str]]:
         """Write each tree to a file that only its owner can read, while the programs need it."""
         paths = []
         try:
@@ -216,20 +216,20 @@ class Cluster:
 
     def push(self, cib: ET.Element, new: ET.Element) -> bool:
         """Replace `cib` with `new`; in check mode only in a copy. Returns False if the CIB has changed since it was read."""
-        with self.files(cib, new) as (old_path, new_path):
+        with self.temporary_files(cib, new) as (old_path, new_path):
             code, patch, err = self.run("crm_diff", "--original", old_path, "--new", new_path)
             if code not in (0, 1):
-                raise Refused([f"crm_diff could not compare: {masked(_last_line(err), new)}"], "report this")
+                raise CibError([f"crm_diff could not compare: {mask_secrets(_last_line(err), new)}"], "report this")
             # In check mode, the same program changes a copy, so that it refuses what it would refuse in a real run.
             target = {"CIB_file": old_path} if self._module.check_mode else None
             code, out, err = self.run("cibadmin", "--patch", "--xml-pipe", data=patch, environment=target)
-            if code == NOT_CONFORMING:
+            if code == EXIT_INVALID_CONFIG:
                 unused, out, err = self.run("crm_verify", "--xml-file", new_path)
-                raise Refused(_schema_faults(masked(out + err, cib, new)), "correct the template that it comes from. Nothing was changed")
-        if code == NO_QUORUM:
-            raise Refused(["the cluster lost its quorum meanwhile"], "see `corosync-quorumtool`. Nothing was changed")
-        if code not in (0, WAS_OLDER):
-            raise Refused([f"cibadmin refused: {masked(_last_line(err or out), cib, new)}"], "see `crm_mon -1` here. Nothing was changed")
+                raise CibError(_schema_errors(mask_secrets(out + err, cib, new)), "correct the template that it comes from. Nothing was changed")
+        if code == EXIT_NO_QUORUM:
+            raise CibError(["the cluster lost its quorum meanwhile"], "see `corosync-quorumtool`. Nothing was changed")
+        if code not in (0, EXIT_OUTDATED):
+            raise CibError([f"cibadmin refused: {mask_secrets(_last_line(err or out), cib, new)}"], "see `crm_mon -1` here. Nothing was changed")
         return code == 0
 
     def wait(self, seconds: int) -> None:
@@ -238,23 +238,23 @@ class Cluster:
         if code != 0:
             pending = [line.strip() for line in (out + "\n" + err).splitlines() if line.strip().startswith("Action")]
             what = "the cluster has the new configuration, but is not done with it"
-            why = f" after {seconds} s" if code == TIMED_OUT else f": {_last_line(err or out)}"
-            raise Refused([what + why, *pending], "see `crm_mon -1rf`; run this again when the cause is removed")
+            why = f" after {seconds} s" if code == EXIT_TIMEOUT else f": {_last_line(err or out)}"
+            raise CibError([what + why, *pending], "see `crm_mon -1rf`; run this again when the cause is removed")
 
-    def forget(self, names: t.Iterable[str]) -> bool:
+    def clean_up(self, names: t.Iterable[str]) -> bool:
         """Remove what the cluster remembers about deleted resources: their history, and the transient attributes that are named after
         them. Returns whether there was anything to remove.
         """
         cib = ET.fromstring(self.run("cibadmin", "--query")[1])
-        there = {element.get("id") for element in cib.iterfind("configuration/resources//primitive")}
-        commands = [command for name in names if name not in there for command in reminders(cib.find("status"), name)]
+        existing = {element.get("id") for element in cib.iterfind("configuration/resources//primitive")}
+        commands = [command for name in names if name not in existing for command in cleanup_commands(cib.find("status"), name)]
         if not self._module.check_mode:
             for command in commands:
                 self.run(*command)
         return bool(commands)
 
 
-def reminders(status: ET.Element, name: str) -> t.Iterator[list[str]]:
+def cleanup_commands(status: ET.Element, name: str) -> t.Iterator[list[str]]:
     """The commands that remove what the cluster remembers about a resource."""
     if any(row.get("id") == name for row in status.iter("lrm_resource")):
         yield ["crm_resource", "--refresh", "--force", "--resource", name]
@@ -269,37 +269,37 @@ def _last_line(text: str) -> str:
     return lines[-1] if lines else "no message"
 
 
-def _schema_faults(text: str) -> list[str]:
+def _schema_errors(text: str) -> list[str]:
     """The sentences about the schema, from a longer output. The first one is the closest to the cause."""
     sentences = [line.split("validity error :")[-1].strip() for line in text.splitlines() if line.strip()]
-    faults = [line for line in sentences if re.search(r"expect|Invalid|Element|attribute|content|failed to validate", line)]
-    return [f"Pacemaker's schema refuses it: {line}" for line in faults[:3]] or ["Pacemaker's schema refuses it"]
+    errors = [line for line in sentences if re.search(r"expect|Invalid|Element|attribute|content|failed to validate", line)]
+    return [f"Pacemaker's schema refuses it: {line}" for line in errors[:3]] or ["Pacemaker's schema refuses it"]
 
 
 def configure(cluster: Cluster, plan: t.Callable[[ET.Element], list[Change]]) -> list[Change]:
     """Read the configuration, plan the changes and make them. Start again if somebody else has changed the configuration meanwhile."""
-    for _attempt in range(ATTEMPTS):
+    for _attempt in range(MAX_ATTEMPTS):
         cib = cluster.read()
         changes = plan(cib)
-        if not changes or cluster.push(cib, changed_cib(cib, changes)):
+        if not changes or cluster.push(cib, apply_changes(cib, changes)):
             return changes
-    raise Refused([f"the configuration changed under each of {ATTEMPTS} attempts"], "find out who changes it all the time, and run this again")
+    raise CibError([f"the configuration changed under each of {MAX_ATTEMPTS} attempts"], "find out who changes it all the time, and run this again")
 
 
-def plan_for(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[Change]:
+def plan_changes(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[Change]:
     """The changes that these options need in a cluster with this CIB."""
-    there = cib.find("configuration")
-    wish = read_wish(params["xml"])
+    existing = cib.find("configuration")
+    desired = parse_desired(params["xml"])
     if params["state"] == "absent":
-        return plan_absent(there, wish)
-    wish = fitted(wish, cib, params["nodes"], params["properties"])
-    obsolete = left_over(read_wish(params["owned"], "owned"), wish)
+        return plan_absent(existing, desired)
+    desired = adapt_to_cluster(desired, cib, params["nodes"], params["properties"])
+    obsolete = obsolete_elements(parse_desired(params["owned"], "owned"), desired)
     if params["nodes"]:
-        resources = {element.get("id") for element in wish.iterfind("resources/*")}
-        wanted = {element.get("id") for element in wish.iterfind("constraints/*")}
-        stale = [element for element in placements(there, resources) if element.get("id") not in wanted]
+        resources = {element.get("id") for element in desired.iterfind("resources/*")}
+        constraint_ids = {element.get("id") for element in desired.iterfind("constraints/*")}
+        stale = [element for element in placement_constraints(existing, resources) if element.get("id") not in constraint_ids]
         ET.SubElement(obsolete, "constraints").extend(stale)
-    return plan_present(there, wish, params["properties"]) + plan_absent(there, obsolete)
+    return plan_present(existing, desired, params["properties"]) + plan_absent(existing, obsolete)
 
 
 def main() -> None:
@@ -308,27 +308,27 @@ def main() -> None:
     cluster = Cluster(module)
     try:
         for option in ("xml", "owned"):
-            read_wish(params[option], option)
-        if params["state"] == "absent" and (params["properties"] or len(read_wish(params["owned"], "owned"))):
-            raise Refused(["properties or owned are given with state=absent"], "give them with state=present; a property is never removed here")
-        changes = configure(cluster, lambda cib: plan_for(cib, params))
+            parse_desired(params[option], option)
+        if params["state"] == "absent" and (params["properties"] or len(parse_desired(params["owned"], "owned"))):
+            raise CibError(["properties or owned are given with state=absent"], "give them with state=present; a property is never removed here")
+        changes = configure(cluster, lambda cib: plan_changes(cib, params))
         if changes and params["wait"] and not module.check_mode:
             cluster.wait(params["wait"])
         gone = [change.before for change in changes if change.action == "remove" and change.section == "resources"]
         if params["state"] == "absent" and not changes:
             # An earlier run may have removed these resources. If it was interrupted or did not wait, the cluster still remembers them.
-            gone = read_wish(params["xml"]).findall("resources/*")
+            gone = parse_desired(params["xml"]).findall("resources/*")
         is_done = not changes or (params["wait"] and not module.check_mode)
-        forgot = bool(gone and is_done) and cluster.forget(part.get("id", "") for element in gone for part in element.iter("primitive"))
-    except Refused as refusal:
-        module.fail_json(msg=f"{refusal}. Next: {refusal.next_step}.", faults=refusal.faults, next=refusal.next_step)
-    ending: dict[str, t.Any] = {
+        forgot = bool(gone and is_done) and cluster.clean_up(part.get("id", "") for element in gone for part in element.iter("primitive"))
+    except CibError as refusal:
+        module.fail_json(msg=f"{refusal}. Next: {refusal.next_step}.", faults=refusal.errors, next=refusal.next_step)
+    result: dict[str, t.Any] = {
         "changed": bool(changes) or forgot,
         "changes": [{"action": change.action, "section": change.section, "id": change.id} for change in changes],
     }
     if module._diff:
-        ending["diff"] = shown(changes)
-    module.exit_json(**ending)
+        result["diff"] = format_diff(changes)
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

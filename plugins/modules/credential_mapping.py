@@ -149,15 +149,15 @@ changes:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, chosen
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_of_unknown
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._values import sealed_or_texts
+from ansible_collections.holdfast.sso.plugins.module_utils._values import values_body
 from ansible_collections.holdfast.sso.plugins.module_utils._views import mapping_view
 
-NAMED = ("application", "principal")
-SHOWN = (
-    *NAMED,
+KEY_FIELDS = ("application", "principal")
+PUBLIC_FIELDS = (
+    *KEY_FIELDS,
     "state",
     "external_id",
     "position",
@@ -167,7 +167,7 @@ SHOWN = (
     "fields",
     "version",
 )
-KINDS = ("added", "changed", "removed", "mapping")
+CHANGE_KINDS = ("added", "changed", "removed", "mapping")
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
     "principal": {"type": "str", "required": True},
@@ -183,13 +183,13 @@ SPEC: dict[str, t.Any] = {
 def find_mapping(module: SsoModule) -> Fields:
     """The public fields of the mapping, or `absent`."""
     application, principal = module.params["application"], module.params["principal"]
-    found = module.api.find("applications", application, "mappings", principal)
-    if found is None:
+    mapping = module.api.find("applications", application, "mappings", principal)
+    if mapping is None:
         return {"application": application, "principal": principal, "state": "absent"}
-    return chosen(mapping_view(application, found), SHOWN)
+    return pick(mapping_view(application, mapping), PUBLIC_FIELDS)
 
 
-def wanted_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], values: t.Mapping[str, t.Any]) -> Fields:
+def request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], values: t.Mapping[str, t.Any]) -> Fields:
     """The wanted state of the mapping. Missing options keep their value, or get the default of a new mapping."""
     external_id = params["external_id"] if params["external_id"] is not None else before.get("external_id")
     if external_id is None:
@@ -210,7 +210,7 @@ def wanted_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], va
     }
 
 
-def first_answer(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any]) -> Fields:
+def predicted_response(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any]) -> Fields:
     """What the daemon would answer for a new mapping. In check mode, it cannot answer while the application does not exist."""
     fields = sorted(body.get("credentials") or body.get("ciphertexts") or ())
     disabled = body["disabled_by_administrator"]
@@ -228,15 +228,15 @@ def first_answer(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any]) -> 
     }
 
 
-def plan_present(before: Fields, answer: t.Mapping[str, t.Any]) -> Plan:
+def plan_present(before: Fields, response: t.Mapping[str, t.Any]) -> Plan:
     """What the daemon has changed or, in check mode, would change."""
-    changed = before["state"] == "absent" or any(answer["changes"][kind] for kind in KINDS)
-    return Plan(changed, chosen(mapping_view(before["application"], answer), SHOWN))
+    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in CHANGE_KINDS)
+    return Plan(changed, pick(mapping_view(before["application"], response), PUBLIC_FIELDS))
 
 
 def plan_absent(before: Fields) -> Plan:
     """Delete the mapping, if it exists."""
-    return Plan(before["state"] != "absent", {**chosen(before, NAMED), "state": "absent"})
+    return Plan(before["state"] != "absent", {**pick(before, KEY_FIELDS), "state": "absent"})
 
 
 def marked(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
@@ -245,32 +245,32 @@ def marked(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
     return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
 
 
-def write(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Write the mapping. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
     application, principal = before["application"], before["principal"]
     if module.check_mode and before["state"] == "absent" and module.api.find("applications", application) is None:
         module.warn(f"the application {application} is absent: check mode expects an earlier task to make it")
-        return first_answer(before, body)
+        return predicted_response(before, body)
     return module.api.put("applications", application, "mappings", principal, body=body, dry_run=module.check_mode)
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="mapping", mutually_exclusive=[("credentials", "ciphertexts")])
     with module.reporting_errors():
-        values = sealed_or_texts(module, "credentials")
+        values = values_body(module, "credentials")
         before = find_mapping(module)
         if module.params["state"] == "present":
-            answer = write(module, before, wanted_body(before, module.params, values))
-            warn_of_unknown(module, [before["principal"]])
-            plan, changes = plan_present(before, answer), answer["changes"]
-            shown = marked(plan.predicted, changes)
+            response = write_mapping(module, before, request_body(before, module.params, values))
+            warn_about_unknown_principals(module, [before["principal"]])
+            plan, changes = plan_present(before, response), response["changes"]
+            diff_after = marked(plan.predicted, changes)
         else:
             plan = plan_absent(before)
             address = ("applications", before["application"], "mappings", before["principal"])
-            module.carry_out(plan, lambda: module.api.delete(*address))
-            shown = plan.predicted
+            module.apply_plan(plan, lambda: module.api.delete(*address))
+            diff_after = plan.predicted
             changes = {"added": [], "changed": [], "removed": before.get("fields", []), "mapping": []}
-        module.finish(plan, before, shown, result=plan.predicted, changes=changes)
+        module.finish(plan, before, diff_after, result=plan.predicted, changes=changes)
 
 
 if __name__ == "__main__":

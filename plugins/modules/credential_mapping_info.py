@@ -64,34 +64,34 @@ mappings:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
 from ansible_collections.holdfast.sso.plugins.module_utils._views import mapping_view
 
 # The daemon returns at most this many mappings at once.
-PAGE = 1000
+PAGE_SIZE = 1000
 
 
-def pages(api: Ssod, application: str, external_id: str | None) -> t.Iterator[t.Mapping[str, t.Any]]:
+def list_mappings(api: SsodClient, application: str, external_id: str | None) -> t.Iterator[t.Mapping[str, t.Any]]:
     """Yield all mappings, page by page. Yields nothing if the application does not exist."""
-    query = {"limit": str(PAGE)}
+    query = {"limit": str(PAGE_SIZE)}
     if external_id is not None:
         query["external_id"] = external_id
     while True:
-        answer = api.find("applications", application, "mappings", **query)
-        if answer is None:
+        response = api.find("applications", application, "mappings", **query)
+        if response is None:
             return
-        yield from answer["mappings"]
-        if answer["next"] is None:
+        yield from response["mappings"]
+        if response["next"] is None:
             return
-        query["after"] = answer["next"]
+        query["after"] = response["next"]
 
 
-def read_mappings(api: Ssod, application: str, principal: str | None, external_id: str | None) -> list[Fields]:
+def read_mappings(api: SsodClient, application: str, principal: str | None, external_id: str | None) -> list[Fields]:
     """The mapping of a principal, if it exists, or all matching mappings."""
     if principal is None:
-        return [mapping_view(application, found) for found in pages(api, application, external_id)]
-    one = api.find("applications", application, "mappings", principal)
-    return [] if one is None else [mapping_view(application, one)]
+        return [mapping_view(application, each) for each in list_mappings(api, application, external_id)]
+    mapping = api.find("applications", application, "mappings", principal)
+    return [] if mapping is None else [mapping_view(application, mapping)]
 
 
 def main() -> None:
@@ -100,8 +100,8 @@ def main() -> None:
         mutually_exclusive=[("principal", "external_id")],
     )
     with module.reporting_errors():
-        wanted = (module.params["application"], module.params["principal"], module.params["external_id"])
-        module.report(mappings=read_mappings(module.api, *wanted))
+        filters = (module.params["application"], module.params["principal"], module.params["external_id"])
+        module.report(mappings=read_mappings(module.api, *filters))
 
 
 if __name__ == "__main__":

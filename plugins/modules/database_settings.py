@@ -122,14 +122,14 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
-    Running,
-    Wish,
-    from_answer,
-    is_left_out,
-    refusals,
-    restarts,
-    unread,
-    warnings,
+    DesiredSettings,
+    ServerState,
+    files_needing_reload,
+    is_file_ignored,
+    parse_state,
+    settings_errors,
+    settings_needing_restart,
+    settings_warnings,
 )
 
 SPEC: dict[str, t.Any] = {
@@ -140,10 +140,10 @@ SPEC: dict[str, t.Any] = {
     "database": {"type": "str", "required": True},
     "state": {"type": "str", "choices": ["compared", "loaded"], "default": "compared"},
 }
-FILES = ("config_file", "hba_file", "ident_file", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file")
+FILE_SETTINGS = ("config_file", "hba_file", "ident_file", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file")
 # The views pg_file_settings, pg_hba_file_rules and pg_ident_file_mappings read the files as they are now.
 # For a setting that needs a restart, "could not be applied" is not a fault.
-QUESTION = """SELECT json_build_object(
+STATE_QUERY = """SELECT json_build_object(
   'settings', (SELECT json_agg(json_build_object('name', name, 'value', setting, 'context', context)) FROM pg_settings WHERE name IN (%s)),
   'lines', (SELECT json_agg(json_build_object('file', sourcefile, 'line', sourceline, 'name', name, 'value', setting) ORDER BY seqno)
             FROM pg_file_settings),
@@ -158,10 +158,10 @@ QUESTION = """SELECT json_build_object(
   'encoding', (SELECT pg_encoding_to_char(encoding) FROM pg_database WHERE datname = 'template1'),
   'loaded', extract(epoch FROM pg_conf_load_time()))"""
 # Whether a database that already has the name of the SSO database belongs to another program: it has tables, but not ours.
-OF_OTHERS = """SELECT to_regclass('public.master_key') IS NULL
+FOREIGN_DATABASE_QUERY = """SELECT to_regclass('public.master_key') IS NULL
   AND EXISTS (SELECT FROM pg_tables WHERE schemaname !~ '^pg_' AND schemaname <> 'information_schema')"""
-PATIENCE = 60.0  # seconds for a start, which may include a recovery, and for a reload
-PAUSE = 0.1
+TIMEOUT = 60.0  # seconds for a start, which may include a recovery, and for a reload
+POLL_INTERVAL = 0.1
 
 
 class PostgreSQL:
@@ -184,19 +184,19 @@ class PostgreSQL:
 
     def is_running(self, *, must_answer: bool) -> bool:
         """Whether PostgreSQL accepts connections. Wait while it starts. If it does not answer then, `must_answer` makes the module fail."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         while time.monotonic() < deadline:
             address = self._address()
             if address is None:
                 return False
             if self._module.run_command([os.path.join(self._binaries, "pg_isready"), "--quiet", *address])[0] == 0:
                 return True
-            time.sleep(PAUSE)  # between two checks
+            time.sleep(POLL_INTERVAL)  # between two checks
         if not must_answer:
             return False  # for example a standby that waits for its primary; its own role handles that
-        self._module.fail_json(msg=f"PostgreSQL runs, and took no connection for {PATIENCE:g} s: see its log (pg_lsclusters names it)")
+        self._module.fail_json(msg=f"PostgreSQL runs, and took no connection for {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
 
-    def ask(self, sql: str, database: str = "postgres") -> str:
+    def query(self, sql: str, database: str = "postgres") -> str:
         """The answer in English, whatever the host's language is."""
         environment = {"LC_ALL": "C.UTF-8", "PGCLIENTENCODING": "UTF8", "PGCONNECT_TIMEOUT": "10"}
         environment["PGOPTIONS"] = "-c lc_messages=C -c statement_timeout=0"
@@ -210,97 +210,97 @@ class PostgreSQL:
         return out
 
 
-def _changed(paths: t.Iterable[str]) -> dict[str, float]:
+def _change_times(paths: t.Iterable[str]) -> dict[str, float]:
     """When each file was last changed or renamed. Missing files are left out."""
-    found = {}
+    times = {}
     for path in paths:
         try:
-            found[path] = os.stat(path).st_ctime
+            times[path] = os.stat(path).st_ctime
         except FileNotFoundError:
             continue
-    return found
+    return times
 
 
-def _has(path: str, part: str) -> bool:
+def _file_contains(path: str, part: str) -> bool:
     """Whether a file contains the whole text of another one."""
     try:
-        with open(path, encoding="utf-8") as whole, open(part, encoding="utf-8") as wanted:
-            return wanted.read().strip() in whole.read()
+        with open(path, encoding="utf-8") as file, open(part, encoding="utf-8") as part_file:
+            return part_file.read().strip() in file.read()
     except OSError:
         return False
 
 
-def _is_taken(port: int) -> bool:
-    with socket.socket() as trying:
-        trying.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+def _is_port_in_use(port: int) -> bool:
+    with socket.socket() as probe:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
-            trying.bind(("", port))
+            probe.bind(("", port))
         except OSError as error:
             return error.errno == errno.EADDRINUSE
     return False
 
 
-def look(postgresql: PostgreSQL, wish: Wish) -> tuple[Running, dict[str, t.Any]]:
+def read_state(postgresql: PostgreSQL, desired: DesiredSettings) -> tuple[ServerState, dict[str, t.Any]]:
     """The state of PostgreSQL, and the complete answer to the query."""
-    names = ", ".join(f"'{name}'" for name in sorted({*wish.settings, *FILES}))
-    answer = json.loads(postgresql.ask(QUESTION % names))
-    in_force = {each["name"]: each["value"] for each in answer["settings"]}
+    names = ", ".join(f"'{name}'" for name in sorted({*desired.settings, *FILE_SETTINGS}))
+    row = json.loads(postgresql.query(STATE_QUERY % names))
+    effective = {each["name"]: each["value"] for each in row["settings"]}
     # A deleted file changes the time of its directory.
-    files = {os.path.dirname(wish.file), *glob.glob(os.path.join(os.path.dirname(wish.file), "*.conf"))}
-    files |= {os.path.join(postgresql.data_directory, in_force[name]) for name in FILES if in_force[name]}
-    running = dataclasses.replace(
-        from_answer(answer, time.time(), _changed(files)),
-        trusts_us=_has(in_force["ssl_ca_file"], wish.settings.get("ssl_ca_file", "")),
-        port_is_taken=in_force["port"] != wish.settings["port"] and _is_taken(int(wish.settings["port"])),
+    files = {os.path.dirname(desired.file), *glob.glob(os.path.join(os.path.dirname(desired.file), "*.conf"))}
+    files |= {os.path.join(postgresql.data_directory, effective[name]) for name in FILE_SETTINGS if effective[name]}
+    state = dataclasses.replace(
+        parse_state(row, time.time(), _change_times(files)),
+        trusts_our_ca=_file_contains(effective["ssl_ca_file"], desired.settings.get("ssl_ca_file", "")),
+        port_is_taken=effective["port"] != desired.settings["port"] and _is_port_in_use(int(desired.settings["port"])),
     )
-    if wish.database in running.databases and is_left_out(running, wish):
-        running = dataclasses.replace(running, name_is_taken=postgresql.ask(OF_OTHERS, wish.database).strip() == "t")
-    return running, answer
+    if desired.database in state.databases and is_file_ignored(state, desired):
+        state = dataclasses.replace(state, name_is_taken=postgresql.query(FOREIGN_DATABASE_QUERY, desired.database).strip() == "t")
+    return state, row
 
 
-def load(module: AnsibleModule, postgresql: PostgreSQL, before: Running, wish: Wish) -> Running:
+def reload_settings(module: AnsibleModule, postgresql: PostgreSQL, before: ServerState, desired: DesiredSettings) -> ServerState:
     """Make PostgreSQL read its files, and wait until it has read them."""
-    postgresql.ask("SELECT pg_reload_conf()")
-    deadline = time.monotonic() + PATIENCE
+    postgresql.query("SELECT pg_reload_conf()")
+    deadline = time.monotonic() + TIMEOUT
     while time.monotonic() < deadline:
-        running = look(postgresql, wish)[0]
-        if running.loaded != before.loaded:
-            return running
-        time.sleep(PAUSE)  # between two checks
-    module.fail_json(msg=f"PostgreSQL did not read its files within {PATIENCE:g} s: see its log (pg_lsclusters names it)")
+        state = read_state(postgresql, desired)[0]
+        if state.loaded_at != before.loaded_at:
+            return state
+        time.sleep(POLL_INTERVAL)  # between two checks
+    module.fail_json(msg=f"PostgreSQL did not read its files within {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     params = module.params
-    wish = Wish({name: str(value) for name, value in params["settings"].items()}, params["file"], params["database"])
+    desired = DesiredSettings({name: str(value) for name, value in params["settings"].items()}, params["file"], params["database"])
     postgresql = PostgreSQL(module, params["data_directory"], params["binaries"])
     if not postgresql.is_running(must_answer=params["state"] == "loaded"):
         module.exit_json(changed=False, running=False)
-    running, answer = look(postgresql, wish)
-    against = refusals(running, wish)
-    waiting = unread(running)
-    changed = bool(waiting or restarts(running, wish))
+    state, row = read_state(postgresql, desired)
+    errors = settings_errors(state, desired)
+    unloaded_files = files_needing_reload(state)
+    changed = bool(unloaded_files or settings_needing_restart(state, desired))
     if params["state"] == "loaded":
-        against += answer["faults"] or []
-        if not module.check_mode and is_left_out(running, wish):
-            against.append(f"{running.in_force['config_file']} does not read {wish.file}: add the line include_dir = 'conf.d' to it")
-    if against:
-        module.fail_json(msg=f"this PostgreSQL cannot hold the SSO database as it is: {'; '.join(against)}", refusals=against)
+        errors += row["faults"] or []
+        if not module.check_mode and is_file_ignored(state, desired):
+            errors.append(f"{state.effective['config_file']} does not read {desired.file}: add the line include_dir = 'conf.d' to it")
+    if errors:
+        module.fail_json(msg=f"this PostgreSQL cannot hold the SSO database as it is: {'; '.join(errors)}", refusals=errors)
     if params["state"] == "loaded":
-        changed = bool(waiting)
-        if waiting and not module.check_mode:
-            running = load(module, postgresql, running, wish)
-    for warning in warnings(running, wish):
+        changed = bool(unloaded_files)
+        if unloaded_files and not module.check_mode:
+            state = reload_settings(module, postgresql, state, desired)
+    for warning in settings_warnings(state, desired):
         module.warn(warning)
     module.exit_json(
         changed=changed,
         running=True,
-        unread=waiting,
-        restart=restarts(running, wish),
-        in_force=running.in_force,
-        encoding=answer["encoding"],
-        databases=sorted(running.databases),
+        unread=unloaded_files,
+        restart=settings_needing_restart(state, desired),
+        effective=state.effective,
+        encoding=row["encoding"],
+        databases=sorted(state.databases),
     )
 
 

@@ -153,8 +153,8 @@ import datetime
 import time
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, chosen
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._views import secret_view
 
 SPEC: dict[str, t.Any] = {
@@ -165,8 +165,8 @@ SPEC: dict[str, t.Any] = {
     "rate": {"type": "int", "default": 12000},
     "seconds": {"type": "int", "default": 30},
 }
-SHOWN = ("state", "current_key_id", "next_key_id")
-BATCH = 250
+DIFF_FIELDS = ("state", "current_key_id", "next_key_id")
+BATCH_SIZE = 250
 
 
 def plan_secret(before: t.Mapping[str, t.Any]) -> Plan:
@@ -179,41 +179,41 @@ def plan_secret(before: t.Mapping[str, t.Any]) -> Plan:
 
 def plan_preparation(before: t.Mapping[str, t.Any], max_age: int | None, now: datetime.datetime) -> Plan:
     """Nothing changes if the master already has a next secret, or if the current secret is young enough."""
-    refuse_none(before)
-    at_hand = before["next_key_id"] in before["held_key_ids"]
-    young = max_age is not None and now - instant(before["generated_at"]) < datetime.timedelta(days=max_age)
-    return Plan(changed=not at_hand and (before["next_key_id"] is not None or not young), predicted=before)
+    require_secret(before)
+    has_next = before["next_key_id"] in before["held_key_ids"]
+    is_recent = max_age is not None and now - parse_time(before["generated_at"]) < datetime.timedelta(days=max_age)
+    return Plan(changed=not has_next and (before["next_key_id"] is not None or not is_recent), predicted=before)
 
 
 def plan_rotation(before: t.Mapping[str, t.Any]) -> Plan:
     """Something changes if there is a next secret."""
-    refuse_none(before)
+    require_secret(before)
     if before["next_key_id"] is None:
         return Plan(changed=False, predicted=before)
     return Plan(changed=True, predicted={**before, "current_key_id": before["next_key_id"], "next_key_id": None})
 
 
-def refuse_none(before: t.Mapping[str, t.Any]) -> None:
+def require_secret(before: t.Mapping[str, t.Any]) -> None:
     """Raises SsodError if there is no secret to rotate."""
     if before["state"] != "present":
         raise SsodError("no-secret", "the environment has no master secret", "generate it with state=present, or site.yml")
 
 
-def instant(text: str) -> datetime.datetime:
+def parse_time(text: str) -> datetime.datetime:
     """Parse a time of the daemon: RFC 3339 in whole seconds, UTC."""
     return datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%SZ").replace(tzinfo=datetime.timezone.utc)
 
 
-def how_far(api: Ssod, **more: t.Any) -> Fields:
+def rotation_progress(api: SsodClient, **extra: t.Any) -> Fields:
     """The progress of the rotation, as the module returns it."""
-    nothing: Fields = {"renewed": 0, "seconds": 0.0, "damaged": [], "servers": []}
-    return {"left": api.get("secret", "rotation")["left"], **nothing, **more}
+    defaults: Fields = {"renewed": 0, "seconds": 0.0, "damaged": [], "servers": []}
+    return {"left": api.get("secret", "rotation")["left"], **defaults, **extra}
 
 
 def generate(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
     """Generate the secret. Like the functions for the other states, it returns the plan, the secret afterwards, and further results."""
     plan = plan_secret(before)
-    return plan, module.carry_out(plan, lambda: secret_view(module.api.post("secret", "generate", body={}))), {}
+    return plan, module.apply_plan(plan, lambda: secret_view(module.api.post("secret", "generate", body={}))), {}
 
 
 def prepare(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
@@ -224,7 +224,7 @@ def prepare(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
         module.api.post("secret", "rotation", "prepare", body={})
         return secret_view(module.api.get("secret"))
 
-    return plan, module.carry_out(plan, act), {"rotation": how_far(module.api)}
+    return plan, module.apply_plan(plan, act), {"rotation": rotation_progress(module.api)}
 
 
 def rotate(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
@@ -236,43 +236,43 @@ def rotate(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
         body = {"without": module.params["without"], "timeout": timeout, "dry_run": module.check_mode}
         # The daemon asks all servers at the same time. The additional seconds are for its own answer.
         servers = module.api.post("secret", "rotation", "switch", body=body, timeout=timeout + 30)["servers"]
-    after = module.carry_out(plan, lambda: secret_view(module.api.get("secret")))
-    return plan, after, {"rotation": how_far(module.api, servers=servers)}
+    after = module.apply_plan(plan, lambda: secret_view(module.api.get("secret")))
+    return plan, after, {"rotation": rotation_progress(module.api, servers=servers)}
 
 
 def renew(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
     """Re-encrypt values under the current secret, until all are done or the time is up."""
-    refuse_none(before)
-    rotation = how_far(module.api)
+    require_secret(before)
+    rotation = rotation_progress(module.api)
     plan = Plan(rotation["left"] > 0, {**rotation, "left": 0})
-    return plan, before, {"rotation": module.carry_out(plan, lambda: renew_values(module))}
+    return plan, before, {"rotation": module.apply_plan(plan, lambda: renew_values(module))}
 
 
 def renew_values(module: SsoModule) -> Fields:
     """Re-encrypt values at the wanted rate, until all are done or the time is up."""
-    api, rate, began = module.api, module.params["rate"], time.monotonic()
+    api, rate, started = module.api, module.params["rate"], time.monotonic()
     renewed, damaged, after = 0, [], None
     while True:
-        batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": BATCH})
+        batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": BATCH_SIZE})
         renewed += batch["renewed"]
         damaged += batch["damaged"]
         after = batch["last"]
-        if after is None or time.monotonic() - began > module.params["seconds"]:
-            return how_far(api, renewed=renewed, damaged=damaged, seconds=round(time.monotonic() - began, 1))
+        if after is None or time.monotonic() - started > module.params["seconds"]:
+            return rotation_progress(api, renewed=renewed, damaged=damaged, seconds=round(time.monotonic() - started, 1))
         if rate:
             # Sleep long enough to keep to the rate, so that others can use the database.
-            time.sleep(max(0.0, began + renewed / rate - time.monotonic()))
+            time.sleep(max(0.0, started + renewed / rate - time.monotonic()))
 
 
-STATES = {"present": generate, "prepared": prepare, "rotated": rotate, "renewed": renew}
+STATE_HANDLERS = {"present": generate, "prepared": prepare, "rotated": rotate, "renewed": renew}
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="secret")
     with module.reporting_errors():
         before = secret_view(module.api.get("secret"))
-        plan, after, more = STATES[module.params["state"]](module, before)
-        module.finish(plan, chosen(before, SHOWN), chosen(after, SHOWN), result=after, **more)
+        plan, after, extra = STATE_HANDLERS[module.params["state"]](module, before)
+        module.finish(plan, pick(before, DIFF_FIELDS), pick(after, DIFF_FIELDS), result=after, **extra)
 
 
 if __name__ == "__main__":

@@ -142,10 +142,10 @@ import os
 import platform
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_SPEC, opening_credential
-from ansible_collections.holdfast.sso.plugins.module_utils._files import draft_of, misread_mode, own_as, read_bytes, sha256_of
+from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_SPEC, backup_credential
+from ansible_collections.holdfast.sso.plugins.module_utils._files import mode_error, read_bytes, set_permissions, sha256_hex, staged_file
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod, SsodError, acting_as
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, impersonate
 
 SPEC: dict[str, t.Any] = {
     **PASSPHRASE_SPEC,
@@ -157,10 +157,10 @@ SPEC: dict[str, t.Any] = {
     "owner": {"type": "str"},
     "group": {"type": "str"},
 }
-CREDENTIALS = ["passphrase_file", "passphrase", "recipients"]
+CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "recipients"]
 
 
-def wanted_backup(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
+def backup_spec(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
     """The wanted backup, from the options and the defaults that depend on the host."""
     path = os.path.abspath(params["path"])
     return {
@@ -173,56 +173,56 @@ def wanted_backup(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
     }
 
 
-def about_of(content: bytes | None) -> Fields:
+def parse_metadata(content: bytes | None) -> Fields:
     """The description beside the backup. Empty if it is missing or unreadable."""
     try:
-        about = json.loads(content or b"{}")
+        metadata = json.loads(content or b"{}")
     except ValueError:
         return {}
-    return about if isinstance(about, dict) else {}
+    return metadata if isinstance(metadata, dict) else {}
 
 
-def why_made(secret: t.Mapping[str, t.Any], wanted: Fields, sha256: str | None, about: Fields) -> list[str]:
+def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, metadata: Fields) -> list[str]:
     """Every reason to make a new backup. Empty if the file is the recorded backup and contains every key."""
     recorded = secret["backup"] or {}
     reasons = {
         "there is no file": sha256 is None,
         "no backup of the current secret is recorded": recorded.get("key_id") != secret["current_key_id"],
         "the file is not the recorded backup": sha256 is not None and sha256 != recorded.get("sha256"),
-        "the file about it is missing or does not belong to it": sha256 is not None and sha256 != about.get("sha256"),
-        "another secret is the current one in it": sha256 is not None and about.get("current_key_id") != secret["current_key_id"],
-        "it does not hold every key": not _key_ids(secret) <= set(about.get("key_ids") or ()),
-        "its reminder is different": (about.get("reminder") or "") != wanted["reminder"],
-        "it has another protection": about.get("protection") != wanted["protection"],
-        "it is for other recipients": (about.get("recipients") or []) != wanted["recipients"],
+        "the file about it is missing or does not belong to it": sha256 is not None and sha256 != metadata.get("sha256"),
+        "another secret is the current one in it": sha256 is not None and metadata.get("current_key_id") != secret["current_key_id"],
+        "it does not hold every key": not _key_ids(secret) <= set(metadata.get("key_ids") or ()),
+        "its reminder is different": (metadata.get("reminder") or "") != spec["reminder"],
+        "it has another protection": metadata.get("protection") != spec["protection"],
+        "it is for other recipients": (metadata.get("recipients") or []) != spec["recipients"],
     }
-    return [reason for reason, holds in reasons.items() if holds]
+    return [reason for reason, applies in reasons.items() if applies]
 
 
-def plan_backup(secret: t.Mapping[str, t.Any], wanted: Fields, sha256: str | None, reasons: list[str]) -> Plan:
+def plan_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, reasons: list[str]) -> Plan:
     """Make a backup if there is a reason. Its SHA-256 cannot be predicted."""
-    predicted = view(wanted, None if reasons else sha256, secret["current_key_id"], _key_ids(secret))
+    predicted = backup_view(spec, None if reasons else sha256, secret["current_key_id"], _key_ids(secret))
     return Plan(bool(reasons), {**predicted, "reasons": reasons})
 
 
-def view(wanted: Fields, sha256: str | None, key_id: str | None, key_ids: t.Iterable[str]) -> Fields:
+def backup_view(spec: Fields, sha256: str | None, key_id: str | None, key_ids: t.Iterable[str]) -> Fields:
     """A backup in the form that the module returns."""
-    fields = {name: wanted[name] for name in ("path", "about_path", "place", "protection")}
+    fields = {name: spec[name] for name in ("path", "about_path", "place", "protection")}
     return {**fields, "sha256": sha256, "current_key_id": key_id, "key_ids": sorted(key_ids)}
 
 
-def why_not_opened(module: SsoModule, wanted: Fields, sha256: str) -> list[str]:
+def check_passphrase(module: SsoModule, spec: Fields, sha256: str) -> list[str]:
     """Test whether the passphrase still opens the backup. If not, return this as a reason for a new backup.
 
-    A backup for `recipients` cannot be tested without a private key. For such a backup, `why_made` compares the recipients. In check mode,
+    A backup for `recipients` cannot be tested without a private key. For such a backup, `reasons_for_backup` compares the recipients. In check mode,
     the passphrase file can be missing, because the task that copies it to this host has copied nothing. Then nothing is tested.
     """
     file = module.params["passphrase_file"]
-    if wanted["protection"] == "recipients" or (module.check_mode and file and not os.path.exists(file)):
+    if spec["protection"] == "recipients" or (module.check_mode and file and not os.path.exists(file)):
         return []
     try:
-        proof = {**opening_credential(module), "place": wanted["place"], "record": False}
-        verify(module.api, wanted["path"], sha256, proof)
+        verification = {**backup_credential(module), "place": spec["place"], "record": False}
+        verify(module.api, spec["path"], sha256, verification)
     except SsodError as error:
         if error.problem != "wrong-passphrase":
             raise
@@ -230,36 +230,36 @@ def why_not_opened(module: SsoModule, wanted: Fields, sha256: str) -> list[str]:
     return []
 
 
-def make_backup(module: SsoModule, wanted: Fields) -> Fields:
+def make_backup(module: SsoModule, spec: Fields) -> Fields:
     """Make the backup, write it, verify it, move it into place, and verify it there again."""
-    opening = opening_credential(module)
-    request = dict(opening) if opening else {"recipients": module.params["recipients"]}
-    if wanted["reminder"]:
-        request["reminder"] = wanted["reminder"]
-    made = module.api.post("secret", "backup", body=request)
+    credential = backup_credential(module)
+    request = dict(credential) if credential else {"recipients": module.params["recipients"]}
+    if spec["reminder"]:
+        request["reminder"] = spec["reminder"]
+    response = module.api.post("secret", "backup", body=request)
     # Add the recipients to the description of the backup, because an age file does not name them. They are public keys.
-    told = {**made["about"], **({} if opening else {"recipients": wanted["recipients"]})}
-    proof = {**opening, "place": wanted["place"]}
+    metadata = {**response["about"], **({} if credential else {"recipients": spec["recipients"]})}
+    verification = {**credential, "place": spec["place"]}
 
-    with draft_of(wanted["path"]) as draft, draft_of(wanted["about_path"]) as about:
-        draft.write(base64.b64decode(made["backup"]))
-        about.write(json.dumps(told, indent=2, sort_keys=True).encode("utf-8") + b"\n")
-        own_as(module, draft.path, module.params["mode"])
-        own_as(module, about.path, "0644")
+    with staged_file(spec["path"]) as backup_file, staged_file(spec["about_path"]) as metadata_file:
+        backup_file.write(base64.b64decode(response["backup"]))
+        metadata_file.write(json.dumps(metadata, indent=2, sort_keys=True).encode("utf-8") + b"\n")
+        set_permissions(module, backup_file.path, module.params["mode"])
+        set_permissions(module, metadata_file.path, "0644")
         # An older backup may still be at this path. Replace it only after the new one was tested.
-        verify(module.api, draft.path, made["about"]["sha256"], {**proof, "record": False})
-        draft.publish()
-        about.publish()
+        verify(module.api, backup_file.path, response["about"]["sha256"], {**verification, "record": False})
+        backup_file.commit()
+        metadata_file.commit()
 
     # Record the backup only now, with its final path, so that the recorded file exists.
-    verified = verify(module.api, wanted["path"], made["about"]["sha256"], {**proof, "record": True})
-    return view(wanted, verified["sha256"], verified["current_key_id"], verified["key_ids"])
+    verified = verify(module.api, spec["path"], response["about"]["sha256"], {**verification, "record": True})
+    return backup_view(spec, verified["sha256"], verified["current_key_id"], verified["key_ids"])
 
 
-def verify(api: Ssod, path: str, sha256: str, request: t.Mapping[str, t.Any]) -> Fields:
+def verify(api: SsodClient, path: str, sha256: str, request: t.Mapping[str, t.Any]) -> Fields:
     """Check that the bytes on the disk are those that were made, and let ssod decrypt them and compare the key ids."""
     content = read_bytes(path)
-    if content is None or sha256_of(content) != sha256:
+    if content is None or sha256_hex(content) != sha256:
         raise SsodError(
             "backup-damaged",
             f"what was read back from {path} is not the backup that was made",
@@ -273,25 +273,25 @@ def _key_ids(secret: t.Mapping[str, t.Any]) -> set[str]:
 
 
 def main() -> None:
-    module = SsoModule(SPEC, returns="backup", mutually_exclusive=[CREDENTIALS], required_one_of=[CREDENTIALS])
-    fault = misread_mode(module.params["mode"])
-    if fault:
-        module.fail_json(msg=fault)
+    module = SsoModule(SPEC, returns="backup", mutually_exclusive=[CREDENTIAL_OPTIONS], required_one_of=[CREDENTIAL_OPTIONS])
+    error = mode_error(module.params["mode"])
+    if error:
+        module.fail_json(msg=error)
     with module.reporting_errors():
         # Access the files as the caller too, because root would follow links that another user has put into the caller's directory.
-        with acting_as(module.params["caller"]):
-            wanted = wanted_backup(module.params, platform.node())
+        with impersonate(module.params["caller"]):
+            spec = backup_spec(module.params, platform.node())
             secret = module.api.get("secret")
-            sha256 = sha256_of(read_bytes(wanted["path"]))
-            reasons = why_made(secret, wanted, sha256, about_of(read_bytes(wanted["about_path"])))
+            sha256 = sha256_hex(read_bytes(spec["path"]))
+            reasons = reasons_for_backup(secret, spec, sha256, parse_metadata(read_bytes(spec["about_path"])))
             if sha256 is not None and not reasons:
-                reasons = why_not_opened(module, wanted, sha256)
-            plan = plan_backup(secret, wanted, sha256, reasons)
+                reasons = check_passphrase(module, spec, sha256)
+            plan = plan_backup(secret, spec, sha256, reasons)
             recorded = secret["backup"] or {}
-            before = {"path": wanted["path"], "sha256": sha256, "current_key_id": recorded.get("key_id")}
-            after = module.carry_out(plan, lambda: {**plan.predicted, **make_backup(module, wanted)})
+            before = {"path": spec["path"], "sha256": sha256, "current_key_id": recorded.get("key_id")}
+            after = module.apply_plan(plan, lambda: {**plan.predicted, **make_backup(module, spec)})
             if not plan.changed:
-                plan = dataclasses.replace(plan, changed=own_as(module, wanted["path"], module.params["mode"]))
+                plan = dataclasses.replace(plan, changed=set_permissions(module, spec["path"], module.params["mode"]))
         module.finish(plan, before, {name: after[name] for name in before}, result=after)
 
 

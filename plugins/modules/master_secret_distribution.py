@@ -81,10 +81,10 @@ SPEC: dict[str, t.Any] = {
     "servers": {"type": "list", "elements": "str"},
     "timeout": {"type": "int", "default": 10},
 }
-LAST_REPORTED = ("name", "attached", "key_id", "epoch")
+REPORTED_FIELDS = ("name", "attached", "key_id", "epoch")
 
 
-def last_reported(status: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> Fields:
+def reported_distribution(status: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> Fields:
     """What the named servers last reported to the database. Refuses names that are not enrolled, all at once."""
     if status["environment"] is None or status["servers"] is None:
         raise SsodError(
@@ -104,31 +104,31 @@ def last_reported(status: t.Mapping[str, t.Any], names: t.Sequence[str] | None) 
             f"enrol it with holdfast.sso.server, or name one of: {', '.join(sorted(enrolled))}",
             conditions=[f"{name} is not enrolled" for name in unknown],
         )
-    chosen = [enrolled[name] for name in (sorted(enrolled) if names is None else names)]
+    selected = [enrolled[name] for name in (sorted(enrolled) if names is None else names)]
     return {
         "key_id": status["environment"]["current_key_id"],
-        "servers": [{field: server.get(field) for field in LAST_REPORTED} for server in chosen],
+        "servers": [{field: server.get(field) for field in REPORTED_FIELDS} for server in selected],
     }
 
 
-def holders(distribution: t.Mapping[str, t.Any]) -> Fields:
+def key_ids_by_server(distribution: t.Mapping[str, t.Any]) -> Fields:
     """The key id that each server has, for comparisons and for the diff."""
     return {server["name"]: server["key_id"] for server in distribution["servers"]}
 
 
 def plan_distribution(before: t.Mapping[str, t.Any], after: t.Mapping[str, t.Any]) -> Plan:
     """It is a change if a server had another key id before and has the current one now."""
-    old, new = holders(before), holders(after)
+    old, new = key_ids_by_server(before), key_ids_by_server(after)
     changed = any(new.get(name) == after["key_id"] and held != after["key_id"] for name, held in old.items())
     return Plan(changed, after)
 
 
-def expected(before: t.Mapping[str, t.Any]) -> Fields:
+def predicted_distribution(before: t.Mapping[str, t.Any]) -> Fields:
     """The goal of a distribution: every named server has the current key id."""
     return {**before, "servers": [{**server, "key_id": before["key_id"]} for server in before["servers"]]}
 
 
-def why_not(server: t.Mapping[str, t.Any], key_id: str | None, next_key_id: str | None = None) -> str | None:
+def server_error(server: t.Mapping[str, t.Any], key_id: str | None, next_key_id: str | None = None) -> str | None:
     """Why a server lacks the current secret or the next one. None if it has both."""
     detail = f": {server['detail']}" if server.get("detail") else ""
     if not server["reachable"]:
@@ -140,37 +140,39 @@ def why_not(server: t.Mapping[str, t.Any], key_id: str | None, next_key_id: str 
     return None
 
 
-def judge(answer: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> list[str]:
+def distribution_errors(response: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> list[str]:
     """Every named server that lacks the current secret, with the reason. This includes servers that did not answer."""
-    answered = {server["name"] for server in answer["servers"]}
-    silent = [f"{name} was not asked" for name in names or () if name not in answered]
-    return silent + [reason for server in answer["servers"] for reason in [why_not(server, answer["key_id"], answer.get("next_key_id"))] if reason]
+    answered = {server["name"] for server in response["servers"]}
+    not_asked = [f"{name} was not asked" for name in names or () if name not in answered]
+    return not_asked + [
+        reason for server in response["servers"] for reason in [server_error(server, response["key_id"], response.get("next_key_id"))] if reason
+    ]
 
 
 def distribute(module: SsoModule, names: t.Sequence[str] | None) -> Fields:
     """Notify the servers, wait, and fail with the names of all servers that lack the secret."""
     timeout = module.params["timeout"]
     # The daemon asks all servers at the same time. The additional seconds are for its own answer.
-    answer = module.api.post("secret", "distribute", body={"servers": names, "timeout": timeout}, timeout=timeout + 30)
-    missing = judge(answer, names)
+    response = module.api.post("secret", "distribute", body={"servers": names, "timeout": timeout}, timeout=timeout + 30)
+    missing = distribution_errors(response, names)
     if missing:
         module.fail_json(
-            msg=f"{len(missing)} of {len(answer['servers'])} servers do not hold the current master secret "
-            f"{answer['key_id']}: {'; '.join(missing)}. Next: see `systemctl status ssod` on each, then run the task again.",
+            msg=f"{len(missing)} of {len(response['servers'])} servers do not hold the current master secret "
+            f"{response['key_id']}: {'; '.join(missing)}. Next: see `systemctl status ssod` on each, then run the task again.",
             problem="not-distributed",
             conditions=missing,
-            distribution=answer,
+            distribution=response,
         )
-    return answer
+    return response
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="distribution")
     with module.reporting_errors():
         names = module.params["servers"]
-        before = last_reported(module.api.get("status"), names)
-        after = expected(before) if module.check_mode else distribute(module, names)
-        module.finish(plan_distribution(before, after), holders(before), holders(after), result=after)
+        before = reported_distribution(module.api.get("status"), names)
+        after = predicted_distribution(before) if module.check_mode else distribute(module, names)
+        module.finish(plan_distribution(before, after), key_ids_by_server(before), key_ids_by_server(after), result=after)
 
 
 if __name__ == "__main__":

@@ -110,13 +110,13 @@ SPEC: dict[str, t.Any] = {
     "share_files": {"type": "list", "elements": "path", "no_log": False},
 }
 # In bytes. ssod accepts a backup of 1,000,000 bytes, which may have been saved as UTF-16 text.
-LARGEST_BACKUP = 4_000_000
-CREDENTIALS = ["passphrase_file", "passphrase", "identity_file", "share_files"]
+MAX_BACKUP_BYTES = 4_000_000
+CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "identity_file", "share_files"]
 
 
 def read_backup(path: str) -> str:
     """The backup file in base64. A missing file is an error."""
-    if os.path.isfile(path) and os.path.getsize(path) > LARGEST_BACKUP:
+    if os.path.isfile(path) and os.path.getsize(path) > MAX_BACKUP_BYTES:
         raise SsodError("file-unusable", f"{path} is larger than any backup", "name the backup itself")
     content = read_bytes(path)
     if content is None:
@@ -128,19 +128,19 @@ def read_backup(path: str) -> str:
     return base64.b64encode(content).decode("ascii")
 
 
-def plan_restore(answer: t.Mapping[str, t.Any], path: str) -> Plan:
+def plan_restore(response: t.Mapping[str, t.Any], path: str) -> Plan:
     """Use the daemon's answer, because only the daemon knows which keys the database needs."""
-    restored: Fields = {"path": path, "current_key_id": answer["current_key_id"], "key_ids": sorted(answer["key_ids"])}
-    return Plan(changed=answer["changed"], predicted=restored)
+    restored: Fields = {"path": path, "current_key_id": response["current_key_id"], "key_ids": sorted(response["key_ids"])}
+    return Plan(changed=response["changed"], predicted=restored)
 
 
 def main() -> None:
-    module = SsoModule(SPEC, returns="restored", mutually_exclusive=[CREDENTIALS], required_one_of=[CREDENTIALS])
+    module = SsoModule(SPEC, returns="restored", mutually_exclusive=[CREDENTIAL_OPTIONS], required_one_of=[CREDENTIAL_OPTIONS])
     with module.reporting_errors():
         path = os.path.abspath(module.params["path"])
         body = {"backup": read_backup(path), "dry_run": module.check_mode}
-        answer = open_with_credential(module, lambda key: module.api.post("secret", "restore", body={**body, **key}))
-        plan = plan_restore(answer, path)
+        response = open_with_credential(module, lambda key: module.api.post("secret", "restore", body={**body, **key}))
+        plan = plan_restore(response, path)
         after = plan.predicted
         module.finish(plan, {} if plan.changed else after, after)
 

@@ -102,7 +102,7 @@ master:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, chosen
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
 from ansible_collections.holdfast.sso.plugins.module_utils._views import master_view
 
 SPEC: dict[str, t.Any] = {
@@ -110,23 +110,23 @@ SPEC: dict[str, t.Any] = {
     "expected_epoch": {"type": "int"},
     "after_restore": {"type": "bool", "default": False},
 }
-SHOWN = ("state", "master", "epoch")
+DIFF_FIELDS = ("state", "master", "epoch")
 
 
-def plan_mastership(before: Fields, state: str, answer: t.Mapping[str, t.Any]) -> Plan:
+def plan_mastership(before: Fields, state: str, response: t.Mapping[str, t.Any]) -> Plan:
     """What the daemon has done or, in check mode, would do."""
-    if not answer["changed"]:
+    if not response["changed"]:
         return Plan(changed=False, predicted=before)
     active = state == "active"
     if active and before["mastership"] == "active":  # only the database is repaired
         return Plan(changed=True, predicted=before)
-    named: Fields = {
+    changes: Fields = {
         "state": state,
         "master": before["this_server"] if active else None,
         "epoch": before["epoch"] + 1,
         "mastership": "active" if active else "passive",
     }
-    return Plan(changed=True, predicted={**before, **named})
+    return Plan(changed=True, predicted={**before, **changes})
 
 
 def change_mastership(module: SsoModule) -> dict[str, t.Any]:
@@ -145,13 +145,13 @@ def main() -> None:
     module = SsoModule(SPEC, returns="master")
     with module.reporting_errors():
         before = master_view(module.api.get("master"))
-        answer = change_mastership(module)
-        if not answer["changed"]:
-            before = {**before, "epoch": answer["epoch"]}
-        plan = plan_mastership(before, module.params["state"], answer)
+        response = change_mastership(module)
+        if not response["changed"]:
+            before = {**before, "epoch": response["epoch"]}
+        plan = plan_mastership(before, module.params["state"], response)
         # Use the epoch of the database. After an older copy was restored, the server remembers a higher one.
-        after = module.carry_out(plan, lambda: {**master_view(module.api.get("master")), "epoch": answer["epoch"]})
-        module.finish(plan, chosen(before, SHOWN), chosen(after, SHOWN), result=after)
+        after = module.apply_plan(plan, lambda: {**master_view(module.api.get("master")), "epoch": response["epoch"]})
+        module.finish(plan, pick(before, DIFF_FIELDS), pick(after, DIFF_FIELDS), result=after)
 
 
 if __name__ == "__main__":

@@ -120,8 +120,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._module import trim_lists
 
 # The options that have the same name in ssoctl.
-SINGLE = ("accounts", "tables", "environment", "encoding")
-REPEATED = ("name", "without", "open")
+SINGLE_OPTIONS = ("accounts", "tables", "environment", "encoding")
+REPEATED_OPTIONS = ("name", "without", "open")
 SPEC: dict[str, t.Any] = {
     "files": {"type": "list", "elements": "path", "required": True},
     "accounts": {"type": "path"},
@@ -130,7 +130,7 @@ SPEC: dict[str, t.Any] = {
     "tables": {"type": "path"},
     "replace": {"type": "bool", "default": False},
     "accept_placeholders": {"type": "bool", "default": False},
-    **{name: {"type": "list", "elements": "str", "default": []} for name in REPEATED},
+    **{name: {"type": "list", "elements": "str", "default": []} for name in REPEATED_OPTIONS},
     "environment": {"type": "str"},
     "encoding": {"type": "str"},
     "caller": {"type": "str"},
@@ -138,30 +138,30 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def command(params: dict[str, t.Any], *, check_mode: bool) -> list[str]:
+def build_command(params: dict[str, t.Any], *, check_mode: bool) -> list[str]:
     """The whole command. It contains names of files, but not their content."""
-    words = ["runuser", "-u", params["caller"], "--"] if params["caller"] else []
-    words += [params["ssoctl"], "original", "import", "--json"]
-    words += [f"--{name}={params[name]}" for name in SINGLE if params[name]]
-    words += [f"--{name}={each}" for name in REPEATED for each in params[name]]
-    words += [f"--passphrase-file={params['passphrase_file']}"] if params["passphrase_file"] else []
-    words += [f"--identity-file={params['identity_file']}"] if params["identity_file"] else []
-    words += ["--replace"] if params["replace"] else []
-    words += ["--accept-placeholders"] if params["accept_placeholders"] else []
-    words += ["--dry-run"] if check_mode else []
-    return [*words, "--", *params["files"]]
+    arguments = ["runuser", "-u", params["caller"], "--"] if params["caller"] else []
+    arguments += [params["ssoctl"], "original", "import", "--json"]
+    arguments += [f"--{name}={params[name]}" for name in SINGLE_OPTIONS if params[name]]
+    arguments += [f"--{name}={each}" for name in REPEATED_OPTIONS for each in params[name]]
+    arguments += [f"--passphrase-file={params['passphrase_file']}"] if params["passphrase_file"] else []
+    arguments += [f"--identity-file={params['identity_file']}"] if params["identity_file"] else []
+    arguments += ["--replace"] if params["replace"] else []
+    arguments += ["--accept-placeholders"] if params["accept_placeholders"] else []
+    arguments += ["--dry-run"] if check_mode else []
+    return [*arguments, "--", *params["files"]]
 
 
 def main() -> None:
     module = AnsibleModule(SPEC, supports_check_mode=True)
     trim_lists(module.params, SPEC)
-    code, out, err = module.run_command(command(module.params, check_mode=module.check_mode), environ_update={"LC_ALL": "C.UTF-8"})
+    code, out, err = module.run_command(build_command(module.params, check_mode=module.check_mode), environ_update={"LC_ALL": "C.UTF-8"})
     if code != 0:
         module.fail_json(msg=err.strip() or f"ssoctl ended with exit code {code}")
-    done = json.loads(out)
-    result = {"changed": done["changes"] > 0, "plan": done["plan"], "equal": done["equal"], "tables": done["tables"]}
+    report = json.loads(out)
+    result = {"changed": report["changes"] > 0, "plan": report["plan"], "equal": report["equal"], "tables": report["tables"]}
     if module._diff:
-        result["diff"] = {"prepared": "".join(f"{line}\n" for line in done["plan"])}
+        result["diff"] = {"prepared": "".join(f"{line}\n" for line in report["plan"])}
     for line in err.splitlines():
         # Not removeprefix, because the host may have Python 3.8.
         before, mark, warning = line.partition("ssoctl: warning: ")

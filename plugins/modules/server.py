@@ -90,7 +90,7 @@ server:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, chosen
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._views import server_view
 
@@ -100,14 +100,14 @@ SPEC: dict[str, t.Any] = {
     "may_become_master": {"type": "bool"},
     "state": {"type": "str", "choices": ["enrolled", "removed"], "default": "enrolled"},
 }
-SHOWN = ("name", "state", "address", "may_become_master")
+DIFF_FIELDS = ("name", "state", "address", "may_become_master")
 
 
 def find_server(servers: t.Iterable[t.Mapping[str, t.Any]], name: str) -> Fields:
     """The server with this name in the form of this module. A server that does not exist is `removed`."""
     for server in servers:
         if server["name"] == name:
-            return chosen(server_view(server), SHOWN)
+            return pick(server_view(server), DIFF_FIELDS)
     return {"name": name, "state": "removed"}
 
 
@@ -135,12 +135,12 @@ def refuse_to_remove_master(name: str, environment: t.Mapping[str, t.Any] | None
 
 
 def apply(module: SsoModule, plan: Plan) -> Fields:
-    wanted = plan.predicted
-    if wanted["state"] == "removed":
-        module.api.delete("servers", wanted["name"])
+    desired = plan.predicted
+    if desired["state"] == "removed":
+        module.api.delete("servers", desired["name"])
     else:
-        module.api.put("servers", wanted["name"], body=chosen(wanted, ("address", "may_become_master")))
-    return find_server(module.api.get("servers")["servers"], wanted["name"])
+        module.api.put("servers", desired["name"], body=pick(desired, ("address", "may_become_master")))
+    return find_server(module.api.get("servers")["servers"], desired["name"])
 
 
 def main() -> None:
@@ -150,11 +150,11 @@ def main() -> None:
         plan = plan_server(before, module.params)
         if plan.changed and plan.predicted["state"] == "removed":
             refuse_to_remove_master(before["name"], module.api.get("status")["environment"])
-        after = module.carry_out(plan, lambda: apply(module, plan))
+        after = module.apply_plan(plan, lambda: apply(module, plan))
         result = None
         if after["state"] == "removed":
-            refused = module.api.get("revocations")["revocations"]
-            result = {**after, "revoked": [each for each in refused if each["name"] == after["name"]]}
+            revocations = module.api.get("revocations")["revocations"]
+            result = {**after, "revoked": [each for each in revocations if each["name"] == after["name"]]}
         module.finish(plan, before, after, result)
 
 

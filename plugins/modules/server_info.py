@@ -149,13 +149,13 @@ selftest:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._views import server_view
 
 FLAGS = ("selftest", "revocations", "everywhere", "may_be_down")
 
 
-def look_everywhere(api: Ssod, selftest: bool) -> dict[str, t.Any] | None:
+def poll_all_servers(api: SsodClient, selftest: bool) -> dict[str, t.Any] | None:
     """The state of all servers, asked through this one. None if its version does not support this request."""
     try:
         servers = api.post("look", body={"selftest": selftest})["servers"]
@@ -163,27 +163,27 @@ def look_everywhere(api: Ssod, selftest: bool) -> dict[str, t.Any] | None:
         if refusal.problem == "no-such-path":
             return None
         raise
-    silent = {each["name"]: f"it does not answer: {each['problem']}" for each in servers if not each["answers"]}
+    unreachable = {each["name"]: f"it does not answer: {each['problem']}" for each in servers if not each["answers"]}
     try:
         candidates = api.get("master", "candidates")["candidates"]
         # ssod judges a candidate by its last report in the database. That report stays valid for minutes after the host has died. So also
         # check whether the candidate has answered just now.
-        return {"servers": servers, "candidates": [_without_an_answer(each, silent.get(each["name"])) for each in candidates]}
+        return {"servers": servers, "candidates": [_mark_if_unreachable(each, unreachable.get(each["name"])) for each in candidates]}
     except SsodRefusal as refusal:
         if refusal.problem == "database-unavailable":
             return {"servers": servers, "candidates": None}
         raise
 
 
-def _without_an_answer(candidate: dict[str, t.Any], problem: str | None) -> dict[str, t.Any]:
+def _mark_if_unreachable(candidate: dict[str, t.Any], problem: str | None) -> dict[str, t.Any]:
     return candidate if problem is None else {**candidate, "fit": False, "after": None, "reasons": [problem]}
 
 
 def main() -> None:
     module = SsoModule({name: {"type": "bool", "default": False} for name in FLAGS})
     with module.reporting_errors():
-        everywhere = look_everywhere(module.api, module.params["selftest"]) if module.params["everywhere"] else None
-        proof = module.api.post("selftest", body={}) if module.params["selftest"] and everywhere is None else None
+        everywhere = poll_all_servers(module.api, module.params["selftest"]) if module.params["everywhere"] else None
+        selftest = module.api.post("selftest", body={}) if module.params["selftest"] and everywhere is None else None
         status = module.api.get("status")
         servers = status["servers"]
         module.report(
@@ -193,7 +193,7 @@ def main() -> None:
             # None means "not known". An empty list would mean that no server is enrolled.
             servers=None if servers is None else [server_view(server) for server in servers],
             everywhere=everywhere,
-            selftest=proof,
+            selftest=selftest,
             revocations=module.api.get("revocations")["revocations"] if module.params["revocations"] else None,
         )
 

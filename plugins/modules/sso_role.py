@@ -77,8 +77,8 @@ role:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_of_unknown
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod
+from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
 from ansible_collections.holdfast.sso.plugins.module_utils._views import role_view
 
 SPEC: dict[str, t.Any] = {
@@ -91,7 +91,7 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def find_role(api: Ssod, name: str) -> Fields:
+def find_role(api: SsodClient, name: str) -> Fields:
     """The role with its members. Every role exists, even without members."""
     return next(role_view(each) for each in api.get("roles")["roles"] if each["role"] == name)
 
@@ -102,10 +102,10 @@ def main() -> None:
         name, body = module.params["role"], {"members": module.params["members"]}
         before = find_role(module.api, name)
         # Use the daemon's dry run, because only the daemon knows who would be locked out.
-        foreseen = module.api.put("roles", name, body=body, dry_run=True)
-        plan = Plan(any(foreseen["changes"].values()), role_view(foreseen))
-        after = module.carry_out(plan, lambda: role_view(module.api.put("roles", name, body=body)))
-        warn_of_unknown(module, module.params["members"])
+        dry_run = module.api.put("roles", name, body=body, dry_run=True)
+        plan = Plan(any(dry_run["changes"].values()), role_view(dry_run))
+        after = module.apply_plan(plan, lambda: role_view(module.api.put("roles", name, body=body)))
+        warn_about_unknown_principals(module, module.params["members"])
         module.finish(plan, before, after)
 
 

@@ -58,9 +58,9 @@ def main() -> None:
     roles = ["sso_administrator", "sso_affiliate_administrator", "sso_auditor"]
     module = SsoModule({"role": {"type": "str", "choices": roles}})
     with module.reporting_errors():
-        only = module.params["role"]
-        found = [role_view(each) for each in module.api.get("roles")["roles"]]
-        module.report(roles=[each for each in found if only in (None, each["role"])])
+        name = module.params["role"]
+        views = [role_view(each) for each in module.api.get("roles")["roles"]]
+        module.report(roles=[each for each in views if name in (None, each["role"])])
 
 
 if __name__ == "__main__":

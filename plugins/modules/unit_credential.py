@@ -97,10 +97,10 @@ unit_credential:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, chosen
+from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
 from ansible_collections.holdfast.sso.plugins.module_utils._views import unit_credential_view
 
-NAMED = ("application", "unit", "credential")
+KEY_FIELDS = ("application", "unit", "credential")
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
     "unit": {"type": "str", "required": True},
@@ -115,24 +115,24 @@ SPEC: dict[str, t.Any] = {
 def plan_unit_credential(before: Fields, params: t.Mapping[str, t.Any]) -> Plan:
     """Compare the existing grant with the wanted one."""
     if params["state"] == "absent":
-        return Plan(before["state"] != "absent", {**chosen(before, NAMED), "state": "absent"})
-    wanted = chosen(params, (*NAMED, "config", "field", "state"))
-    return Plan(before != wanted, wanted)
+        return Plan(before["state"] != "absent", {**pick(before, KEY_FIELDS), "state": "absent"})
+    desired = pick(params, (*KEY_FIELDS, "config", "field", "state"))
+    return Plan(before != desired, desired)
 
 
-def address(params: t.Mapping[str, t.Any]) -> tuple[str, ...]:
+def api_path(params: t.Mapping[str, t.Any]) -> tuple[str, ...]:
     return ("applications", params["application"], "unit-credentials", params["unit"], params["credential"])
 
 
 def apply(module: SsoModule, plan: Plan) -> Fields:
     if plan.predicted["state"] == "absent":
-        module.api.delete(*address(module.params))
+        module.api.delete(*api_path(module.params))
         return plan.predicted
-    body = chosen(plan.predicted, ("config", "field"))
-    return unit_credential_view(module.api.put(*address(module.params), body=body))
+    body = pick(plan.predicted, ("config", "field"))
+    return unit_credential_view(module.api.put(*api_path(module.params), body=body))
 
 
-def foresee(module: SsoModule, plan: Plan) -> None:
+def validate_in_check_mode(module: SsoModule, plan: Plan) -> None:
     """In check mode, ask the daemon whether it would refuse the grant.
 
     If the application does not exist, only warn, because an earlier task may create it in a real run.
@@ -142,17 +142,17 @@ def foresee(module: SsoModule, plan: Plan) -> None:
     if module.api.find("applications", module.params["application"]) is None:
         module.warn(f"the application {module.params['application']} is absent: check mode expects an earlier task to make it")
         return
-    module.api.put(*address(module.params), body=chosen(plan.predicted, ("config", "field")), dry_run=True)
+    module.api.put(*api_path(module.params), body=pick(plan.predicted, ("config", "field")), dry_run=True)
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="unit_credential", required_if=[("state", "present", ("config", "field"))])
     with module.reporting_errors():
-        found = module.api.find(*address(module.params))
-        before = {**chosen(module.params, NAMED), "state": "absent"} if found is None else unit_credential_view(found)
+        response = module.api.find(*api_path(module.params))
+        before = {**pick(module.params, KEY_FIELDS), "state": "absent"} if response is None else unit_credential_view(response)
         plan = plan_unit_credential(before, module.params)
-        foresee(module, plan)
-        after = module.carry_out(plan, lambda: apply(module, plan))
+        validate_in_check_mode(module, plan)
+        after = module.apply_plan(plan, lambda: apply(module, plan))
         module.finish(plan, before, after)
 
 

@@ -53,9 +53,9 @@ from ansible_collections.holdfast.sso.plugins.module_utils._views import unit_cr
 def main() -> None:
     module = SsoModule({"application": {"type": "str", "required": True}})
     with module.reporting_errors():
-        found = module.api.find("applications", module.params["application"], "unit-credentials")
-        granted = [] if found is None else found["unit_credentials"]
-        module.report(unit_credentials=[unit_credential_view(each) for each in granted])
+        response = module.api.find("applications", module.params["application"], "unit-credentials")
+        grants = [] if response is None else response["unit_credentials"]
+        module.report(unit_credentials=[unit_credential_view(each) for each in grants])
 
 
 if __name__ == "__main__":

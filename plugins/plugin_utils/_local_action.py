@@ -17,7 +17,7 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import RunVault
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
 
 
 class LocalAction(ActionBase):
@@ -26,26 +26,26 @@ class LocalAction(ActionBase):
     TRANSFERS_FILES = False
     _requires_connection = False
     SPEC: t.Mapping[str, t.Any] = {}
-    RULES: t.Mapping[str, t.Any] = {}
-    PACKAGES: tuple[str, ...] = ("cryptography",)
+    SPEC_RULES: t.Mapping[str, t.Any] = {}
+    REQUIRED_PACKAGES: tuple[str, ...] = ("cryptography",)
     # Options with a path on the control node. A relative one begins at the directory in which the playbook was started.
-    PATHS: tuple[str, ...] = ()
+    PATH_OPTIONS: tuple[str, ...] = ()
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result = super().run(tmp, task_vars)
-        _unused, options = self.validate_argument_spec(argument_spec=dict(self.SPEC), **self.RULES)
+        _unused, options = self.validate_argument_spec(argument_spec=dict(self.SPEC), **self.SPEC_RULES)
         result.update(changed=False)
-        options.update({name: os.path.abspath(options[name]) for name in self.PATHS if options[name]})
-        for name in self.PACKAGES:
+        options.update({name: os.path.abspath(options[name]) for name in self.PATH_OPTIONS if options[name]})
+        for name in self.REQUIRED_PACKAGES:
             if importlib.util.find_spec(name) is None:
                 raise AnsibleActionFail(f"the Python that runs Ansible has no package {name}: install it on this control node (pip install {name})")
         self._task_vars = task_vars or {}
         with self.reporting_errors():
-            result.update(self.act(options, ControlFiles(RunVault(self._loader))))
+            result.update(self.execute(options, ControlFiles(AnsibleVault(self._loader))))
         return result
 
     @abc.abstractmethod
-    def act(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         """Carry out the options. Returns the members of the result, in addition to `changed: false`."""
 
     @contextlib.contextmanager

@@ -13,10 +13,10 @@ import typing as t
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import Ssod, SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelt
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import check_spelling
 
-SOCKET = "sso_lookup_socket"
+SOCKET_VARIABLE = "sso_lookup_socket"
 
 
 def read_options(lookup: LookupBase, variables: t.Mapping[str, t.Any] | None, given: t.Mapping[str, t.Any]) -> None:
@@ -24,19 +24,19 @@ def read_options(lookup: LookupBase, variables: t.Mapping[str, t.Any] | None, gi
 
     Raises AnsibleLookupError for options that do not exist, which Ansible would ignore.
     """
-    known = {SOCKET: lookup._templar.template(variables[SOCKET])} if variables and SOCKET in variables else {}
+    known = {SOCKET_VARIABLE: lookup._templar.template(variables[SOCKET_VARIABLE])} if variables and SOCKET_VARIABLE in variables else {}
     lookup.set_options(var_options=known, direct=given)
-    faults = misspelt(given, lookup.get_options().keys() - {"_terms"}, "the option ")
-    if faults:
-        raise AnsibleLookupError("; ".join(faults))
+    errors = check_spelling(given, lookup.get_options().keys() - {"_terms"}, "the option ")
+    if errors:
+        raise AnsibleLookupError("; ".join(errors))
 
 
-def names_in(terms: t.Iterable[t.Any]) -> list[str]:
+def flatten_terms(terms: t.Iterable[t.Any]) -> list[str]:
     """The terms as text. A term can be a list, as in lookup(NAME, my_list), or a number. Raises AnsibleLookupError for others."""
     names = []
     for term in terms:
         if isinstance(term, (list, tuple)):
-            names += names_in(term)
+            names += flatten_terms(term)
         elif isinstance(term, (str, int)) and not isinstance(term, bool):
             names.append(str(term))
         else:
@@ -45,18 +45,18 @@ def names_in(terms: t.Iterable[t.Any]) -> list[str]:
 
 
 @contextlib.contextmanager
-def asking(lookup: LookupBase) -> t.Iterator[Ssod]:
+def ssod_client(lookup: LookupBase) -> t.Iterator[SsodClient]:
     """Access the API through the option socket. Its refusals become errors of the lookup. Nothing is logged at any verbosity."""
     try:
-        yield Ssod(lookup.get_option("socket"))
+        yield SsodClient(lookup.get_option("socket"))
     except SsodError as error:
         # Drop the cause, because Ansible would print the whole chain, with the same text twice.
-        raise AnsibleLookupError(error.sentence()) from None
+        raise AnsibleLookupError(error.full_message()) from None
 
 
-def one_of(values: t.Mapping[str, str], field: str, where: str) -> str:
+def get_field(values: t.Mapping[str, str], field: str, owner: str) -> str:
     """The value of a field. Raises SsodError, which names the existing fields."""
     if field in values:
         return values[field]
-    named = ", ".join(sorted(values)) or "none"
-    raise SsodError("field-not-found", f"{where} has no field {field} to be given", f"name one of its fields: {named}")
+    fields = ", ".join(sorted(values)) or "none"
+    raise SsodError("field-not-found", f"{owner} has no field {field} to be given", f"name one of its fields: {fields}")

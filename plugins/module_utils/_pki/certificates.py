@@ -24,19 +24,19 @@ except ImportError:  # the module that imports this file reports the missing pac
 PEM_CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
 
-def certificates_in(pem: bytes) -> list[x509.Certificate]:
+def load_certificates(pem: bytes) -> list[x509.Certificate]:
     """All certificates of a PEM file, in their order. Raises ValueError if one cannot be read."""
     return [x509.load_pem_x509_certificate(block + b"\n") for block in PEM_CERTIFICATE.findall(pem)]
 
 
-def ends_at(certificate: x509.Certificate) -> datetime.datetime:
+def not_after(certificate: x509.Certificate) -> datetime.datetime:
     """When the certificate expires, in UTC."""
     if hasattr(certificate, "not_valid_after_utc"):
         return certificate.not_valid_after_utc
     return certificate.not_valid_after.replace(tzinfo=datetime.timezone.utc)
 
 
-def begins_at(certificate: x509.Certificate) -> datetime.datetime:
+def not_before(certificate: x509.Certificate) -> datetime.datetime:
     """When the certificate becomes valid, in UTC."""
     if hasattr(certificate, "not_valid_before_utc"):
         return certificate.not_valid_before_utc
@@ -50,8 +50,8 @@ def public_bytes(key: t.Any) -> bytes:
 
 def common_name(name: x509.Name) -> str:
     """The common name of a subject or an issuer, or the whole name if there is none."""
-    found = name.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
-    return str(found[0].value) if found else name.rfc4514_string()
+    attributes = name.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
+    return str(attributes[0].value) if attributes else name.rfc4514_string()
 
 
 def is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> bool:
@@ -59,7 +59,7 @@ def is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> 
     if certificate.issuer != authority.subject:
         return False
     key = authority.public_key()
-    for scheme in _schemes(key, certificate):
+    for scheme in _signature_schemes(key, certificate):
         try:
             key.verify(certificate.signature, certificate.tbs_certificate_bytes, *scheme)
         except (InvalidSignature, TypeError):
@@ -68,7 +68,7 @@ def is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> 
     return False
 
 
-def _schemes(key: t.Any, certificate: x509.Certificate) -> list[tuple[t.Any, ...]]:
+def _signature_schemes(key: t.Any, certificate: x509.Certificate) -> list[tuple[t.Any, ...]]:
     """The methods with which a key of this type may have signed the certificate, as arguments for the key's `verify`."""
     if isinstance(key, ec.EllipticCurvePublicKey):
         return [(ec.ECDSA(certificate.signature_hash_algorithm),)]
@@ -80,7 +80,7 @@ def _schemes(key: t.Any, certificate: x509.Certificate) -> list[tuple[t.Any, ...
         return [(padding.PSS(padding.MGF1(each), padding.PSS.AUTO), each) for each in (hashes.SHA256(), hashes.SHA384(), hashes.SHA512())]
 
 
-def extension(certificate: x509.Certificate, kind: t.Any) -> t.Any:
+def find_extension(certificate: x509.Certificate, kind: t.Any) -> t.Any:
     """The value of an extension, or None."""
     try:
         return certificate.extensions.get_extension_for_class(kind).value

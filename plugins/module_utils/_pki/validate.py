@@ -16,12 +16,12 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
-    begins_at,
-    certificates_in,
     common_name,
-    ends_at,
-    extension,
+    find_extension,
     is_issued_by,
+    load_certificates,
+    not_after,
+    not_before,
     public_bytes,
 )
 
@@ -32,13 +32,13 @@ try:
 except ImportError:  # the module that imports this file reports the missing package
     x509 = None  # type: ignore[assignment]
 
-_MARKS = {codecs.BOM_UTF8: "UTF-8 with a byte-order mark", codecs.BOM_UTF16_LE: "UTF-16", codecs.BOM_UTF16_BE: "UTF-16"}
+_BYTE_ORDER_MARKS = {codecs.BOM_UTF8: "UTF-8 with a byte-order mark", codecs.BOM_UTF16_LE: "UTF-16", codecs.BOM_UTF16_BE: "UTF-16"}
 # The first and the last line of a PEM block. For OpenSSL, each must be on a line of its own. Python's cryptography is less strict.
-_BOUND = re.compile(rb"^-----(BEGIN|END) [^-\r\n]+-----[ \t]*\r?$", re.MULTILINE)
+_PEM_BOUNDARY = re.compile(rb"^-----(BEGIN|END) [^-\r\n]+-----[ \t]*\r?$", re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
-class File:
+class PemFile:
     """A file that was provided: its path, for messages, and its content, which no message quotes."""
 
     path: str
@@ -46,7 +46,7 @@ class File:
 
 
 @dataclasses.dataclass(frozen=True)
-class Wanted:
+class Requirements:
     """What a host needs its certificate for."""
 
     server_name: str | None  # the name by which other SSO servers know it: one of the DNS names, in any case
@@ -55,30 +55,32 @@ class Wanted:
     usages: t.Sequence[str]  # serverAuth, clientAuth
 
 
-def faults(certificate: File, key: File, authorities: File, wanted: Wanted, now: datetime.datetime) -> list[str]:
+def certificate_errors(certificate: PemFile, key: PemFile, ca_file: PemFile, requirements: Requirements, now: datetime.datetime) -> list[str]:
     """Every reason why a host cannot use these files."""
-    found = [fault for file, kind in ((certificate, "CERTIFICATE"), (key, "PRIVATE KEY"), (authorities, "CERTIFICATE")) for fault in _form(file, kind)]
-    if found:
-        return found
+    errors = [
+        message for file, kind in ((certificate, "CERTIFICATE"), (key, "PRIVATE KEY"), (ca_file, "CERTIFICATE")) for message in _format_errors(file, kind)
+    ]
+    if errors:
+        return errors
     try:
-        chain, roots = certificates_in(certificate.content), certificates_in(authorities.content)
+        chain, roots = load_certificates(certificate.content), load_certificates(ca_file.content)
     except ValueError as error:
-        return [f"{certificate.path} or {authorities.path} has a certificate that cannot be read: {error}"]
-    mine, faults_of_key = _key(certificate, key, chain)
-    own = next((each for each in chain if public_bytes(each.public_key()) == mine), chain[0])
-    chain = [own, *(each for each in chain if each is not own)]
+        return [f"{certificate.path} or {ca_file.path} has a certificate that cannot be read: {error}"]
+    public_key, key_errors = _check_key(certificate, key, chain)
+    leaf = next((each for each in chain if public_bytes(each.public_key()) == public_key), chain[0])
+    chain = [leaf, *(each for each in chain if each is not leaf)]
     return [
-        *faults_of_key,
-        *_time_faults(certificate, chain, now),
-        *_chain_faults(certificate, authorities, chain, roots, now),
-        *_name_faults(certificate, own, wanted),
+        *key_errors,
+        *_validity_errors(certificate, chain, now),
+        *_chain_errors(certificate, ca_file, chain, roots, now),
+        *_name_errors(certificate, leaf, requirements),
     ]
 
 
-def _form(file: File, kind: str) -> list[str]:
+def _format_errors(file: PemFile, kind: str) -> list[str]:
     """Detect other formats that people save instead of PEM."""
     path, content = file.path, file.content
-    for mark, encoding in _MARKS.items():
+    for mark, encoding in _BYTE_ORDER_MARKS.items():
         if content.startswith(mark):
             return [f"{path} is saved as {encoding}, which no TLS library reads: save it as plain ASCII or UTF-8 without a mark"]
     if content.startswith(b"$ANSIBLE_VAULT;"):
@@ -88,19 +90,19 @@ def _form(file: File, kind: str) -> list[str]:
     if kind == "CERTIFICATE" and b"PRIVATE KEY-----" in content:
         return [f"{path} has a private key in it, and everybody may read it once it is installed: leave only certificates in it"]
     if f"{kind}-----".encode() in content:
-        return _bound_faults(path, content) or _kind_faults(path, content, kind)
+        return _boundary_errors(path, content) or _label_errors(path, content, kind)
     if kind == "PRIVATE KEY" and b"-----BEGIN CERTIFICATE-----" in content:
         return [f"{path} has a certificate and no private key: name the key's file"]
     if not content.strip():
         return [f"{path} is empty"]
     if content.startswith(b"\x30"):
-        return [f"{path} is {_binary(content, kind)}"]
+        return [f"{path} is {_describe_binary(content, kind)}"]
     return [f"{path} has no {kind.lower()} in PEM, which begins with -----BEGIN"]
 
 
-def _bound_faults(path: str, content: bytes) -> list[str]:
-    bounds = _BOUND.findall(content)
-    if len(bounds) == len(re.findall(rb"-----(?:BEGIN|END) ", content)) and bounds == [b"BEGIN", b"END"] * (len(bounds) // 2):
+def _boundary_errors(path: str, content: bytes) -> list[str]:
+    boundaries = _PEM_BOUNDARY.findall(content)
+    if len(boundaries) == len(re.findall(rb"-----(?:BEGIN|END) ", content)) and boundaries == [b"BEGIN", b"END"] * (len(boundaries) // 2):
         return []
     return [
         f"{path} is not PEM as OpenSSL reads it: write every -----BEGIN and every -----END at the start of a line, with a line break after it;"
@@ -108,13 +110,13 @@ def _bound_faults(path: str, content: bytes) -> list[str]:
     ]
 
 
-def _kind_faults(path: str, content: bytes, kind: str) -> list[str]:
+def _label_errors(path: str, content: bytes, kind: str) -> list[str]:
     if kind == "CERTIFICATE" and b"-----BEGIN CERTIFICATE-----" not in content:
         return [f"{path} has a certificate in an unusual form of PEM: convert it with openssl x509 -in {path} -out FILE.pem"]
     return []
 
 
-def _binary(content: bytes, kind: str) -> str:
+def _describe_binary(content: bytes, kind: str) -> str:
     try:
         if kind == "CERTIFICATE":
             x509.load_der_x509_certificate(content)
@@ -125,56 +127,56 @@ def _binary(content: bytes, kind: str) -> str:
         return "PKCS#12 or another binary format: convert it with openssl pkcs12 -in FILE -nodes, and put certificate and key into files of their own"
 
 
-def _key(certificate: File, key: File, chain: t.Sequence[t.Any]) -> tuple[bytes, list[str]]:
+def _check_key(certificate: PemFile, key: PemFile, chain: t.Sequence[t.Any]) -> tuple[bytes, list[str]]:
     """The public half of the private key, and what is wrong with the key."""
     try:
-        mine = public_bytes(load_pem_private_key(key.content, None).public_key())
+        public_key = public_bytes(load_pem_private_key(key.content, None).public_key())
     except TypeError:
         return b"", [f"{key.path} is protected with a passphrase, and nobody is there to type it: openssl pkey -in {key.path} removes it"]
     except ValueError:
         return b"", [f"{key.path} has a private key that cannot be read"]
     keys = [public_bytes(each.public_key()) for each in chain]
-    if mine == keys[0]:
-        return mine, []
-    if mine in keys:
-        return mine, [f"{certificate.path} does not begin with the host's certificate: put it first, and those of the CAs after it"]
-    return mine, [f"{key.path} is not the key of {certificate.path}: bring the two that belong together"]
+    if public_key == keys[0]:
+        return public_key, []
+    if public_key in keys:
+        return public_key, [f"{certificate.path} does not begin with the host's certificate: put it first, and those of the CAs after it"]
+    return public_key, [f"{key.path} is not the key of {certificate.path}: bring the two that belong together"]
 
 
-def _time_faults(certificate: File, chain: t.Sequence[t.Any], now: datetime.datetime) -> list[str]:
-    found = []
+def _validity_errors(certificate: PemFile, chain: t.Sequence[t.Any], now: datetime.datetime) -> list[str]:
+    errors = []
     for each in chain:
         name = common_name(each.subject)
-        if ends_at(each) <= now:
-            found.append(f"the certificate {name} in {certificate.path} expired on {ends_at(each):%Y-%m-%d}")
-        elif begins_at(each) > now:
-            found.append(f"the certificate {name} in {certificate.path} is not valid before {begins_at(each):%Y-%m-%d %H:%M} UTC")
-    return found
+        if not_after(each) <= now:
+            errors.append(f"the certificate {name} in {certificate.path} expired on {not_after(each):%Y-%m-%d}")
+        elif not_before(each) > now:
+            errors.append(f"the certificate {name} in {certificate.path} is not valid before {not_before(each):%Y-%m-%d %H:%M} UTC")
+    return errors
 
 
-def _chain_faults(certificate: File, authorities: File, chain: t.Sequence[t.Any], roots: t.Sequence[t.Any], now: datetime.datetime) -> list[str]:
+def _chain_errors(certificate: PemFile, ca_file: PemFile, chain: t.Sequence[t.Any], roots: t.Sequence[t.Any], now: datetime.datetime) -> list[str]:
     """Find missing and expired CAs. PostgreSQL's clients and ssod need every certificate up to a self-signed one."""
-    last, way = chain[0], [chain[0]]
+    last, trust_path = chain[0], [chain[0]]
     while not is_issued_by(last, last):
-        issuers = [each for each in [*roots, *chain[1:]] if is_issued_by(last, each) and each not in way]
+        issuers = [each for each in [*roots, *chain[1:]] if is_issued_by(last, each) and each not in trust_path]
         if not issuers:
-            where = f"{authorities.path}, nor in {certificate.path}"
+            where = f"{ca_file.path}, nor in {certificate.path}"
             return [f"the chain is incomplete: {common_name(last.subject)} is issued by {common_name(last.issuer)}, which is not in {where}"]
-        last = next((each for each in issuers if ends_at(each) > now), issuers[0])
-        way.append(last)
+        last = next((each for each in issuers if not_after(each) > now), issuers[0])
+        trust_path.append(last)
     if last not in roots:
-        return [f"{authorities.path} does not have the CA {common_name(last.subject)}, in which the chain of {certificate.path} ends"]
-    expired = [each for each in way if each in roots and ends_at(each) <= now]
-    found = [f"the CA {common_name(each.subject)} in {authorities.path} expired on {ends_at(each):%Y-%m-%d}" for each in expired]
-    return [*found, *_strength_faults(way)]
+        return [f"{ca_file.path} does not have the CA {common_name(last.subject)}, in which the chain of {certificate.path} ends"]
+    expired = [each for each in trust_path if each in roots and not_after(each) <= now]
+    errors = [f"the CA {common_name(each.subject)} in {ca_file.path} expired on {not_after(each):%Y-%m-%d}" for each in expired]
+    return [*errors, *_strength_errors(trust_path)]
 
 
-def _strength_faults(way: t.Sequence[t.Any]) -> list[str]:
+def _strength_errors(trust_path: t.Sequence[t.Any]) -> list[str]:
     """Find keys and signatures that OpenSSL on Debian refuses. OpenSSL does not check the signature of the last, self-signed certificate."""
     oids = x509.SignatureAlgorithmOID
     weak = {oids.RSA_WITH_MD5: "MD5", oids.RSA_WITH_SHA1: "SHA-1", oids.ECDSA_WITH_SHA1: "SHA-1"}
-    signed = [(common_name(each.subject), weak.get(each.signature_algorithm_oid)) for each in way[:-1]]
-    keys = [(common_name(each.subject), each.public_key()) for each in way]
+    signed = [(common_name(each.subject), weak.get(each.signature_algorithm_oid)) for each in trust_path[:-1]]
+    keys = [(common_name(each.subject), each.public_key()) for each in trust_path]
     return [
         *(f"the certificate {name} is signed with {digest}, which OpenSSL refuses: have it issued again with SHA-256" for name, digest in signed if digest),
         *(
@@ -185,28 +187,28 @@ def _strength_faults(way: t.Sequence[t.Any]) -> list[str]:
     ]
 
 
-def _name_faults(certificate: File, own: t.Any, wanted: Wanted) -> list[str]:
-    path, common = certificate.path, common_name(own.subject)
-    alternatives, usages = extension(own, x509.SubjectAlternativeName), extension(own, x509.ExtendedKeyUsage)
+def _name_errors(certificate: PemFile, leaf: t.Any, requirements: Requirements) -> list[str]:
+    path, common = certificate.path, common_name(leaf.subject)
+    alternatives, usages = find_extension(leaf, x509.SubjectAlternativeName), find_extension(leaf, x509.ExtendedKeyUsage)
     names = alternatives.get_values_for_type(x509.DNSName) if alternatives else []
     addresses = alternatives.get_values_for_type(x509.IPAddress) if alternatives else []
-    found = []
+    errors = []
     # ssod has the same rule (name_problem in its core/chains.py).
-    if wanted.server_name and wanted.server_name.lower() not in [each.lower() for each in names]:
-        found.append(f"{path} is for {', '.join(names) or 'no DNS name'}, and the other servers know this host as {wanted.server_name}")
-    if wanted.database_login and common != wanted.database_login:
-        found.append(f"the common name in {path} is {common}, and PostgreSQL lets this host in as {wanted.database_login}")
-    for place in wanted.reached_at:
-        if not _is_for(place, names, addresses):
-            found.append(f"{path} is not for {place}, where others reach this host: it is for {', '.join([*names, *map(str, addresses)]) or 'nobody'}")
+    if requirements.server_name and requirements.server_name.lower() not in [each.lower() for each in names]:
+        errors.append(f"{path} is for {', '.join(names) or 'no DNS name'}, and the other servers know this host as {requirements.server_name}")
+    if requirements.database_login and common != requirements.database_login:
+        errors.append(f"the common name in {path} is {common}, and PostgreSQL lets this host in as {requirements.database_login}")
+    for address in requirements.reached_at:
+        if not _matches_host(address, names, addresses):
+            errors.append(f"{path} is not for {address}, where others reach this host: it is for {', '.join([*names, *map(str, addresses)]) or 'nobody'}")
     oids = {"serverAuth": x509.ExtendedKeyUsageOID.SERVER_AUTH, "clientAuth": x509.ExtendedKeyUsageOID.CLIENT_AUTH}
-    missing = [usage for usage in wanted.usages if usages is not None and oids[usage] not in usages]
-    return [*found, *(f"{path} may not be used for {usage}, which this host needs: have it issued with that extended key usage" for usage in missing)]
+    missing = [usage for usage in requirements.usages if usages is not None and oids[usage] not in usages]
+    return [*errors, *(f"{path} may not be used for {usage}, which this host needs: have it issued with that extended key usage" for usage in missing)]
 
 
-def _is_for(place: str, names: t.Sequence[str], addresses: t.Sequence[t.Any]) -> bool:
+def _matches_host(address: str, names: t.Sequence[str], addresses: t.Sequence[t.Any]) -> bool:
     try:
-        return ipaddress.ip_address(place.strip("[]").partition("%")[0]) in addresses
+        return ipaddress.ip_address(address.strip("[]").partition("%")[0]) in addresses
     except ValueError:
-        host = place.rstrip(".").lower()
+        host = address.rstrip(".").lower()
         return any(host == each.lower() or (each.startswith("*.") and host.partition(".")[2] == each[2:].lower()) for each in names)

@@ -13,20 +13,20 @@ import os
 import tempfile
 import typing as t
 
-MEMORY = "/dev/shm"
-ENCRYPTED = b"$ANSIBLE_VAULT;"
+SHARED_MEMORY_DIR = "/dev/shm"
+VAULT_HEADER = b"$ANSIBLE_VAULT;"
 
 
 class ControlFileError(Exception):
     """A file cannot be read or written. The message says what to do."""
 
 
-class NoFittingPassword(Exception):
+class VaultPasswordError(Exception):
     """None of this run's vault passwords fits, or it is not clear which one to use."""
 
 
 class Vault(t.Protocol):
-    """The vault passwords of a run. Both methods raise NoFittingPassword."""
+    """The vault passwords of a run. Both methods raise VaultPasswordError."""
 
     @property
     def has_password(self) -> bool: ...
@@ -50,43 +50,43 @@ class ControlFiles:
 
     def is_encrypted(self, path: str) -> bool:
         """Whether ansible-vault has encrypted the file."""
-        return _content(path).startswith(ENCRYPTED)
+        return _read_file(path).startswith(VAULT_HEADER)
 
     def read(self, path: str) -> bytes:
         """The content of the file, decrypted if necessary."""
-        content = _content(path)
-        if not content.startswith(ENCRYPTED):
+        content = _read_file(path)
+        if not content.startswith(VAULT_HEADER):
             return content
         if not self.has_password:
             raise ControlFileError(f"{path} is encrypted with ansible-vault, and this run has no vault password: add --vault-password-file FILE")
         try:
             return self._vault.decrypt(content)
-        except NoFittingPassword as error:
+        except VaultPasswordError as error:
             raise ControlFileError(f"{path}: {error}") from None
 
     def write_secret(self, path: str, content: bytes, like: str) -> None:
         """Write a private file. If this run has a vault password, the file is encrypted with the same one as `like`."""
-        _write(path, self._protected(path, content, like), 0o600)
+        _write_atomically(path, self._encrypt_if_possible(path, content, like), 0o600)
 
     def check_secret(self, path: str, like: str) -> None:
         """Refuse, as `write_secret` would, if no vault password can be chosen. Writes nothing."""
-        self._protected(path, b"", like)
+        self._encrypt_if_possible(path, b"", like)
 
-    def _protected(self, path: str, content: bytes, like: str) -> bytes:
+    def _encrypt_if_possible(self, path: str, content: bytes, like: str) -> bytes:
         if not self.has_password:
             return content
-        other = _content(like) if os.path.exists(like) else b""
+        other = _read_file(like) if os.path.exists(like) else b""
         try:
-            return self._vault.encrypt(content, other if other.startswith(ENCRYPTED) else None)
-        except NoFittingPassword as error:
+            return self._vault.encrypt(content, other if other.startswith(VAULT_HEADER) else None)
+        except VaultPasswordError as error:
             raise ControlFileError(f"{path} cannot be encrypted with ansible-vault: {error}") from None
 
     def write_public(self, path: str, content: bytes) -> None:
         """Writes a file that everybody may read."""
-        _write(path, content, 0o644)
+        _write_atomically(path, content, 0o644)
 
     @contextlib.contextmanager
-    def in_the_clear(self, path: str) -> t.Iterator[str]:
+    def decrypted_path(self, path: str) -> t.Iterator[str]:
         """The path of a file with the decrypted content. If the file at `path` is not encrypted, this is `path`. If it is encrypted, this
         is a private copy that is deleted afterwards. The copy is in memory if this host has /dev/shm.
 
@@ -96,14 +96,14 @@ class ControlFiles:
             yield path
             return
         content = self.read(path)
-        with tempfile.TemporaryDirectory(prefix="holdfast-", dir=MEMORY if os.path.isdir(MEMORY) else None) as directory:
+        with tempfile.TemporaryDirectory(prefix="holdfast-", dir=SHARED_MEMORY_DIR if os.path.isdir(SHARED_MEMORY_DIR) else None) as directory:
             copy = os.path.join(directory, os.path.basename(path))
             with open(os.open(copy, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
                 stream.write(content)
             yield copy
 
 
-def _content(path: str) -> bytes:
+def _read_file(path: str) -> bytes:
     try:
         with open(path, "rb") as stream:
             return stream.read()
@@ -111,22 +111,22 @@ def _content(path: str) -> bytes:
         raise ControlFileError(f"{path} cannot be read: {error.strerror}") from None
 
 
-def _write(path: str, content: bytes, mode: int) -> None:
+def _write_atomically(path: str, content: bytes, mode: int) -> None:
     """Write a file so that there is always either the complete old one or the complete new one."""
     directory = os.path.dirname(path)
-    draft = None
+    temporary = None
     try:
         os.makedirs(directory, mode=0o700, exist_ok=True)
-        descriptor, draft = tempfile.mkstemp(prefix=f".{os.path.basename(path)}.", dir=directory)
+        descriptor, temporary = tempfile.mkstemp(prefix=f".{os.path.basename(path)}.", dir=directory)
         with open(descriptor, "wb") as stream:
             stream.write(content)
             stream.flush()
             os.fchmod(descriptor, mode)
             os.fsync(descriptor)
-        os.replace(draft, path)
-        draft = None
+        os.replace(temporary, path)
+        temporary = None
     except OSError as error:
         raise ControlFileError(f"{path} cannot be written: {error.strerror}") from None
     finally:
-        if draft is not None:
-            os.unlink(draft)
+        if temporary is not None:
+            os.unlink(temporary)

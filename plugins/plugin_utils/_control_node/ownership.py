@@ -13,7 +13,7 @@ import os
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificates_in, common_name
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, load_certificates
 
 try:
     from cryptography import x509
@@ -22,23 +22,23 @@ except ImportError:  # LocalAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
 # The names of CAs that any version of this collection has made.
-_OURS = re.compile(r"Holdfast (?P<environment>.+) CA(?: \d{4}-\d\d-\d\d| [0-9a-f]{12})?")
-_FOUND = re.compile(r"^== (?P<access>\d+ \S+ \S+) (?P<path>/.+)$", re.MULTILINE)
+_HOLDFAST_CA_NAME = re.compile(r"Holdfast (?P<environment>.+) CA(?: \d{4}-\d\d-\d\d| [0-9a-f]{12})?")
+_FILE_HEADER = re.compile(r"^== (?P<access>\d+ \S+ \S+) (?P<path>/.+)$", re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
-class FoundFile:
+class HostFile:
     """A file on a host: its access rights, such as `644 root root`, and its content."""
 
-    access: str
+    permissions: str
     content: bytes
 
 
-def files_in(printed: str) -> dict[str, FoundFile]:
+def parse_host_files(output: str) -> dict[str, HostFile]:
     """Parse what _sso_look of the role pki has printed on a host, by path."""
-    marks = list(_FOUND.finditer(printed))
-    ends = [*(mark.start() for mark in marks[1:]), len(printed)]
-    return {mark["path"]: FoundFile(mark["access"], printed[mark.end() : end].strip().encode()) for mark, end in zip(marks, ends)}
+    headers = list(_FILE_HEADER.finditer(output))
+    ends = [*(header.start() for header in headers[1:]), len(output)]
+    return {header["path"]: HostFile(header["access"], output[header.end() : end].strip().encode()) for header, end in zip(headers, ends)}
 
 
 def fingerprint(certificate: x509.Certificate) -> str:
@@ -52,15 +52,15 @@ class Host:
 
     name: str
     authorities: t.Mapping[str, t.Sequence[x509.Certificate]] = dataclasses.field(default_factory=dict)
-    unseen: str = ""  # why it could not be checked
-    only_watches: bool = False  # it is not a member of the environment, and rotate_ca.yml does not change its CA
+    unreachable_reason: str = ""  # why it could not be checked
+    is_monitoring_only: bool = False  # it is not a member of the environment, and rotate_ca.yml does not change its CA
     is_first: bool = False  # a new environment starts on it, with its database or its first master
 
     @classmethod
-    def of(cls, name: str, printed: str, **more: bool) -> Host:
+    def from_output(cls, name: str, output: str, **flags: bool) -> Host:
         """Create a `Host` from the output of _sso_look on that host."""
-        found = {path: certificates_in(file.content) for path, file in files_in(printed).items() if path.endswith("/ca.pem")}
-        return cls(name, {path: each for path, each in found.items() if each}, **more)
+        authorities = {path: load_certificates(file.content) for path, file in parse_host_files(output).items() if path.endswith("/ca.pem")}
+        return cls(name, {path: each for path, each in authorities.items() if each}, **flags)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -95,49 +95,49 @@ def is_read_as_inventory(directory: str, sources: t.Iterable[str]) -> bool:
     return False
 
 
-def judge(node: ControlNode, hosts: t.Sequence[Host]) -> Verdict:
+def check_ownership(node: ControlNode, hosts: t.Sequence[Host]) -> Verdict:
     """Decide whether this control node may change these hosts."""
     known = set(node.known)
-    if any(_trusts(host, known) for host in hosts if not host.only_watches):
-        known |= {fingerprint(each) for host in hosts if host.only_watches for each in _all(host) if _environment(each) == node.environment}
+    if any(_trusts(host, known) for host in hosts if not host.is_monitoring_only):
+        known |= {fingerprint(each) for host in hosts if host.is_monitoring_only for each in _trusted_cas(host) if _ca_environment(each) == node.environment}
     foreign = [(host.name, path, each[0]) for host in hosts for path, each in host.authorities.items() if not known & set(map(fingerprint, each))]
     if foreign:
-        return Verdict(_foreign(node, foreign, is_ours=any(_trusts(host, known) for host in hosts)))
-    unseen = [host for host in hosts if host.unseen and not host.only_watches]
-    begins_now = node.is_new or any(host.is_first and not host.unseen for host in hosts)
-    if not node.has_ca and unseen and not begins_now:
-        return Verdict(_unknown(node, unseen))
+        return Verdict(_foreign_ca_errors(node, foreign, is_ours=any(_trusts(host, known) for host in hosts)))
+    unreachable = [host for host in hosts if host.unreachable_reason and not host.is_monitoring_only]
+    is_new = node.is_new or any(host.is_first and not host.unreachable_reason for host in hosts)
+    if not node.has_ca and unreachable and not is_new:
+        return Verdict(_unreachable_host_errors(node, unreachable))
     if any(host.authorities for host in hosts) and node.unusable:
-        return Verdict(_incomplete(node))
+        return Verdict(_unusable_file_errors(node))
     return Verdict([], sorted(known))
 
 
-def _all(host: Host) -> list[x509.Certificate]:
-    return [each for found in host.authorities.values() for each in found]
+def _trusted_cas(host: Host) -> list[x509.Certificate]:
+    return [each for certificates in host.authorities.values() for each in certificates]
 
 
 def _trusts(host: Host, known: t.Collection[str]) -> bool:
-    return any(fingerprint(each) in known for each in _all(host))
+    return any(fingerprint(each) in known for each in _trusted_cas(host))
 
 
-def _environment(authority: x509.Certificate) -> str | None:
-    ours = _OURS.fullmatch(common_name(authority.subject))
-    return ours["environment"] if ours else None
+def _ca_environment(authority: x509.Certificate) -> str | None:
+    match = _HOLDFAST_CA_NAME.fullmatch(common_name(authority.subject))
+    return match["environment"] if match else None
 
 
-def _missing(node: ControlNode) -> list[str]:
+def _missing_file_errors(node: ControlNode) -> list[str]:
     return [f"missing on this control node: {', '.join(node.missing)}"] if node.missing else []
 
 
-def _foreign(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certificate]], is_ours: bool) -> list[str]:
+def _foreign_ca_errors(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certificate]], is_ours: bool) -> list[str]:
     refusals = ["refused, and nothing was changed: a host belongs to an environment whose files this control node does not have"]
-    for mark, authority in {fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
-        names, paths = (sorted({each[part] for each in foreign if fingerprint(each[2]) == mark}) for part in (0, 1))
-        environment = _environment(authority) or "that is not known here"
+    for digest, authority in {fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
+        names, paths = (sorted({each[part] for each in foreign if fingerprint(each[2]) == digest}) for part in (0, 1))
+        environment = _ca_environment(authority) or "that is not known here"
         refusals.append(f"{', '.join(names)}: environment {environment}, by the CA {common_name(authority.subject)!r} in {', '.join(paths)}")
-        if mark in node.others:
+        if digest in node.others:
             refusals.append(
-                f"that CA is in {node.others[mark]}. If this is the same environment, set sso_environment back, or set sso_control_dir to the folder above"
+                f"that CA is in {node.others[digest]}. If this is the same environment, set sso_environment back, or set sso_control_dir to the folder above"
             )
     if is_ours:
         refusals.append(
@@ -147,8 +147,8 @@ def _foreign(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certifi
         return refusals
     if node.has_ca:
         refusals.append(f"the CA in {node.directory} is a different one, even if it has the same name")
-    refusals += _missing(node)
-    if not any(_environment(authority) for _unused, _unused, authority in foreign):
+    refusals += _missing_file_errors(node)
+    if not any(_ca_environment(authority) for _unused, _unused, authority in foreign):
         refusals.append(
             "if the CA is your own, set sso_certificate_source to files, as before. To change to a CA of the environment, see"
             " docs/operations/certificates.md#certificates-of-your-own-ca"
@@ -160,17 +160,17 @@ def _foreign(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certifi
     return refusals
 
 
-def _unknown(node: ControlNode, unseen: t.Sequence[Host]) -> list[str]:
+def _unreachable_host_errors(node: ControlNode, unreachable: t.Sequence[Host]) -> list[str]:
     return [
         f"refused, and nothing was changed: this control node has no CA for environment {node.environment}, and a host that does not answer may have one",
-        *(f"{host.name}: {host.unseen}" for host in unseen),
-        *_missing(node),
+        *(f"{host.name}: {host.unreachable_reason}" for host in unreachable),
+        *_missing_file_errors(node),
         "next: if the environment exists, bring its folder or set sso_control_dir (docs/operations/control-node.md). If it is new, bring the host up, or say so"
         " with -e sso_environment_is_new=true",
     ]
 
 
-def _incomplete(node: ControlNode) -> list[str]:
+def _unusable_file_errors(node: ControlNode) -> list[str]:
     refusals = [f"refused, and nothing was changed: this control node cannot use all files of environment {node.environment}", *node.unusable]
     if node.missing:
         refusals.append("next: bring what is missing from your copy. docs/operations/control-node.md says what to do if it is lost")

@@ -13,13 +13,13 @@ import typing as t
 from ansible import constants as C
 from ansible.errors import AnsibleError
 from ansible.parsing.vault import VaultLib, match_encrypt_secret
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import NoFittingPassword
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import VaultPasswordError
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
 
 
-class RunVault:
+class AnsibleVault:
     """Implements Vault of plugin_utils/_control_node/files.py with Ansible's own code."""
 
     def __init__(self, loader: DataLoader) -> None:
@@ -30,33 +30,33 @@ class RunVault:
         return bool(self._vault.secrets)
 
     def decrypt(self, content: bytes) -> bytes:
-        return self._opened(content)[0]
+        return self._decrypt_with_id(content)[0]
 
     def encrypt(self, content: bytes, like: bytes | None) -> bytes:
         if like is not None:
-            _unused, vault_id, secret = self._opened(like)
+            _unused, vault_id, secret = self._decrypt_with_id(like)
         else:
-            vault_id, secret = self._chosen()
+            vault_id, secret = self._choose_password()
         return self._vault.encrypt(content, secret, vault_id=None if vault_id == C.DEFAULT_VAULT_IDENTITY else vault_id)
 
-    def _chosen(self) -> tuple[str, t.Any]:
+    def _choose_password(self) -> tuple[str, t.Any]:
         """The only password, or the one that the user has chosen. Never guess, because people who know one may not know the other."""
         available = {(vault_id, secret.bytes) for vault_id, secret in self._vault.secrets}
         if len(available) > 1 and not C.DEFAULT_VAULT_ENCRYPT_IDENTITY:
             names = ", ".join(sorted(vault_id for vault_id, _unused in available))
-            raise NoFittingPassword(
+            raise VaultPasswordError(
                 f"this run has several vault passwords, with the ids {names}. Choose one with ANSIBLE_VAULT_ENCRYPT_IDENTITY=ID or with"
                 " vault_encrypt_identity in ansible.cfg, or run this with only one password"
             )
         try:
             vault_id, secret = match_encrypt_secret(self._vault.secrets, encrypt_vault_id=C.DEFAULT_VAULT_ENCRYPT_IDENTITY)
         except AnsibleError as error:
-            raise NoFittingPassword(str(error)) from None
+            raise VaultPasswordError(str(error)) from None
         return vault_id, secret
 
-    def _opened(self, content: bytes) -> tuple[bytes, str, t.Any]:
+    def _decrypt_with_id(self, content: bytes) -> tuple[bytes, str, t.Any]:
         try:
             plain, vault_id, secret = self._vault.decrypt_and_get_vault_id(content)
         except AnsibleError:
-            raise NoFittingPassword("no vault password of this run opens it: name the one that it was encrypted with") from None
+            raise VaultPasswordError("no vault password of this run opens it: name the one that it was encrypted with") from None
         return bytes(plain), vault_id, secret

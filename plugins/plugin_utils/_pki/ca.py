@@ -13,7 +13,7 @@ import datetime
 import ipaddress
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, ends_at, extension, is_issued_by, public_bytes
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, find_extension, is_issued_by, not_after, public_bytes
 
 try:
     from cryptography import x509
@@ -26,12 +26,12 @@ except ImportError:  # LocalAction reports the missing package
 
 # The validity of a certificate begins this long before it is issued. The clock of a host may be behind ours, by an hour or more if its time
 # zone is wrong. The host would then refuse a certificate that is valid only from now on.
-BACKDATED = datetime.timedelta(days=1)
-LONGEST_COMMON_NAME = 64  # bytes, by RFC 5280
-SHORTEST_RSA_KEY = 2048  # bits; OpenSSL on Debian refuses shorter ones
+CLOCK_SKEW_MARGIN = datetime.timedelta(days=1)
+MAX_COMMON_NAME_BYTES = 64  # bytes, by RFC 5280
+MIN_RSA_KEY_BITS = 2048  # bits; OpenSSL on Debian refuses shorter ones
 
 
-def _kinds() -> dict[str, t.Callable[[str], x509.GeneralName]]:
+def _name_types() -> dict[str, t.Callable[[str], x509.GeneralName]]:
     """How to create each kind of name from a text."""
     return {
         "DNS": x509.DNSName,
@@ -51,17 +51,17 @@ def _host_usages() -> list[x509.ObjectIdentifier]:
     return [x509.ExtendedKeyUsageOID.SERVER_AUTH, *client_usages()]
 
 
-def pem(certificate: x509.Certificate) -> str:
+def to_pem(certificate: x509.Certificate) -> str:
     """A certificate in the form of a file."""
     return certificate.public_bytes(Encoding.PEM).decode()
 
 
-class AuthorityError(Exception):
+class CaError(Exception):
     """What the CA cannot do, and what to do about it."""
 
 
 @dataclasses.dataclass(frozen=True)
-class Authority:
+class CertificateAuthority:
     """A CA with its private key."""
 
     certificate: x509.Certificate
@@ -72,14 +72,14 @@ class Authority:
         return common_name(self.certificate.subject)
 
     @property
-    def ends_at(self) -> datetime.datetime:
-        return ends_at(self.certificate)
+    def expires_at(self) -> datetime.datetime:
+        return not_after(self.certificate)
 
     @property
     def identifier(self) -> x509.AuthorityKeyIdentifier:
         """The identifier in the CA's certificate. It is used to find the issuer of a certificate."""
-        found = extension(self.certificate, x509.SubjectKeyIdentifier) or x509.SubjectKeyIdentifier.from_public_key(self.key.public_key())
-        return x509.AuthorityKeyIdentifier(found.digest, None, None)
+        key_id = find_extension(self.certificate, x509.SubjectKeyIdentifier) or x509.SubjectKeyIdentifier.from_public_key(self.key.public_key())
+        return x509.AuthorityKeyIdentifier(key_id.digest, None, None)
 
     def sign(self, builder: t.Any) -> t.Any:
         """Sign a certificate or a list. With a key of the type Ed25519 or Ed448, no hash may be given."""
@@ -87,7 +87,7 @@ class Authority:
 
 
 @dataclasses.dataclass(frozen=True)
-class Wanted:
+class CertificateSpec:
     """The content and the validity of a certificate for a host or a program."""
 
     name: str
@@ -98,51 +98,51 @@ class Wanted:
     @property
     def subject(self) -> x509.Name:
         """The subject with the common name. Empty if the name is too long for that."""
-        return _name(self.name) if len(self.name) <= LONGEST_COMMON_NAME else x509.Name([])
+        return _subject_name(self.name) if len(self.name) <= MAX_COMMON_NAME_BYTES else x509.Name([])
 
 
 @dataclasses.dataclass(frozen=True)
-class Revoked:
+class Revocation:
     """A certificate that is no longer valid."""
 
     serial: int
     at: datetime.datetime
 
 
-def load(certificate: bytes, key: bytes) -> Authority:
-    """Load a CA from its two PEM files. Raises AuthorityError."""
+def load(certificate: bytes, key: bytes) -> CertificateAuthority:
+    """Load a CA from its two PEM files. Raises CaError."""
     try:
-        authority = Authority(x509.load_pem_x509_certificate(certificate), load_pem_private_key(key, None))  # type: ignore[arg-type]
+        authority = CertificateAuthority(x509.load_pem_x509_certificate(certificate), load_pem_private_key(key, None))  # type: ignore[arg-type]
     except (ValueError, TypeError) as error:
         # The message of cryptography quotes nothing from the key.
-        raise AuthorityError(f"the CA cannot be read: {error}") from None
+        raise CaError(f"the CA cannot be read: {error}") from None
     if public_bytes(authority.certificate.public_key()) != public_bytes(authority.key.public_key()):
-        raise AuthorityError("the CA's key is not the key of its certificate: put back the two files that belong together")
+        raise CaError("the CA's key is not the key of its certificate: put back the two files that belong together")
     return authority
 
 
-def new_key() -> bytes:
+def generate_key() -> bytes:
     """A private key as PEM. Every TLS 1.3 library and every supported PostgreSQL supports P-256."""
     return ec.generate_private_key(ec.SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
-def new_request(key_pem: bytes) -> bytes:
-    """A signing request for a private key, as PEM. It names nobody, because the CA decides about the name. Raises AuthorityError."""
+def create_csr(key_pem: bytes) -> bytes:
+    """A signing request for a private key, as PEM. It names nobody, because the CA decides about the name. Raises CaError."""
     try:
         key: t.Any = load_pem_private_key(key_pem, None)
         return x509.CertificateSigningRequestBuilder(x509.Name([])).sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
     except (ValueError, TypeError):
-        raise AuthorityError("the private key cannot be used: delete its file to get a new key") from None
+        raise CaError("the private key cannot be used: delete its file to get a new key") from None
 
 
-def new_certificate(key_pem: bytes, environment: str, days: int, now: datetime.datetime) -> bytes:
+def create_ca_certificate(key_pem: bytes, environment: str, days: int, now: datetime.datetime) -> bytes:
     """The certificate of a CA with this key, as PEM. Its name contains a part of the key's hash, so that no two CAs have the same name."""
     key: t.Any = load_pem_private_key(key_pem, None)
     identifier = x509.SubjectKeyIdentifier.from_public_key(key.public_key())
     before, after = "Holdfast ", f" CA {identifier.digest.hex()[:12]}"
-    room = LONGEST_COMMON_NAME - len(before) - len(after)
-    name = _name(before + environment.encode()[:room].decode(errors="ignore") + after)
-    builder = x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), now - BACKDATED, now + datetime.timedelta(days=days))
+    max_length = MAX_COMMON_NAME_BYTES - len(before) - len(after)
+    name = _subject_name(before + environment.encode()[:max_length].decode(errors="ignore") + after)
+    builder = x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), now - CLOCK_SKEW_MARGIN, now + datetime.timedelta(days=days))
     builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
     builder = builder.add_extension(_key_usage(key_cert_sign=True, crl_sign=True), critical=True)
     builder = builder.add_extension(identifier, critical=False)
@@ -154,71 +154,71 @@ def alternative_names(names: t.Iterable[str]) -> list[x509.GeneralName]:
     """The names for a certificate. People write them in forms such as `DNS:Host.Example.`, `[2001:DB8::1]` or `fe80::1%eth0`.
 
     The first name is the server's own and is not changed. Other DNS names are converted to lower case. Duplicates are left out. Raises
-    AuthorityError.
+    CaError.
     """
-    found: list[x509.GeneralName] = []
-    for position, written in enumerate(names):
-        kind, separator, value = written.strip().partition(":")
-        if not separator or kind.upper() not in _kinds():
-            kind, value = "", written.strip()
+    result: list[x509.GeneralName] = []
+    for position, text in enumerate(names):
+        kind, separator, value = text.strip().partition(":")
+        if not separator or kind.upper() not in _name_types():
+            kind, value = "", text.strip()
         if kind.upper() in ("", "DNS", "IP"):
-            name = _host_name(kind.upper(), value, exactly=position == 0)
+            name = _host_name(kind.upper(), value, keep_case=position == 0)
         else:
-            name = _made(kind.upper(), value)
-        if name not in found:
-            found.append(name)
-    return found
+            name = _general_name(kind.upper(), value)
+        if name not in result:
+            result.append(name)
+    return result
 
 
-def _host_name(kind: str, value: str, exactly: bool) -> x509.GeneralName:
+def _host_name(kind: str, value: str, keep_case: bool) -> x509.GeneralName:
     if kind != "DNS":
         try:
             return x509.IPAddress(ipaddress.ip_address(value.strip("[]").partition("%")[0]))  # a zone has a meaning only on one host
         except ValueError:
             if kind == "IP" or ":" in value:
-                raise AuthorityError(f"{value} is no IP address: correct ansible_host or sso_certificate_names") from None
-    return _made("DNS", value if exactly else _ascii(value.rstrip(".")).lower())
+                raise CaError(f"{value} is no IP address: correct ansible_host or sso_certificate_names") from None
+    return _general_name("DNS", value if keep_case else _to_idna(value.rstrip(".")).lower())
 
 
-def _ascii(name: str) -> str:
+def _to_idna(name: str) -> str:
     try:
         return name if name.isascii() else name.encode("idna").decode()
     except UnicodeError:
         return name  # the caller refuses it next
 
 
-def _made(kind: str, value: str) -> x509.GeneralName:
+def _general_name(kind: str, value: str) -> x509.GeneralName:
     try:
         if not value:
             raise ValueError
-        return _kinds()[kind](value)
+        return _name_types()[kind](value)
     except ValueError:
-        raise AuthorityError(f"{value or 'an empty name'} cannot be in a certificate as {kind}: correct ansible_host or sso_certificate_names") from None
+        raise CaError(f"{value or 'an empty name'} cannot be in a certificate as {kind}: correct ansible_host or sso_certificate_names") from None
 
 
-def issue(authority: Authority, request: bytes, wanted: Wanted, now: datetime.datetime) -> x509.Certificate:
+def issue(authority: CertificateAuthority, request: bytes, spec: CertificateSpec, now: datetime.datetime) -> x509.Certificate:
     """Issue a certificate for the key of a signing request. Only the key is taken from the request; the CA decides about everything
     else.
     """
-    asked = _read(request)
-    if not asked.is_signature_valid:
-        raise AuthorityError(f"the signing request of {wanted.name} is not signed with the key that it names: run this again")
-    if authority.ends_at <= now:
-        raise AuthorityError(f"the CA {authority.name} expired at {authority.ends_at:%Y-%m-%d %H:%M} UTC: replace it with -e sso_ca_rotate=now")
-    key = asked.public_key()
-    if isinstance(key, rsa.RSAPublicKey) and key.key_size < SHORTEST_RSA_KEY:
-        raise AuthorityError(f"its RSA key has {key.key_size} bits, which OpenSSL refuses: make one with {SHORTEST_RSA_KEY} bits or more")
+    csr = _load_csr(request)
+    if not csr.is_signature_valid:
+        raise CaError(f"the signing request of {spec.name} is not signed with the key that it names: run this again")
+    if authority.expires_at <= now:
+        raise CaError(f"the CA {authority.name} expired at {authority.expires_at:%Y-%m-%d %H:%M} UTC: replace it with -e sso_ca_rotate=now")
+    key = csr.public_key()
+    if isinstance(key, rsa.RSAPublicKey) and key.key_size < MIN_RSA_KEY_BITS:
+        raise CaError(f"its RSA key has {key.key_size} bits, which OpenSSL refuses: make one with {MIN_RSA_KEY_BITS} bits or more")
     builder = x509.CertificateBuilder(
         authority.certificate.subject,
-        wanted.subject,
+        spec.subject,
         key,
         x509.random_serial_number(),
-        now - BACKDATED,
-        _end(authority.certificate, wanted.days, now),
+        now - CLOCK_SKEW_MARGIN,
+        _capped_expiry(authority.certificate, spec.days, now),
     )
-    builder = builder.add_extension(x509.SubjectAlternativeName(wanted.names), critical=not list(wanted.subject))
+    builder = builder.add_extension(x509.SubjectAlternativeName(spec.names), critical=not list(spec.subject))
     builder = builder.add_extension(_key_usage(digital_signature=True), critical=True)
-    builder = builder.add_extension(x509.ExtendedKeyUsage(wanted.usages), critical=False)
+    builder = builder.add_extension(x509.ExtendedKeyUsage(spec.usages), critical=False)
     builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
     return authority.sign(builder.add_extension(authority.identifier, critical=False))
 
@@ -232,61 +232,63 @@ def is_host_key(pem: bytes) -> bool:
     return isinstance(key, ec.EllipticCurvePublicKey) and key.curve.name == "secp256r1"
 
 
-def _asked_key(request: bytes) -> t.Any:
+def _requested_key(request: bytes) -> t.Any:
     """The key of a signing request, or the public key that was given instead."""
-    return load_pem_public_key(request) if request.startswith(b"-----BEGIN PUBLIC KEY-----") else _read(request).public_key()
+    return load_pem_public_key(request) if request.startswith(b"-----BEGIN PUBLIC KEY-----") else _load_csr(request).public_key()
 
 
-def _read(request: bytes) -> x509.CertificateSigningRequest:
+def _load_csr(request: bytes) -> x509.CertificateSigningRequest:
     try:
         return x509.load_pem_x509_csr(request)
     except ValueError:
-        raise AuthorityError("the signing request is not in PEM, which begins with -----BEGIN CERTIFICATE REQUEST-----") from None
+        raise CaError("the signing request is not in PEM, which begins with -----BEGIN CERTIFICATE REQUEST-----") from None
 
 
-def _end(authority: x509.Certificate, days: int, now: datetime.datetime) -> datetime.datetime:
+def _capped_expiry(authority: x509.Certificate, days: int, now: datetime.datetime) -> datetime.datetime:
     """When a certificate that is issued now expires: never later than its CA."""
-    return min(now + datetime.timedelta(days=days), ends_at(authority))
+    return min(now + datetime.timedelta(days=days), not_after(authority))
 
 
-def is_due(current: x509.Certificate | None, authority: x509.Certificate, request: bytes, wanted: Wanted, renew_days: int, now: datetime.datetime) -> bool:
+def needs_renewal(
+    current: x509.Certificate | None, authority: x509.Certificate, request: bytes, spec: CertificateSpec, renew_days: int, now: datetime.datetime
+) -> bool:
     """Whether a host needs a new certificate. If the current one expires together with its CA, it is kept, because a new one would not be
     valid for longer. `request` is a signing request or the host's public key.
     """
-    if current is None or not is_issued_by(current, authority) or common_name(current.subject) != common_name(wanted.subject):
+    if current is None or not is_issued_by(current, authority) or common_name(current.subject) != common_name(spec.subject):
         return True
-    alternatives, usages = extension(current, x509.SubjectAlternativeName), extension(current, x509.ExtendedKeyUsage)
-    if public_bytes(current.public_key()) != public_bytes(_asked_key(request)) or list(alternatives or []) != list(wanted.names):
+    alternatives, usages = find_extension(current, x509.SubjectAlternativeName), find_extension(current, x509.ExtendedKeyUsage)
+    if public_bytes(current.public_key()) != public_bytes(_requested_key(request)) or list(alternatives or []) != list(spec.names):
         return True
-    end, authority_end = ends_at(current), ends_at(authority)
+    end, authority_end = not_after(current), not_after(authority)
     outlives_its_ca = now < authority_end < end
     is_old = end < now + datetime.timedelta(days=renew_days) and end < authority_end
-    return set(usages or []) != set(wanted.usages) or outlives_its_ca or is_old
+    return set(usages or []) != set(spec.usages) or outlives_its_ca or is_old
 
 
 def is_expired(certificate: bytes, now: datetime.datetime) -> bool:
     """Whether a CA has expired."""
-    return ends_at(x509.load_pem_x509_certificate(certificate)) <= now
+    return not_after(x509.load_pem_x509_certificate(certificate)) <= now
 
 
-def warning_of(authority: x509.Certificate, days: int, now: datetime.datetime) -> str | None:
+def expiry_warning(authority: x509.Certificate, days: int, now: datetime.datetime) -> str | None:
     """A warning if a CA expires earlier than a certificate that it would issue now."""
-    end = ends_at(authority)
+    end = not_after(authority)
     if end >= now + datetime.timedelta(days=days):
         return None
-    name, left = common_name(authority.subject), (end - now).days
+    name, days_left = common_name(authority.subject), (end - now).days
     if end <= now:
         return (
             f"the CA {name} expired on {end:%Y-%m-%d}, so the servers refuse each other's certificates. "
             "Make another CA: ansible-playbook holdfast.sso.renew_certificates -e sso_ca_rotate=now"
         )
     return (
-        f"the CA {name} expires on {end:%Y-%m-%d}, in {left} days, and every certificate with it. "
+        f"the CA {name} expires on {end:%Y-%m-%d}, in {days_left} days, and every certificate with it. "
         "Replace it before: ansible-playbook holdfast.sso.rotate_ca -e sso_ca_rotate=now"
     )
 
 
-def revocation_list(authority: Authority, before: bytes | None, revoked: t.Iterable[Revoked], now: datetime.datetime) -> bytes | None:
+def update_crl(authority: CertificateAuthority, before: bytes | None, revoked: t.Iterable[Revocation], now: datetime.datetime) -> bytes | None:
     """A list with these certificates and all those of the previous list, as PEM. None if the previous list has them all.
 
     The list is valid for longer than the CA, because PostgreSQL would refuse everybody if it had an expired list.
@@ -298,8 +300,8 @@ def revocation_list(authority: Authority, before: bytes | None, revoked: t.Itera
     new = {each.serial: each for each in revoked if each.serial not in entries}
     if old is not None and not new:
         return None
-    lasting = max(authority.ends_at, now) + datetime.timedelta(days=1)
-    builder = x509.CertificateRevocationListBuilder(authority.certificate.subject, now - BACKDATED, lasting)
+    next_update = max(authority.expires_at, now) + datetime.timedelta(days=1)
+    builder = x509.CertificateRevocationListBuilder(authority.certificate.subject, now - CLOCK_SKEW_MARGIN, next_update)
     for entry in entries.values():
         builder = builder.add_revoked_certificate(entry)
     for each in new.values():
@@ -308,7 +310,7 @@ def revocation_list(authority: Authority, before: bytes | None, revoked: t.Itera
     return authority.sign(builder.add_extension(x509.CRLNumber(int(now.timestamp())), critical=False)).public_bytes(Encoding.PEM)
 
 
-def _name(common: str) -> x509.Name:
+def _subject_name(common: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common)])
 
 

@@ -58,9 +58,9 @@ def test_a_test_can_say_that_an_answer_is_not_described(rig: Rig, ssod: FakeSsod
         (lambda api: api.put("servers", "s2", body={"may_become_master": False}), "'address' is a required property"),
     ],
 )
-def test_a_wrong_request_fails_the_test(rig: Rig, ssod: FakeSsod, send: t.Callable[[_ssod.Ssod], object], error: str) -> None:
+def test_a_wrong_request_fails_the_test(rig: Rig, ssod: FakeSsod, send: t.Callable[[_ssod.SsodClient], object], error: str) -> None:
     with contextlib.suppress(_ssod.SsodRefusal):
-        send(_ssod.Ssod(rig.socket_path))
+        send(_ssod.SsodClient(rig.socket_path))
     with pytest.raises(AssertionError, match=re.escape(error)):
         ssod.assert_matches_openapi()
 

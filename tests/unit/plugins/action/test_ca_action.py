@@ -21,70 +21,70 @@ from cryptography.x509.oid import NameOID
 NOW = datetime.datetime.now(datetime.timezone.utc)
 
 
-class Files:
+class DirectoryFiles:
     """The files of the control node, read from a directory."""
 
     def read(self, path: str) -> bytes:
         return pathlib.Path(path).read_bytes()
 
 
-def request(private: bytes | None = None) -> str:
+def signing_request(private: bytes | None = None) -> str:
     """A signing request, with a new key by default."""
-    key = serialization.load_pem_private_key(private or ca.new_key(), None)
+    key = serialization.load_pem_private_key(private or ca.generate_key(), None)
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "s1")])
     signed = x509.CertificateSigningRequestBuilder().subject_name(name).sign(key, hashes.SHA256())  # type: ignore[arg-type]
     return signed.public_bytes(serialization.Encoding.PEM).decode()
 
 
-def issue(pki: pathlib.Path, found: str, *, check: bool = False, **changes: str | None) -> dict[str, t.Any]:
+def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes: str | None) -> dict[str, t.Any]:
     action = ActionModule.__new__(ActionModule)
     action._task = types.SimpleNamespace(check_mode=check)
-    options = {"request": request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": found}
+    options = {"request": signing_request(), "host": "s1", "names": ["DNS:s1"], "days": 30, "renew_days": 10, "found": host_files}
     options |= {"found_in": "/etc/ssod/tls", "trusted": "both CAs\n"} | changes
-    return action._issue(options, Files(), str(pki / "ca"))  # type: ignore[arg-type]
+    return action._issue(options, DirectoryFiles(), str(pki / "ca"))  # type: ignore[arg-type]
 
 
 def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.Path) -> None:
     """The host's certificate may come from any CA, and its file may contain others. Only the list of trusted CAs changes."""
-    key = ca.new_key()
-    (tmp_path / "ca.pem").write_bytes(ca.new_certificate(key, "e", 100, NOW))
+    key = ca.generate_key()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(key)
-    given = issue(tmp_path, "")
-    assert given["changed"] and [each["name"] for each in given["install"]] == ["server.pem", "ca.pem"]
+    overrides = issue(tmp_path, "")
+    assert overrides["changed"] and [each["name"] for each in overrides["install"]] == ["server.pem", "ca.pem"]
     (tmp_path / "ca.key").unlink()
-    kept = issue(tmp_path, f"== 644 root root /etc/ssod/tls/server.pem\n{given['certificate']}")
-    assert (kept["changed"], kept["certificate"]) == (False, given["certificate"])
+    kept = issue(tmp_path, f"== 644 root root /etc/ssod/tls/server.pem\n{overrides['certificate']}")
+    assert (kept["changed"], kept["certificate"]) == (False, overrides["certificate"])
     assert [each["name"] for each in kept["install"]] == ["ca.pem"]
 
 
 def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pathlib.Path) -> None:
-    authority, key = ca.new_key(), ca.new_key()
-    (tmp_path / "ca.pem").write_bytes(ca.new_certificate(authority, "e", 100, NOW))
+    authority, key = ca.generate_key(), ca.generate_key()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(authority, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(authority)
-    certificate = issue(tmp_path, "", request=request(key))["certificate"]
+    certificate = issue(tmp_path, "", request=signing_request(key))["certificate"]
 
     def is_complete(private: bytes = key, certificate: str = certificate, trusted: str = "both CAs") -> bool:
         public = serialization.load_pem_private_key(private, None).public_key()
-        printed = public.public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo).decode()
+        output = public.public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo).decode()
         files = {"server.pem": certificate, "ca.pem": trusted}
-        found = "\n".join(f"== 644 root root /etc/ssod/tls/{name}\n{content}" for name, content in files.items())
-        looked = issue(tmp_path, f"{found}\n== 640 root ssod /etc/ssod/tls/server.key\n{printed}", request=None)
-        assert not looked.get("changed") and not looked.get("install")
-        return looked["complete"]
+        host_files = "\n".join(f"== 644 root root /etc/ssod/tls/{name}\n{content}" for name, content in files.items())
+        inspected = issue(tmp_path, f"{host_files}\n== 640 root ssod /etc/ssod/tls/server.key\n{output}", request=None)
+        assert not inspected.get("changed") and not inspected.get("install")
+        return inspected["complete"]
 
     assert is_complete()
-    assert not is_complete(private=ca.new_key())
+    assert not is_complete(private=ca.generate_key())
     assert not is_complete(certificate="")
     assert not is_complete(trusted="one CA")
     other = rsa.generate_private_key(65537, 2048)
     kind = other.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    assert not is_complete(private=kind, certificate=issue(tmp_path, "", request=request(kind))["certificate"])
+    assert not is_complete(private=kind, certificate=issue(tmp_path, "", request=signing_request(kind))["certificate"])
     assert issue(tmp_path, "", request=None) == {"complete": False}
 
 
 def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
-    key = ca.new_key()
-    (tmp_path / "ca.pem").write_bytes(ca.new_certificate(key, "e", 100, NOW))
+    key = ca.generate_key()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(key)
-    foretold = issue(tmp_path, "", check=True)
-    assert (foretold["changed"], foretold["certificate"]) == (True, "")
+    predicted = issue(tmp_path, "", check=True)
+    assert (predicted["changed"], predicted["certificate"]) == (True, "")

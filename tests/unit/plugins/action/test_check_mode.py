@@ -16,10 +16,10 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
 def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathlib.Path) -> None:
-    pki, key = tmp_path / "pki", ca.new_key()
+    pki, key = tmp_path / "pki", ca.generate_key()
     pki.mkdir()
     (pki / "ca.key").write_bytes(key)
-    (pki / "ca.pem").write_bytes(ca.new_certificate(key, "e", 100, datetime.datetime.now(datetime.timezone.utc)))
+    (pki / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, datetime.datetime.now(datetime.timezone.utc)))
     tasks = [
         {"holdfast.sso.passphrase": {"path": "pki/passphrase", "encrypted_like": "pki/ca.key"}},
         {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},
@@ -27,7 +27,7 @@ def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathl
     ]
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
     command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", "localhost,", "play.json"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "changed=3" in done.stdout
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert "changed=3" in result.stdout
     assert sorted(path.name for path in pki.iterdir()) == ["ca.key", "ca.pem"]

@@ -32,15 +32,15 @@ class NoVault:
 @pytest.fixture
 def stem(tmp_path: pathlib.Path) -> str:
     """A CA that has revoked a certificate."""
-    key = ca.new_key()
-    certificate = ca.new_certificate(key, "e", 100, NOW)
-    revoked = ca.revocation_list(ca.load(certificate, key), None, [ca.Revoked(7, NOW)], NOW)
+    key = ca.generate_key()
+    certificate = ca.create_ca_certificate(key, "e", 100, NOW)
+    revoked = ca.update_crl(ca.load(certificate, key), None, [ca.Revocation(7, NOW)], NOW)
     for kind, content in {"pem": certificate, "key": key, "crl": revoked}.items():
         (tmp_path / f"ca.{kind}").write_bytes(content or b"")
     return str(tmp_path / "ca")
 
 
-def leave_conflict(path: pathlib.Path) -> None:
+def write_merge_conflict(path: pathlib.Path) -> None:
     """Write what git leaves if both sides have changed the file. They share only its first and last line."""
     first, *lines, last = path.read_text().splitlines()
     path.write_text("\n".join([first, "<<<<<<< HEAD", *lines, "=======", *lines, ">>>>>>> origin/main", last, ""]))
@@ -48,12 +48,12 @@ def leave_conflict(path: pathlib.Path) -> None:
 
 def test_a_conflict_in_the_list_of_revoked_certificates_is_refused(stem: str) -> None:
     files = ControlFiles(NoVault())
-    assert control_node._faults(files, stem, needs_key=True) == []
-    leave_conflict(pathlib.Path(f"{stem}.crl"))
-    assert ["ca.crl is damaged. After a conflict in git" in fault for fault in control_node._faults(files, stem, needs_key=True)] == [True]
+    assert control_node._ca_errors(files, stem, needs_key=True) == []
+    write_merge_conflict(pathlib.Path(f"{stem}.crl"))
+    assert ["ca.crl is damaged. After a conflict in git" in error for error in control_node._ca_errors(files, stem, needs_key=True)] == [True]
 
 
 def test_a_conflict_in_the_certificate_of_the_ca_names_the_file(stem: str) -> None:
-    leave_conflict(pathlib.Path(f"{stem}.pem"))
+    write_merge_conflict(pathlib.Path(f"{stem}.pem"))
     with pytest.raises(ControlFileError, match=r"ca\.pem is damaged"):
-        control_node._fingerprints(ControlFiles(NoVault()), f"{stem}.pem")
+        control_node._read_fingerprints(ControlFiles(NoVault()), f"{stem}.pem")

@@ -26,7 +26,7 @@ PLAY = """
 def test_the_modules_refuse_names_that_yaml_has_changed(tmp_path: pathlib.Path) -> None:
     """Otherwise, application 0777 would be created as 511."""
     (tmp_path / "play.yml").write_text(PLAY)
-    done = subprocess.run([sys.executable, "-m", "ansible", "playbook", "play.yml"], cwd=tmp_path, capture_output=True, text=True, check=False)
-    refusals = [line for line in done.stdout.splitlines() if line.startswith("fatal")]
+    result = subprocess.run([sys.executable, "-m", "ansible", "playbook", "play.yml"], cwd=tmp_path, capture_output=True, text=True, check=False)
+    refusals = [line for line in result.stdout.splitlines() if line.startswith("fatal")]
     named = [[name for name in ("name", "description", "application") if f"{name} (" in line] for line in refusals]
     assert named == [["name", "description"], ["name", "application"], ["application"]]

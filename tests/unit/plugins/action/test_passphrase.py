@@ -16,6 +16,6 @@ def test_passphrase_is_written_where_the_playbook_was_started(tmp_path: pathlib.
     task = "holdfast.sso.passphrase: {path: passphrase, encrypted_like: ca.key}"
     (tmp_path / "plays/play.yml").write_text(f"- hosts: localhost\n  gather_facts: false\n  tasks:\n    - {task}\n")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "localhost,", "plays/play.yml"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout
     assert len((tmp_path / "passphrase").read_text()) == 33

@@ -16,7 +16,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import program_certificate
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import extension, public_bytes
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_extension, public_bytes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
@@ -53,15 +53,15 @@ class Issuer:
         self.make_ca("ca")
 
     def make_ca(self, name: str) -> None:
-        key = ca.new_key()
+        key = ca.generate_key()
         (self.pki / f"{name}.key").write_bytes(key)
-        (self.pki / f"{name}.pem").write_bytes(ca.new_certificate(key, "e", 3650, NOW))
+        (self.pki / f"{name}.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, NOW))
 
     def run(self, program: str = "billing.example.com", check: bool = False, **options: t.Any) -> dict[str, t.Any]:
         action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
         action._task, action._task_vars = types.SimpleNamespace(check_mode=check), {"hostvars": HOSTS}
         needed = {"program": program, "servers": list(HOSTS), "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
-        return action.act({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlFiles(NoVault()))
+        return action.execute({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlFiles(NoVault()))
 
     def content(self) -> dict[str, bytes]:
         return {path.name: path.read_bytes() for path in self.directory.glob("*")}
@@ -77,24 +77,24 @@ def issuer(tmp_path: pathlib.Path) -> Issuer:
 
 def test_a_certificate_is_issued_once_and_renewed_when_it_is_due(issuer: Issuer) -> None:
     """Check mode predicts each run and writes nothing. The key stays the same."""
-    seen = []
+    results = []
     for renew_days in (30, 30, 91, 30):
         before = issuer.content()
-        foretold = issuer.run(check=True, renew_days=renew_days)
+        predicted = issuer.run(check=True, renew_days=renew_days)
         assert issuer.content() == before
-        done = issuer.run(renew_days=renew_days)
-        assert foretold == done
+        result = issuer.run(renew_days=renew_days)
+        assert predicted == result
         after = issuer.content()
-        seen.append((done["changed"], sorted(name for name in after if after[name] != before.get(name))))
-    assert seen == [(True, ["ca.pem", "client.key", "client.pem"]), (False, []), (True, ["client.pem"]), (False, [])]
+        results.append((result["changed"], sorted(name for name in after if after[name] != before.get(name))))
+    assert results == [(True, ["ca.pem", "client.key", "client.pem"]), (False, []), (True, ["client.pem"]), (False, [])]
     assert (issuer.directory / "client.key").stat().st_mode & 0o777 == 0o600
 
 
 def test_a_certificate_identifies_a_client_and_no_server(issuer: Issuer) -> None:
     assert issuer.run("Billing.Example.com")["principal"] == "certificate:billing.example.com"
     certificate = issuer.certificate()
-    assert extension(certificate, x509.SubjectAlternativeName).get_values_for_type(x509.DNSName) == ["billing.example.com"]
-    assert list(extension(certificate, x509.ExtendedKeyUsage)) == [x509.ExtendedKeyUsageOID.CLIENT_AUTH]
+    assert find_extension(certificate, x509.SubjectAlternativeName).get_values_for_type(x509.DNSName) == ["billing.example.com"]
+    assert list(find_extension(certificate, x509.ExtendedKeyUsage)) == [x509.ExtendedKeyUsageOID.CLIENT_AUTH]
 
 
 @pytest.mark.parametrize("name", ["m1", "m2", "M1.example.com", "m2.example.com", "sso.example.com"])
@@ -113,7 +113,7 @@ def name_pattern_of_ssod() -> str:
 
 @pytest.mark.parametrize(("name", "is_allowed"), [("app_1", True), ("a" * 128, True), ("a" * 129, False), ("*.a", False), ("../a", False)])
 def test_programs_have_the_names_that_ssod_can_revoke(issuer: Issuer, name: str, is_allowed: bool) -> None:
-    assert program_certificate.NAME.pattern == name_pattern_of_ssod()
+    assert program_certificate.PROGRAM_NAME.pattern == name_pattern_of_ssod()
     if is_allowed:
         assert issuer.run(name)["changed"]
         assert not issuer.run(name)["changed"]
@@ -140,8 +140,8 @@ def test_a_control_node_without_the_ca_is_refused(issuer: Issuer, missing: str) 
 
 def test_a_signing_request_keeps_the_key_where_it_is(issuer: Issuer, tmp_path: pathlib.Path) -> None:
     file = tmp_path / "billing.csr"
-    key = ca.new_key()
-    file.write_bytes(ca.new_request(key))
+    key = ca.generate_key()
+    file.write_bytes(ca.create_csr(key))
     assert [pathlib.Path(path).name for path in issuer.run(request=str(file))["files"]] == ["client.pem", "ca.pem"]
     assert not issuer.run(request=str(file))["changed"]
     assert sorted(issuer.content()) == ["ca.pem", "client.pem"]
@@ -151,7 +151,7 @@ def test_a_signing_request_keeps_the_key_where_it_is(issuer: Issuer, tmp_path: p
 def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer, tmp_path: pathlib.Path) -> None:
     file = tmp_path / "billing.csr"
     weak = x509.CertificateSigningRequestBuilder(x509.Name([])).sign(rsa.generate_private_key(65537, 1024), hashes.SHA256())
-    for content, fault in ((weak.public_bytes(Encoding.PEM), "RSA key has 1024 bits"), (weak.public_bytes(Encoding.DER), "is not in PEM")):
+    for content, error in ((weak.public_bytes(Encoding.PEM), "RSA key has 1024 bits"), (weak.public_bytes(Encoding.DER), "is not in PEM")):
         file.write_bytes(content)
-        with pytest.raises(ControlFileError, match=fault):
+        with pytest.raises(ControlFileError, match=error):
             issuer.run(request=str(file))

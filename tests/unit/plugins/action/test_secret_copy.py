@@ -17,6 +17,6 @@ def test_mode_without_quotes_is_octal(tmp_path: pathlib.Path) -> None:
     task = f"holdfast.sso.secret_copy:\n        src: secret\n        dest: {tmp_path}/copy\n        mode: 0640\n"
     (tmp_path / "play.yml").write_text(f"- hosts: localhost\n  connection: local\n  gather_facts: false\n  tasks:\n    - {task}")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "localhost,", "-e", f"ansible_python_interpreter={sys.executable}", "play.yml"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout
     assert (tmp_path / "copy").stat().st_mode & 0o777 == 0o640

@@ -13,9 +13,9 @@ import pytest
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible_collections.holdfast.sso.plugins.action.server_info import ActionModule
 
-ANSWER = {"changed": False, "server": {"name": "m1"}}
+RESULT = {"changed": False, "server": {"name": "m1"}}
 # Ansible's result if a sudo with German messages refuses to start a module.
-NOT_BEGUN = {"failed": True, "msg": "MODULE FAILURE", "module_stdout": "", "module_stderr": "sudo: Sie müssen ein TTY haben"}
+NOT_STARTED = {"failed": True, "msg": "MODULE FAILURE", "module_stdout": "", "module_stderr": "sudo: Sie müssen ein TTY haben"}
 
 
 class Connection:
@@ -33,14 +33,14 @@ class Connection:
         self.pipelining = value
 
 
-class Asking(ActionModule):
+class ScriptedAction(ActionModule):
     """The action with prepared answers instead of a real connection."""
 
     def __init__(self, pipelined: t.Any, plain: t.Any = None, pipelining: bool = True, **args: t.Any) -> None:
         self._connection = Connection(pipelining)
         self._task = types.SimpleNamespace(async_val=0, action="server_info", check_mode=False, args=args)
         self._supports_check_mode = self._supports_async = True
-        self.answers, self.asked = {True: pipelined, False: ANSWER if plain is None else plain}, []
+        self.answers, self.asked = {True: pipelined, False: RESULT if plain is None else plain}, []
 
     def _execute_module(self, **_unused: t.Any) -> dict[str, t.Any]:
         self.asked.append(self._connection.pipelining)
@@ -52,42 +52,42 @@ class Asking(ActionModule):
 
 def test_host_that_allows_pipelining_is_asked_once() -> None:
     """In the normal case, there is no second request. An error from ssod counts as an answer."""
-    for answer in (ANSWER, {"failed": True, "msg": "there is no socket", "problem": "ssod-unreachable"}):
-        asking = Asking(answer)
-        assert asking.run(task_vars={}) == answer
-        assert asking.asked == [True]
+    for answer in (RESULT, {"failed": True, "msg": "there is no socket", "problem": "ssod-unreachable"}):
+        action = ScriptedAction(answer)
+        assert action.run(task_vars={}) == answer
+        assert action.asked == [True]
 
 
-@pytest.mark.parametrize("refusal", [NOT_BEGUN, AnsibleError("sudo ended before it asked for a password")])
+@pytest.mark.parametrize("refusal", [NOT_STARTED, AnsibleError("sudo ended before it asked for a password")])
 def test_host_that_refuses_pipelining_is_asked_again_without_it(refusal: t.Any) -> None:
     """The fact sso_pipelining tells later tasks. The test covers sudo with and without a password, and messages in two languages."""
-    asking = Asking(refusal)
-    assert asking.run(task_vars={}) == {**ANSWER, "ansible_facts": {"sso_pipelining": False}}
-    assert asking.asked == [True, False]
+    action = ScriptedAction(refusal)
+    assert action.run(task_vars={}) == {**RESULT, "ansible_facts": {"sso_pipelining": False}}
+    assert action.asked == [True, False]
 
 
 def test_module_that_never_starts_fails_with_the_words_of_the_host() -> None:
     """If the module cannot start at all, for example without Python, the host must not count as one that only refuses pipelining."""
-    for asking in (Asking(NOT_BEGUN, NOT_BEGUN), Asking(None, NOT_BEGUN, pipelining=False)):
-        assert asking.run(task_vars={}) == {**NOT_BEGUN, "msg": "MODULE FAILURE: sudo: Sie müssen ein TTY haben"}
+    for action in (ScriptedAction(NOT_STARTED, NOT_STARTED), ScriptedAction(None, NOT_STARTED, pipelining=False)):
+        assert action.run(task_vars={}) == {**NOT_STARTED, "msg": "MODULE FAILURE: sudo: Sie müssen ein TTY haben"}
 
 
 def test_unreachable_host_is_not_asked_again() -> None:
     """The time limit for a dead host passes only once."""
-    asking = Asking(AnsibleConnectionFailure("no route to host"))
+    action = ScriptedAction(AnsibleConnectionFailure("no route to host"))
     with pytest.raises(AnsibleConnectionFailure):
-        asking.run(task_vars={})
-    assert asking.asked == [True]
+        action.run(task_vars={})
+    assert action.asked == [True]
 
 
 def test_host_that_may_be_down_causes_no_error() -> None:
     """The reason is returned as a normal answer."""
-    asking = Asking(AnsibleConnectionFailure("no route to host"), may_be_down="yes")
-    assert asking.run(task_vars={}) == {"changed": False, "reachable": False, "msg": "no route to host"}
+    action = ScriptedAction(AnsibleConnectionFailure("no route to host"), may_be_down="yes")
+    assert action.run(task_vars={}) == {"changed": False, "reachable": False, "msg": "no route to host"}
 
 
 def test_host_is_asked_once_if_pipelining_is_off() -> None:
     """Pipelining may be switched off, or the method to become root may not support it."""
-    asking = Asking(ANSWER, pipelining=False)
-    assert asking.run(task_vars={}) == ANSWER
-    assert asking.asked == [False]
+    action = ScriptedAction(RESULT, pipelining=False)
+    assert action.run(task_vars={}) == RESULT
+    assert action.asked == [False]

@@ -25,17 +25,17 @@ TASKS = {
         "holdfast.sso.program_certificate": {"program": "billing", "servers": [], "directory": "billing", "pki_dir": "pki", "days": 90, "renew_days": 30}
     },
 }
-BOTH = ("--vault-id", "dev@dev", "--vault-id", "prod@prod")
-PROD = VaultLib([("prod", VaultSecret(b"password of prod"))])
+BOTH_VAULT_IDS = ("--vault-id", "dev@dev", "--vault-id", "prod@prod")
+PROD_VAULT_ID = VaultLib([("prod", VaultSecret(b"password of prod"))])
 
 
 @pytest.fixture
 def folder(tmp_path: pathlib.Path) -> pathlib.Path:
     """Two passwords, and a CA whose key is not encrypted."""
-    key = ca.new_key()
+    key = ca.generate_key()
     (tmp_path / "pki").mkdir()
     (tmp_path / "pki/ca.key").write_bytes(key)
-    (tmp_path / "pki/ca.pem").write_bytes(ca.new_certificate(key, "e", 3650, datetime.datetime.now(datetime.timezone.utc)))
+    (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.timezone.utc)))
     for name in ("dev", "prod"):
         (tmp_path / name).write_text(f"password of {name}")
     return tmp_path
@@ -45,33 +45,33 @@ def run(folder: pathlib.Path, *options: str, **environment: str) -> str:
     play = {"hosts": "localhost", "gather_facts": False, "ignore_errors": True, "tasks": list(TASKS.values())}
     (folder / "play.json").write_text(json.dumps([play]))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "localhost,", "play.json", *options]
-    done = subprocess.run(command, cwd=folder, env=os.environ | environment, capture_output=True, text=True, check=True)
-    return " ".join(done.stdout.split())
+    result = subprocess.run(command, cwd=folder, env=os.environ | environment, capture_output=True, text=True, check=True)
+    return " ".join(result.stdout.split())
 
 
-def opened_by_prod(folder: pathlib.Path) -> list[str]:
-    return [name for name in TASKS if PROD.decrypt((folder / name).read_bytes())]
+def opens_with_prod_password(folder: pathlib.Path) -> list[str]:
+    return [name for name in TASKS if PROD_VAULT_ID.decrypt((folder / name).read_bytes())]
 
 
 @pytest.mark.parametrize("mode", [[], ["--check"]], ids=["run", "check"])
 def test_several_passwords_are_refused(folder: pathlib.Path, mode: list[str]) -> None:
-    printed = run(folder, *BOTH, *mode)
+    output = run(folder, *BOTH_VAULT_IDS, *mode)
     for name in TASKS:
-        assert f"{name} cannot be encrypted with ansible-vault: this run has several vault passwords, with the ids dev, prod" in printed
+        assert f"{name} cannot be encrypted with ansible-vault: this run has several vault passwords, with the ids dev, prod" in output
         assert not (folder / name).exists()
 
 
 def test_chosen_password_is_used(folder: pathlib.Path) -> None:
-    run(folder, *BOTH, ANSIBLE_VAULT_ENCRYPT_IDENTITY="prod")
-    assert opened_by_prod(folder) == list(TASKS)
+    run(folder, *BOTH_VAULT_IDS, ANSIBLE_VAULT_ENCRYPT_IDENTITY="prod")
+    assert opens_with_prod_password(folder) == list(TASKS)
 
 
 def test_password_of_the_ca_is_used(folder: pathlib.Path) -> None:
-    (folder / "pki/ca.key").write_bytes(PROD.encrypt((folder / "pki/ca.key").read_bytes()))
-    run(folder, *BOTH)
-    assert opened_by_prod(folder) == list(TASKS)
+    (folder / "pki/ca.key").write_bytes(PROD_VAULT_ID.encrypt((folder / "pki/ca.key").read_bytes()))
+    run(folder, *BOTH_VAULT_IDS)
+    assert opens_with_prod_password(folder) == list(TASKS)
 
 
 def test_one_password_that_is_given_twice_is_used(folder: pathlib.Path) -> None:
     run(folder, "--vault-password-file", "prod", ANSIBLE_VAULT_PASSWORD_FILE="prod")
-    assert opened_by_prod(folder) == list(TASKS)
+    assert opens_with_prod_password(folder) == list(TASKS)

@@ -23,7 +23,7 @@ from ansible_collections.holdfast.sso.plugins.filter.to_toml import to_toml
 
 
 @pytest.mark.parametrize(
-    ("written", "meant"),
+    ("written", "expected"),
     [
         (["group:a"], ["group:a"]),
         ("group:a", ["group:a"]),
@@ -40,8 +40,8 @@ from ansible_collections.holdfast.sso.plugins.filter.to_toml import to_toml
         ([{"host": "b1", "directory": "/srv"}], [{"host": "b1", "directory": "/srv"}]),
     ],
 )
-def test_as_list_accepts_common_notations(written: t.Any, meant: list[t.Any]) -> None:
-    assert as_list(written) == meant
+def test_as_list_accepts_common_notations(written: t.Any, expected: list[t.Any]) -> None:
+    assert as_list(written) == expected
 
 
 @pytest.mark.parametrize("written", ["['a'", {"a": 1}])
@@ -51,11 +51,11 @@ def test_as_list_refuses_other_values(written: t.Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("written", "meant"),
+    ("written", "expected"),
     [({"a": 1}, {"a": 1}), ('{"a": 1}', {"a": 1}), ("a=1,b=2", {"a": "1", "b": "2"}), ("", {}), (None, {})],
 )
-def test_as_dict_accepts_common_notations(written: t.Any, meant: dict[str, t.Any]) -> None:
-    assert as_dict(written) == meant
+def test_as_dict_accepts_common_notations(written: t.Any, expected: dict[str, t.Any]) -> None:
+    assert as_dict(written) == expected
 
 
 def test_as_dict_refuses_other_values() -> None:
@@ -63,9 +63,7 @@ def test_as_dict_refuses_other_values() -> None:
         as_dict("alice")
 
 
-@pytest.mark.parametrize(
-    "value", ["Prod 🚀", "Zürich", 'a "quoted" \\ text', "a\tb\nc\x00\x1f\x7f", ["group:a", "user:ü"], [], True, False, 7443]
-)
+@pytest.mark.parametrize("value", ["Prod 🚀", "Zürich", 'a "quoted" \\ text', "a\tb\nc\x00\x1f\x7f", ["group:a", "user:ü"], [], True, False, 7443])
 def test_to_toml_output_parses_to_the_same_value(value: t.Any) -> None:
     tomllib = pytest.importorskip("tomllib")
     assert tomllib.loads(f"value = {to_toml(value)}") == {"value": value}

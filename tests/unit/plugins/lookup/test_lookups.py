@@ -46,9 +46,9 @@ def ansible(rig: Rig, directory: pathlib.Path, expression: str) -> subprocess.Co
     kept = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "SSOD_"))}
     environment = {**kept, "ANSIBLE_COLLECTIONS_PATH": str(directory), "ANSIBLE_NOCOLOR": "1", "HOME": str(directory)}
     command = [sys.executable, "-m", "ansible", "playbook", "-vvvvv", "-i", "localhost,", str(directory / "play.yml")]
-    done = subprocess.run(command, env=environment, cwd=directory, capture_output=True, text=True, check=False)
-    assert CANARY.partition(" ")[0] not in done.stdout + done.stderr
-    return done
+    result = subprocess.run(command, env=environment, cwd=directory, capture_output=True, text=True, check=False)
+    assert CANARY.partition(" ")[0] not in result.stdout + result.stderr
+    return result
 
 
 def digest(value: str) -> str:
@@ -58,7 +58,7 @@ def digest(value: str) -> str:
 @pytest.mark.usefixtures("payroll")
 def test_config_lookup_returns_all_fields_or_one(rig: Rig, tmp_path: pathlib.Path) -> None:
     """Masked values are included by default. No value is evaluated as a template, and none is printed."""
-    done = ansible(
+    result = ansible(
         rig,
         tmp_path,
         "(lookup('holdfast.sso.config', 'payroll/gateway').host == 'gw')"
@@ -66,20 +66,20 @@ def test_config_lookup_returns_all_fields_or_one(rig: Rig, tmp_path: pathlib.Pat
         " and (lookup('holdfast.sso.config', 'payroll/gateway', reveal=false) == {'host': 'gw'})"
         " and (query('holdfast.sso.config', 'payroll/gateway', 'payroll/gateway') | length == 2)",
     )
-    assert done.returncode == 0, done.stdout
+    assert result.returncode == 0, result.stdout
 
 
 @pytest.mark.usefixtures("payroll")
 def test_credential_lookup_returns_the_callers_mapping(rig: Rig, tmp_path: pathlib.Path) -> None:
     """The lookup returns the external account with all values, or a single value."""
-    done = ansible(
+    result = ansible(
         rig,
         tmp_path,
         "(lookup('holdfast.sso.credential', 'payroll').external_id == 'A4711')"
         f" and (lookup('holdfast.sso.credential', 'payroll').credentials.password | hash('sha256') == '{digest(CANARY)}')"
         f" and (lookup('holdfast.sso.credential', 'payroll', field='password') | hash('sha256') == '{digest(CANARY)}')",
     )
-    assert done.returncode == 0, done.stdout
+    assert result.returncode == 0, result.stdout
 
 
 @pytest.mark.usefixtures("payroll")
@@ -88,20 +88,20 @@ def test_terms_can_be_a_list_or_numbers(rig: Rig, ssod: FakeSsod, tmp_path: path
     ssod.put_application("4711", body={"description": "", "fields": [{"name": "password", "masked": True}]})
     body = {"external_id": "B1", "position": 0, "disabled_by_administrator": None, "credentials": {"password": CANARY}}
     ssod.put_mapping("4711", "user:alice", body, dry_run=False)
-    done = ansible(
+    result = ansible(
         rig,
         tmp_path,
         "(query('holdfast.sso.config', ['payroll/gateway', 'payroll/gateway'], field='host') == ['gw', 'gw'])"
         " and (lookup('holdfast.sso.credential', 4711).external_id == 'B1')",
     )
-    assert done.returncode == 0, done.stdout
+    assert result.returncode == 0, result.stdout
 
 
 @pytest.mark.usefixtures("payroll")
 def test_variable_with_the_socket_can_be_a_template(rig: Rig, tmp_path: pathlib.Path) -> None:
     rig.socket_path = "{{ '" + rig.socket_path + "' }}"
-    done = ansible(rig, tmp_path, "lookup('holdfast.sso.config', 'payroll/gateway', field='host') == 'gw'")
-    assert done.returncode == 0, done.stdout
+    result = ansible(rig, tmp_path, "lookup('holdfast.sso.config', 'payroll/gateway', field='host') == 'gw'")
+    assert result.returncode == 0, result.stdout
 
 
 @pytest.mark.slow
@@ -120,6 +120,6 @@ def test_variable_with_the_socket_can_be_a_template(rig: Rig, tmp_path: pathlib.
 )
 def test_lookup_error_names_the_missing_object_but_no_value(rig: Rig, tmp_path: pathlib.Path, expression: str, words: str) -> None:
     """The message says what is missing, and what to do next."""
-    done = ansible(rig, tmp_path, f"{expression} is defined")
-    assert done.returncode != 0
-    assert words in " ".join((done.stdout + done.stderr).split())
+    result = ansible(rig, tmp_path, f"{expression} is defined")
+    assert result.returncode != 0
+    assert words in " ".join((result.stdout + result.stderr).split())

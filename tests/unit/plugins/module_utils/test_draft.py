@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from pathlib import Path
 
-from ansible_collections.holdfast.sso.plugins.module_utils._files import draft_of, read_bytes
+from ansible_collections.holdfast.sso.plugins.module_utils._files import read_bytes, staged_file
 
 CONTENT = b"a backup" * 10_000
 
@@ -17,7 +17,7 @@ def bytes_read_from_disks() -> int:
 
 def test_draft_is_read_back_from_the_disk() -> None:
     # /tmp may be in memory.
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory, draft_of(f"{directory}/backup.age") as draft:
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory, staged_file(f"{directory}/backup.age") as draft:
         draft.write(CONTENT)
         before = bytes_read_from_disks()
         assert read_bytes(draft.path) == CONTENT

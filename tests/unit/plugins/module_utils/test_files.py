@@ -14,7 +14,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils import _credentials, 
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 
-def private(path: pathlib.Path, content: bytes, mode: int = 0o600) -> str:
+def private_file(path: pathlib.Path, content: bytes, mode: int = 0o600) -> str:
     path.write_bytes(content)
     path.chmod(mode)
     return str(path)
@@ -33,27 +33,27 @@ def private(path: pathlib.Path, content: bytes, mode: int = 0o600) -> str:
 )
 def test_passphrase_excludes_line_ends_and_byte_order_marks(content: bytes, credential: str) -> None:
     """Line ends, blank lines and a byte-order mark are removed. Spaces stay."""
-    assert _credentials.only_line(content, "p") == credential
+    assert _credentials.parse_passphrase(content, "p") == credential
 
 
-@pytest.mark.parametrize(("content", "why"), [(b"canary\ntwo\n", "holds 2"), (b"canar\xff", "save it as UTF-8")])
-def test_an_ambiguous_passphrase_file_is_refused(content: bytes, why: str) -> None:
+@pytest.mark.parametrize(("content", "reason"), [(b"canary\ntwo\n", "holds 2"), (b"canar\xff", "save it as UTF-8")])
+def test_an_ambiguous_passphrase_file_is_refused(content: bytes, reason: str) -> None:
     """The error names the cause, but never the content."""
     with pytest.raises(SsodError) as raised:
-        _credentials.only_line(content, "p")
-    assert why in raised.value.sentence()
-    assert "canar" not in raised.value.sentence()
+        _credentials.parse_passphrase(content, "p")
+    assert reason in raised.value.full_message()
+    assert "canar" not in raised.value.full_message()
 
 
 @pytest.mark.parametrize("mode", [0o640, 0o604, 0o610, 0o666])
 def test_credential_file_that_others_can_access_is_refused(tmp_path: pathlib.Path, mode: int) -> None:
     """The error contains the mode and the command that corrects it."""
-    path = private(tmp_path / "p", b"canary", mode)
+    path = private_file(tmp_path / "p", b"canary", mode)
     with pytest.raises(SsodError) as raised:
         _credentials.read_credential(path)
     assert raised.value.next_step == f"chmod 0600 {path}"
     assert f"{mode:04o}" in raised.value.detail
-    assert "canary" not in raised.value.sentence()
+    assert "canary" not in raised.value.full_message()
 
 
 def test_unusable_credential_file_is_refused(tmp_path: pathlib.Path) -> None:
@@ -62,10 +62,10 @@ def test_unusable_credential_file_is_refused(tmp_path: pathlib.Path) -> None:
     files = {
         "No such file": str(tmp_path / "none"),
         "not a regular file": str(tmp_path / "pipe"),
-        "bytes are too many": private(tmp_path / "large", b"x" * (_credentials.LARGEST_CREDENTIAL + 1)),
+        "bytes are too many": private_file(tmp_path / "large", b"x" * (_credentials.MAX_CREDENTIAL_BYTES + 1)),
     }
-    for why, path in files.items():
-        with pytest.raises(SsodError, match=why) as raised:
+    for reason, path in files.items():
+        with pytest.raises(SsodError, match=reason) as raised:
             _credentials.read_credential(path)
         assert raised.value.problem == "credential-unusable"
         assert raised.value.next_step
@@ -75,11 +75,11 @@ def test_draft_is_private_and_replaces_the_file_in_one_step(tmp_path: pathlib.Pa
     """The old content stays until the draft is published. Nothing else is left."""
     destination = tmp_path / "f"
     destination.write_text("old")
-    with _files.draft_of(str(destination)) as draft:
+    with _files.staged_file(str(destination)) as draft:
         draft.write(b"new")
         assert os.stat(draft.path).st_mode & 0o777 == 0o600
         assert destination.read_text() == "old"
-        draft.publish()
+        draft.commit()
     assert destination.read_text() == "new"
     assert os.listdir(tmp_path) == ["f"]
 
@@ -88,7 +88,7 @@ def test_unpublished_draft_is_deleted(tmp_path: pathlib.Path) -> None:
     """After a failure between writing and publishing, only the old file is in the directory."""
     destination = tmp_path / "f"
     destination.write_text("old")
-    with pytest.raises(ZeroDivisionError), _files.draft_of(str(destination)) as draft:
+    with pytest.raises(ZeroDivisionError), _files.staged_file(str(destination)) as draft:
         draft.write(b"new")
         raise ZeroDivisionError
     assert destination.read_text() == "old"
@@ -97,7 +97,7 @@ def test_unpublished_draft_is_deleted(tmp_path: pathlib.Path) -> None:
 
 def test_error_names_a_missing_directory(tmp_path: pathlib.Path) -> None:
     """The error names the file and says what to check."""
-    with pytest.raises(SsodError, match="cannot be written") as raised, _files.draft_of(str(tmp_path / "no" / "f")):
+    with pytest.raises(SsodError, match="cannot be written") as raised, _files.staged_file(str(tmp_path / "no" / "f")):
         pass
     assert str(tmp_path / "no") in raised.value.next_step
 
@@ -105,6 +105,6 @@ def test_error_names_a_missing_directory(tmp_path: pathlib.Path) -> None:
 @pytest.mark.parametrize("mode", [400, 440, 444, 600, 640, 644, 660, 664, 700, 755])
 def test_a_mode_without_quotes_is_octal_or_refused(mode: int) -> None:
     """YAML reads 0640 as octal, and 640 as a decimal number."""
-    assert f"mode is the number {mode}" in (_files.misread_mode(mode) or "")
-    assert _files.misread_mode(int(str(mode), 8)) is None
-    assert _files.misread_mode(str(mode)) is None
+    assert f"mode is the number {mode}" in (_files.mode_error(mode) or "")
+    assert _files.mode_error(int(str(mode), 8)) is None
+    assert _files.mode_error(str(mode)) is None

@@ -10,20 +10,20 @@ import dataclasses
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
-    Line,
-    Running,
-    Wish,
-    refusals,
-    restarts,
-    unread,
-    warnings,
+    ConfigLine,
+    DesiredSettings,
+    ServerState,
+    files_needing_reload,
+    settings_errors,
+    settings_needing_restart,
+    settings_warnings,
 )
 
-MAIN = "/etc/postgresql/17/main/postgresql.conf"
-OURS = "/etc/postgresql/17/main/conf.d/holdfast.conf"
-LATER = "/etc/postgresql/17/main/conf.d/shop.conf"
-EARLIER = "/etc/postgresql/17/main/conf.d/aaa.conf"
-ALTERED = "/var/lib/postgresql/17/main/postgresql.auto.conf"
+MAIN_FILE = "/etc/postgresql/17/main/postgresql.conf"
+OUR_FILE = "/etc/postgresql/17/main/conf.d/holdfast.conf"
+LATER_FILE = "/etc/postgresql/17/main/conf.d/shop.conf"
+EARLIER_FILE = "/etc/postgresql/17/main/conf.d/aaa.conf"
+ALTER_SYSTEM_FILE = "/var/lib/postgresql/17/main/postgresql.auto.conf"
 SNAKEOIL = "/etc/ssl/certs/ssl-cert-snakeoil.pem"
 SETTINGS = {
     "port": "5432",
@@ -33,95 +33,99 @@ SETTINGS = {
     "ssl_cert_file": "/etc/postgresql/tls/server.pem",
     "ssl_ca_file": "/etc/postgresql/tls/ca.pem",
 }
-WISH = Wish(SETTINGS, OURS, "sso")
-OF_DEBIAN = {"port": "5432", "listen_addresses": "localhost", "max_connections": "100", "ssl": "on", "ssl_cert_file": SNAKEOIL, "ssl_ca_file": ""}
-NEW = Running(
-    in_force=OF_DEBIAN,
+DESIRED = DesiredSettings(SETTINGS, OUR_FILE, "sso")
+DEBIAN_DEFAULTS = {"port": "5432", "listen_addresses": "localhost", "max_connections": "100", "ssl": "on", "ssl_cert_file": SNAKEOIL, "ssl_ca_file": ""}
+NEW = ServerState(
+    effective=DEBIAN_DEFAULTS,
     needs_restart=frozenset({"port", "listen_addresses", "max_connections"}),
-    lines=(Line(MAIN, 64, "port", "5432"), Line(MAIN, 65, "max_connections", "100")),
+    lines=(ConfigLine(MAIN_FILE, 64, "port", "5432"), ConfigLine(MAIN_FILE, 65, "max_connections", "100")),
     databases=frozenset({"postgres"}),
-    loaded=1000.0,
+    loaded_at=1000.0,
     now=2000.0,
-    changed={MAIN: 900.0},
+    changed={MAIN_FILE: 900.0},
 )
 
 
-def written(*others: Line, **in_force: str) -> Running:
+def configured_state(*others: ConfigLine, **in_force: str) -> ServerState:
     """The state of a PostgreSQL that has loaded our settings. `others` are the lines of other configuration files."""
-    ours = [Line(OURS, number, name, value) for number, (name, value) in enumerate(SETTINGS.items(), 3)]
-    lines = [*NEW.lines, *(line for line in others if line.file == EARLIER), *ours, *(line for line in others if line.file != EARLIER)]
-    return dataclasses.replace(NEW, in_force=SETTINGS | in_force, lines=tuple(lines))
+    ours = [ConfigLine(OUR_FILE, number, name, value) for number, (name, value) in enumerate(SETTINGS.items(), 3)]
+    lines = [*NEW.lines, *(line for line in others if line.file == EARLIER_FILE), *ours, *(line for line in others if line.file != EARLIER_FILE)]
+    return dataclasses.replace(NEW, effective=SETTINGS | in_force, lines=tuple(lines))
 
 
 def test_new_postgresql_is_accepted() -> None:
-    assert refusals(NEW, WISH) == []
-    assert restarts(NEW, WISH) == ["listen_addresses", "max_connections"]
+    assert settings_errors(NEW, DESIRED) == []
+    assert settings_needing_restart(NEW, DESIRED) == ["listen_addresses", "max_connections"]
 
 
 def test_no_restart_is_needed_if_all_settings_are_in_effect() -> None:
-    assert (refusals(written(), WISH), restarts(written(), WISH), unread(written())) == ([], [], [])
+    assert (settings_errors(configured_state(), DESIRED), settings_needing_restart(configured_state(), DESIRED), files_needing_reload(configured_state())) == (
+        [],
+        [],
+        [],
+    )
 
 
 def test_restart_is_still_due_after_an_interrupted_run() -> None:
-    assert restarts(written(listen_addresses="localhost"), WISH) == ["listen_addresses"]
+    assert settings_needing_restart(configured_state(listen_addresses="localhost"), DESIRED) == ["listen_addresses"]
 
 
 def test_lower_max_connections_also_needs_a_restart() -> None:
-    lower = dataclasses.replace(WISH, settings=SETTINGS | {"max_connections": "60"})
-    assert restarts(written(), lower) == ["max_connections"]
+    lower = dataclasses.replace(DESIRED, settings=SETTINGS | {"max_connections": "60"})
+    assert settings_needing_restart(configured_state(), lower) == ["max_connections"]
 
 
 def test_file_that_changed_after_loading_counts_as_unread() -> None:
-    running = dataclasses.replace(written(), changed={MAIN: 900.0, OURS: 1000.5})
-    assert unread(running) == [OURS]
+    state = dataclasses.replace(configured_state(), changed={MAIN_FILE: 900.0, OUR_FILE: 1000.5})
+    assert files_needing_reload(state) == [OUR_FILE]
 
 
 def test_all_files_count_as_unread_after_the_clock_was_set_back() -> None:
-    running = dataclasses.replace(written(), loaded=5000.0, changed={MAIN: 900.0, OURS: 950.0})
-    assert unread(running) == [OURS, MAIN]
+    state = dataclasses.replace(configured_state(), loaded_at=5000.0, changed={MAIN_FILE: 900.0, OUR_FILE: 950.0})
+    assert files_needing_reload(state) == [OUR_FILE, MAIN_FILE]
 
 
-@pytest.mark.parametrize("file", [ALTERED, LATER])
+@pytest.mark.parametrize("file", [ALTER_SYSTEM_FILE, LATER_FILE])
 @pytest.mark.parametrize("is_written", [True, False])
 def test_listen_addresses_that_exclude_servers_are_refused(file: str, is_written: bool) -> None:
-    line = Line(file, 7, "listen_addresses", "localhost, 127.0.0.1")
-    running = written(line) if is_written else dataclasses.replace(NEW, lines=(*NEW.lines, line))
-    (refusal,) = refusals(running, WISH)
+    line = ConfigLine(file, 7, "listen_addresses", "localhost, 127.0.0.1")
+    state = configured_state(line) if is_written else dataclasses.replace(NEW, lines=(*NEW.lines, line))
+    (refusal,) = settings_errors(state, DESIRED)
     assert "listen_addresses" in refusal
     assert "sso_database_listen" in refusal
-    assert ("ALTER SYSTEM RESET listen_addresses" if file == ALTERED else f"{LATER} line 7") in refusal
+    assert ("ALTER SYSTEM RESET listen_addresses" if file == ALTER_SYSTEM_FILE else f"{LATER_FILE} line 7") in refusal
 
 
 def test_setting_that_ours_overrides_is_accepted() -> None:
-    assert refusals(written(Line(EARLIER, 1, "port", "5433")), WISH) == []
+    assert settings_errors(configured_state(ConfigLine(EARLIER_FILE, 1, "port", "5433")), DESIRED) == []
 
 
 def test_existing_network_listen_addresses_are_accepted() -> None:
-    running = written(Line(ALTERED, 3, "listen_addresses", "192.0.2.11, localhost"), listen_addresses="192.0.2.11, localhost")
-    assert (refusals(running, WISH), restarts(running, WISH)) == ([], [])
+    state = configured_state(ConfigLine(ALTER_SYSTEM_FILE, 3, "listen_addresses", "192.0.2.11, localhost"), listen_addresses="192.0.2.11, localhost")
+    assert (settings_errors(state, DESIRED), settings_needing_restart(state, DESIRED)) == ([], [])
 
 
 def test_other_ca_file_is_accepted_if_it_includes_our_ca() -> None:
-    running = written(Line(ALTERED, 3, "ssl_ca_file", "/etc/ssl/both.pem"))
-    assert len(refusals(running, WISH)) == 1
-    assert refusals(dataclasses.replace(running, trusts_us=True), WISH) == []
+    state = configured_state(ConfigLine(ALTER_SYSTEM_FILE, 3, "ssl_ca_file", "/etc/ssl/both.pem"))
+    assert len(settings_errors(state, DESIRED)) == 1
+    assert settings_errors(dataclasses.replace(state, trusts_our_ca=True), DESIRED) == []
 
 
 def test_overridden_max_connections_causes_a_warning() -> None:
-    running = written(Line(ALTERED, 3, "max_connections", "500"), max_connections="500")
-    assert refusals(running, WISH) == []
-    assert "ALTER SYSTEM" in warnings(running, WISH)[0]
+    state = configured_state(ConfigLine(ALTER_SYSTEM_FILE, 3, "max_connections", "500"), max_connections="500")
+    assert settings_errors(state, DESIRED) == []
+    assert "ALTER SYSTEM" in settings_warnings(state, DESIRED)[0]
 
 
 def test_port_used_by_another_program_is_refused() -> None:
-    assert "sso_database_port" in refusals(dataclasses.replace(written(port="5433"), port_is_taken=True), WISH)[0]
+    assert "sso_database_port" in settings_errors(dataclasses.replace(configured_state(port="5433"), port_is_taken=True), DESIRED)[0]
 
 
 SHARED = dataclasses.replace(NEW, databases=frozenset({"postgres", "shop"}))
 
 
 @pytest.mark.parametrize(
-    ("name", "value", "says"),
+    ("name", "value", "expected"),
     [
         ("port", "5433", "set sso_database_port to 5433"),
         ("max_connections", "1000", "sso_database_max_connections"),
@@ -129,20 +133,20 @@ SHARED = dataclasses.replace(NEW, databases=frozenset({"postgres", "shop"}))
         ("ssl_ca_file", "/etc/ssl/shop-ca.pem", "/etc/ssl/shop-ca.pem"),
     ],
 )
-def test_settings_that_other_databases_need_are_not_changed(name: str, value: str, says: str) -> None:
-    running = dataclasses.replace(SHARED, in_force=OF_DEBIAN | {name: value})
-    (refusal,) = refusals(running, WISH)
-    assert says in refusal
+def test_settings_that_other_databases_need_are_not_changed(name: str, value: str, expected: str) -> None:
+    state = dataclasses.replace(SHARED, effective=DEBIAN_DEFAULTS | {name: value})
+    (refusal,) = settings_errors(state, DESIRED)
+    assert expected in refusal
     assert "shop" in refusal
-    assert refusals(dataclasses.replace(running, databases=NEW.databases), WISH) == [], "there is nobody who could lose something"
+    assert settings_errors(dataclasses.replace(state, databases=NEW.databases), DESIRED) == [], "there is nobody who could lose something"
 
 
 def test_shared_postgresql_that_we_configured_accepts_new_settings() -> None:
-    running = dataclasses.replace(written(port="5433", max_connections="1000"), databases=SHARED.databases)
-    assert refusals(running, WISH) == []
+    state = dataclasses.replace(configured_state(port="5433", max_connections="1000"), databases=SHARED.databases)
+    assert settings_errors(state, DESIRED) == []
 
 
 def test_a_database_of_another_program_with_our_name_is_refused() -> None:
     taken = dataclasses.replace(NEW, databases=frozenset({"postgres", "sso"}), name_is_taken=True)
-    assert ["the database sso exists and has tables of another program" in fault for fault in refusals(taken, WISH)] == [True]
-    assert refusals(dataclasses.replace(taken, name_is_taken=False), WISH) == []
+    assert ["the database sso exists and has tables of another program" in error for error in settings_errors(taken, DESIRED)] == [True]
+    assert settings_errors(dataclasses.replace(taken, name_is_taken=False), DESIRED) == []

@@ -31,16 +31,16 @@ def payroll(rig: Rig, ssod: FakeSsod) -> None:
 
 def test_an_application_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     """Options that are not given get their defaults."""
-    foretold, done = rig.assert_idempotent("application", **PAYROLL)
-    assert foretold["application"] == {**done["application"], "version": 0}
-    assert done["application"]["version"] == 1
-    assert done["application"]["type"] == "config_store"
-    assert done["application"]["fields"] == [
+    predicted, result = rig.assert_idempotent("application", **PAYROLL)
+    assert predicted["application"] == {**result["application"], "version": 0}
+    assert result["application"]["version"] == 1
+    assert result["application"]["type"] == "config_store"
+    assert result["application"]["fields"] == [
         {"name": "host", "masked": False, "label": ""},
         {"name": "password", "masked": True, "label": ""},
     ]
-    assert "it is created" in foretold["plan"]["changes"]
-    assert done["diff"]["before"] == {"name": "payroll", "state": "absent"}
+    assert "it is created" in predicted["plan"]["changes"]
+    assert result["diff"]["before"] == {"name": "payroll", "state": "absent"}
     put = next(body for method, _target, body in ssod.calls if method == "PUT")
     assert put["if_version"] == 0
 
@@ -64,10 +64,10 @@ def test_an_application_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
 def test_unset_options_are_kept(rig: Rig, ssod: FakeSsod, changes: dict[str, t.Any]) -> None:
     """An empty value is also a change. The module sends the version that it has read, so that ssod can refuse to overwrite a newer one."""
     before = ssod.state["applications"]["payroll"]
-    _foretold, done = rig.assert_idempotent("application", name="payroll", **changes)
+    _predicted, result = rig.assert_idempotent("application", name="payroll", **changes)
     kept = {"description", "contact", "enabled", "administrators", "users", "fields", "type", "flags"} - set(changes)
-    assert {name: done["application"][name] for name in kept} == {name: before[name] for name in kept}
-    assert done["application"]["version"] == 2
+    assert {name: result["application"][name] for name in kept} == {name: before[name] for name in kept}
+    assert result["application"]["version"] == 2
     put = next(body for method, _target, body in ssod.calls if method == "PUT")
     assert put["if_version"] == 1
 
@@ -82,8 +82,8 @@ def test_new_application_is_disabled_by_default(rig: Rig) -> None:
     """Otherwise, people could get access by mistake. An application that nobody may use cannot be enabled."""
     assert rig.run("application", name="new", fields=[])["application"]["enabled"] is False
     for check in (True, False):
-        outcome = rig.run("application", check=check, name="new", enabled=True)
-        assert (outcome["problem"], outcome["conditions"]) == ("application-incomplete", ["nobody may use it"])
+        result = rig.run("application", check=check, name="new", enabled=True)
+        assert (result["problem"], result["conditions"]) == ("application-incomplete", ["nobody may use it"])
 
 
 @pytest.mark.usefixtures("payroll")
@@ -96,16 +96,16 @@ def test_change_that_deletes_stored_data_must_be_confirmed(rig: Rig, ssod: FakeS
         assert outcome["problem"] == "data-loss"
         assert len(outcome["conditions"]) == 1
     assert ssod.state["applications"]["payroll"]["version"] == 1
-    foretold = rig.run("application", check=True, name="payroll", data_loss="accept", **change)
-    done = rig.run("application", name="payroll", data_loss="accept", **change)
-    assert foretold["plan"] == done["plan"]
-    assert len(done["plan"]["destroys"]) == 1
+    predicted = rig.run("application", check=True, name="payroll", data_loss="accept", **change)
+    result = rig.run("application", name="payroll", data_loss="accept", **change)
+    assert predicted["plan"] == result["plan"]
+    assert len(result["plan"]["destroys"]) == 1
 
 
 @pytest.mark.usefixtures("payroll")
 def test_an_application_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
-    _foretold, done = rig.assert_idempotent("application", name="payroll", state="absent")
-    assert done["application"] == {"name": "payroll", "state": "absent"}
+    _predicted, result = rig.assert_idempotent("application", name="payroll", state="absent")
+    assert result["application"] == {"name": "payroll", "state": "absent"}
     assert ssod.state["applications"] == {}
 
 
@@ -114,8 +114,8 @@ def test_an_application_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
 def test_an_application_with_configuration_is_not_deleted(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     """The deletion is refused by default, in check mode too."""
     ssod.state["configs"]["payroll", "gateway"] = {"properties": {"host": "h"}, "version": 4}
-    outcome = rig.run("application", check=check, name="payroll", state="absent")
-    assert outcome["problem"] == "application-in-use"
+    result = rig.run("application", check=check, name="payroll", state="absent")
+    assert result["problem"] == "application-in-use"
     assert ssod.write_requests() == []
 
 
@@ -150,7 +150,7 @@ def test_forbidden_application_does_not_count_as_absent(rig: Rig, ssod: FakeSsod
 def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:
     """This changes nothing. The result has one application or all of them."""
     for options in ({}, {"name": "payroll"}):
-        (found,) = rig.run("application_info", **options)["applications"]
-        del found["version"]
-        assert not rig.run("application", **found).changed
+        (info,) = rig.run("application_info", **options)["applications"]
+        del info["version"]
+        assert not rig.run("application", **info).changed
     assert rig.run("application_info", name="none")["applications"] == []

@@ -35,10 +35,10 @@ def gateway(rig: Rig, ssod: FakeSsod, payroll: None) -> None:
 @pytest.mark.usefixtures("payroll")
 def test_a_configuration_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode uses the daemon's dry run, and no value is in any output."""
-    foretold, done = rig.assert_idempotent("application_config", **GATEWAY, properties=PROPERTIES)
-    assert foretold["config"] == done["config"]
-    assert done["config"] == {**GATEWAY, "state": "present", "version": 1, "fields": ["host", "password"]}
-    assert done["changes"] == {"added": ["host", "password"], "changed": [], "removed": []}
+    predicted, result = rig.assert_idempotent("application_config", **GATEWAY, properties=PROPERTIES)
+    assert predicted["config"] == result["config"]
+    assert result["config"] == {**GATEWAY, "state": "present", "version": 1, "fields": ["host", "password"]}
+    assert result["changes"] == {"added": ["host", "password"], "changed": [], "removed": []}
     assert ssod.state["configs"]["payroll", "gateway"]["properties"] == PROPERTIES
     assert CANARY not in rig.output
     assert "gw.example.com" not in rig.output
@@ -48,21 +48,21 @@ def test_a_configuration_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
 def test_diff_shows_field_names_but_no_values(rig: Rig, ssod: FakeSsod) -> None:
     """It marks the fields that were added or changed, and leaves out those that were removed."""
     properties = {"password": CANARY + "-new", "port": "8443"}
-    foretold, done = rig.assert_idempotent("application_config", **GATEWAY, properties=properties)
-    assert foretold["diff"] == done["diff"]
-    assert done["diff"]["before"]["fields"] == ["host", "password"]
-    assert done["diff"]["after"]["fields"] == ["password (changed)", "port (added)"]
-    assert done["diff"]["after"]["version"] == 2
-    assert done["changes"] == {"added": ["port"], "changed": ["password"], "removed": ["host"]}
+    predicted, result = rig.assert_idempotent("application_config", **GATEWAY, properties=properties)
+    assert predicted["diff"] == result["diff"]
+    assert result["diff"]["before"]["fields"] == ["host", "password"]
+    assert result["diff"]["after"]["fields"] == ["password (changed)", "port (added)"]
+    assert result["diff"]["after"]["version"] == 2
+    assert result["changes"] == {"added": ["port"], "changed": ["password"], "removed": ["host"]}
     assert CANARY not in rig.output
 
 
 @pytest.mark.usefixtures("gateway")
 def test_a_configuration_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
     """A deletion needs no properties."""
-    _foretold, done = rig.assert_idempotent("application_config", **GATEWAY, state="absent")
-    assert done["config"] == {**GATEWAY, "state": "absent"}
-    assert done["changes"]["removed"] == ["host", "password"]
+    _predicted, result = rig.assert_idempotent("application_config", **GATEWAY, state="absent")
+    assert result["config"] == {**GATEWAY, "state": "absent"}
+    assert result["changes"]["removed"] == ["host", "password"]
     assert ssod.state["configs"] == {}
 
 
@@ -92,29 +92,29 @@ def test_update_does_not_overwrite_a_newer_version(rig: Rig, ssod: FakeSsod) -> 
 def test_common_words_are_not_masked_in_error_messages(rig: Rig) -> None:
     """Values such as "payroll", "1" and "field" are not replaced by asterisks in error messages."""
     properties = {"host": "payroll", "port": "1", "prot": "field", "ports": "is"}
-    outcome = rig.run("application_config", **GATEWAY, properties=properties)
-    assert outcome["problem"] == "invalid-value"
-    assert outcome["conditions"] == ["ports is not declared", "prot is not declared"]
-    assert outcome["msg"].startswith("payroll has no such fields. (1) ports is not declared. (2) prot is not declared.")
+    result = rig.run("application_config", **GATEWAY, properties=properties)
+    assert result["problem"] == "invalid-value"
+    assert result["conditions"] == ["ports is not declared", "prot is not declared"]
+    assert result["msg"].startswith("payroll has no such fields. (1) ports is not declared. (2) prot is not declared.")
 
 
 @pytest.mark.usefixtures("payroll")
 def test_error_about_a_list_is_readable(rig: Rig) -> None:
-    outcome = rig.run("application_config", **GATEWAY, properties={"host": ["a", "s"], "port": {"e": "t"}})
-    assert outcome["msg"].startswith("the values of properties must be strings. (1) host is list. (2) port is dict.")
+    result = rig.run("application_config", **GATEWAY, properties={"host": ["a", "s"], "port": {"e": "t"}})
+    assert result["msg"].startswith("the values of properties must be strings. (1) host is list. (2) port is dict.")
 
 
 @pytest.mark.usefixtures("payroll")
 def test_invocation_hides_property_values(rig: Rig) -> None:
     """This does not depend on the values. Short and common ones are hidden too."""
-    outcome = rig.run("application_config", **GATEWAY, properties={"host": "h7", "password": "x9y8z7"})
-    assert outcome["invocation"]["module_args"]["properties"] == {
+    result = rig.run("application_config", **GATEWAY, properties={"host": "h7", "password": "x9y8z7"})
+    assert result["invocation"]["module_args"]["properties"] == {
         "host": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER",
         "password": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER",
     }
     assert "x9y8z7" not in rig.output
     assert "h7" not in rig.output
-    assert outcome["config"]["version"] == 1
+    assert result["config"]["version"] == 1
 
 
 @pytest.mark.usefixtures("payroll")
@@ -122,8 +122,8 @@ def test_value_in_a_daemon_error_is_masked(rig: Rig, ssod: FakeSsod) -> None:
     """Additional protection: longer values are removed from all messages."""
     leak = Problem(422, "invalid-value", f"password cannot be {CANARY}")
     ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = leak
-    outcome = rig.run("application_config", **GATEWAY, properties=PROPERTIES)
-    assert "password cannot be ****" in outcome["msg"]
+    result = rig.run("application_config", **GATEWAY, properties=PROPERTIES)
+    assert "password cannot be ****" in result["msg"]
     assert CANARY not in rig.output
 
 
@@ -131,9 +131,9 @@ def test_value_in_a_daemon_error_is_masked(rig: Rig, ssod: FakeSsod) -> None:
 def test_booleans_decimals_and_empty_values_are_refused(rig: Rig, ssod: FakeSsod) -> None:
     """YAML has changed the text that somebody wrote. The message names each field and the solution."""
     properties = {"host": None, "port": 8443, "password": True, "rate": 1.10}
-    outcome = rig.run("application_config", **GATEWAY, properties=properties)
-    assert outcome["conditions"] == ["host has no value", "password is bool", "rate is float"]
-    assert outcome["next"] == "put them in quotes, or end their template with `| string`; leave out what has no value"
+    result = rig.run("application_config", **GATEWAY, properties=properties)
+    assert result["conditions"] == ["host has no value", "password is bool", "rate is float"]
+    assert result["next"] == "put them in quotes, or end their template with `| string`; leave out what has no value"
     assert ssod.calls == []
 
 
@@ -146,9 +146,9 @@ def test_whole_numbers_are_stored_as_text(rig: Rig, ssod: FakeSsod) -> None:
 
 def test_an_absent_application_is_an_error_except_in_check_mode(rig: Rig, ssod: FakeSsod) -> None:
     """In check mode, an earlier task may have only predicted the application. So the module only warns."""
-    foretold = rig.run("application_config", check=True, **GATEWAY, properties=PROPERTIES)
-    assert foretold.changed
-    assert "payroll is absent" in foretold.output
+    predicted = rig.run("application_config", check=True, **GATEWAY, properties=PROPERTIES)
+    assert predicted.changed
+    assert "payroll is absent" in predicted.output
     assert rig.run("application_config", **GATEWAY, properties=PROPERTIES)["problem"] == "application-not-found"
     assert not rig.run("application_config", **GATEWAY, state="absent").changed
 
@@ -157,10 +157,10 @@ def test_an_absent_application_is_an_error_except_in_check_mode(rig: Rig, ssod: 
 def test_info_omits_masked_values(rig: Rig, ssod: FakeSsod) -> None:
     """Masked fields appear only by name. All other values can be passed back to the module."""
     for options in (GATEWAY, {"application": "payroll"}):
-        (found,) = rig.run("application_config_info", **options)["configs"]
-        assert found["properties"] == {"host": "gw.example.com"}
-        assert found["masked"] == ["password"]
-        assert found["state"] == "present"
+        (info,) = rig.run("application_config_info", **options)["configs"]
+        assert info["properties"] == {"host": "gw.example.com"}
+        assert info["masked"] == ["password"]
+        assert info["state"] == "present"
     assert CANARY not in rig.output
 
 
@@ -170,8 +170,8 @@ def test_info_removes_masked_values_that_the_daemon_sends(rig: Rig, ssod: FakeSs
     there = ssod.get_config("payroll", "gateway")
     there["properties"]["password"] = CANARY
     ssod.overrides["GET /v1/applications/payroll/config/gateway"] = there
-    (found,) = rig.run("application_config_info", **GATEWAY)["configs"]
-    assert found["properties"] == {"host": "gw.example.com"}
+    (info,) = rig.run("application_config_info", **GATEWAY)["configs"]
+    assert info["properties"] == {"host": "gw.example.com"}
     assert CANARY not in rig.output
 
 

@@ -11,7 +11,7 @@ import ipaddress
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.modules.certificate_files import outcome
+from ansible_collections.holdfast.sso.plugins.modules.certificate_files import check_files
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -24,7 +24,7 @@ DAY = datetime.timedelta(days=1)
 COMPANY = x509.NameConstraints([x509.DNSName("corp.example.com"), x509.IPAddress(ipaddress.ip_network("192.0.2.0/24"))], None)
 
 
-def issued(name: str, by: tuple[t.Any, t.Any] | None, *extensions: t.Any) -> tuple[t.Any, t.Any]:
+def issue_certificate(name: str, by: tuple[t.Any, t.Any] | None, *extensions: t.Any) -> tuple[t.Any, t.Any]:
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
     issuer = by[0].subject if by else subject
@@ -35,7 +35,7 @@ def issued(name: str, by: tuple[t.Any, t.Any] | None, *extensions: t.Any) -> tup
 
 
 @pytest.mark.parametrize(
-    ("name", "address", "length", "fault"),
+    ("name", "address", "length", "error"),
     [
         ("m1.corp.example.com", "192.0.2.1", None, ""),
         ("m1.example.org", "192.0.2.1", None, "permitted subtree violation (its CA may certify only"),
@@ -43,16 +43,16 @@ def issued(name: str, by: tuple[t.Any, t.Any] | None, *extensions: t.Any) -> tup
         ("m1.corp.example.com", "192.0.2.1", 0, "path length constraint exceeded"),
     ],
 )
-def test_the_limits_of_a_ca_are_checked(name: str, address: str, length: int | None, fault: str) -> None:
-    root = issued("Corp Root", None, x509.BasicConstraints(ca=True, path_length=length))
-    issuing = issued("Corp Issuing CA", root, x509.BasicConstraints(ca=True, path_length=None), COMPANY)
+def test_the_limits_of_a_ca_are_checked(name: str, address: str, length: int | None, error: str) -> None:
+    root = issue_certificate("Corp Root", None, x509.BasicConstraints(ca=True, path_length=length))
+    issuing = issue_certificate("Corp Issuing CA", root, x509.BasicConstraints(ca=True, path_length=None), COMPANY)
     names = x509.SubjectAlternativeName([x509.DNSName(name), x509.IPAddress(ipaddress.ip_address(address))])
-    own = issued(name, issuing, names)
+    own = issue_certificate(name, issuing, names)
     files = {
         "/tls/sso.pem": own[0].public_bytes(Encoding.PEM) + issuing[0].public_bytes(Encoding.PEM),
         "/tls/sso.key": own[1].private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()),
         "/tls/ca.pem": root[0].public_bytes(Encoding.PEM),
     }
     options = {"certificate": "/tls/sso.pem", "key": "/tls/sso.key", "ca": "/tls/ca.pem", "server_name": name, "database_login": name, "reached_at": [address]}
-    result = outcome({**options, "usages": ["serverAuth", "clientAuth"]}, files.__getitem__)
-    assert (f"OpenSSL refuses /tls/sso.pem: {fault}" in result["msg"]) if fault else result == {}
+    result = check_files({**options, "usages": ["serverAuth", "clientAuth"]}, files.__getitem__)
+    assert (f"OpenSSL refuses /tls/sso.pem: {error}" in result["msg"]) if error else result == {}

@@ -22,7 +22,7 @@ from ansible_collections.holdfast.sso.tests.unit.support.rig import INVOCATION, 
 
 CANARY = "canary-fence-password"
 # Answers of `cibadmin --query` on Debian 12 and on Debian 13, with an external database cluster.
-HEADS = {
+SCHEMA_ATTRIBUTES = {
     "2.1.5": 'crm_feature_set="3.16.1" validate-with="pacemaker-3.9"',
     "3.0.0": 'crm_feature_set="3.20.0" validate-with="pacemaker-4.0"',
 }
@@ -55,7 +55,7 @@ CIB = """
   <status/>
 </cib>
 """
-WISH = """
+DESIRED = """
 <configuration>
   <resources>
     <primitive type="fence_redfish" class="stonith" id="sso-fence-b1">
@@ -78,44 +78,44 @@ WISH = """
 """
 
 
-@pytest.fixture(params=sorted(HEADS))
+@pytest.fixture(params=sorted(SCHEMA_ATTRIBUTES))
 def live_cib(request: pytest.FixtureRequest) -> ET.Element:
-    return ET.fromstring(CIB.format(head=HEADS[request.param], version=request.param, epoch=7))
+    return ET.fromstring(CIB.format(head=SCHEMA_ATTRIBUTES[request.param], version=request.param, epoch=7))
 
 
-def wish(password: str = CANARY) -> ET.Element:
-    return cib.read_wish(WISH.format(password=password))
+def desired_configuration(password: str = CANARY) -> ET.Element:
+    return cib.parse_desired(DESIRED.format(password=password))
 
 
-def within(live_cib: ET.Element) -> ET.Element:
+def configuration_element(live_cib: ET.Element) -> ET.Element:
     configuration = live_cib.find("configuration")
     assert configuration is not None
     return configuration
 
 
-def added(live_cib: ET.Element) -> ET.Element:
+def configured_cib(live_cib: ET.Element) -> ET.Element:
     """The CIB after the change."""
-    return cib.changed_cib(live_cib, cib.plan_present(within(live_cib), wish(), {"stonith-enabled": True}))
+    return cib.apply_changes(live_cib, cib.plan_present(configuration_element(live_cib), desired_configuration(), {"stonith-enabled": True}))
 
 
-def refusal(plan: t.Callable[..., t.Any], *arguments: t.Any) -> str:
-    with pytest.raises(cib.Refused) as caught:
+def error_message(plan: t.Callable[..., t.Any], *arguments: t.Any) -> str:
+    with pytest.raises(cib.CibError) as caught:
         plan(*arguments)
-    return "; ".join(caught.value.faults)
+    return "; ".join(caught.value.errors)
 
 
 def test_missing_elements_are_added_without_other_changes(live_cib: ET.Element) -> None:
     """Missing sections are created with their first element. The epoch increases by one."""
-    changes = cib.plan_present(within(live_cib), wish(), {"stonith-enabled": True})
+    changes = cib.plan_present(configuration_element(live_cib), desired_configuration(), {"stonith-enabled": True})
     assert [(change.action, change.section, change.id) for change in changes] == [
         ("add", "resources", "sso-fence-b1"),
         ("add", "constraints", "sso-fence-b1-not-itself"),
         ("add", "rsc_defaults", "sso-defaults"),
         ("add", "crm_config", "cib-bootstrap-options-stonith-enabled"),
     ]
-    before = cib.canonical(live_cib)
-    new = cib.changed_cib(live_cib, changes)
-    assert cib.canonical(live_cib) == before
+    before = cib.canonical_form(live_cib)
+    new = cib.apply_changes(live_cib, changes)
+    assert cib.canonical_form(live_cib) == before
     assert (new.get("epoch"), new.get("num_updates")) == ("8", "0")
     assert [element.get("id") for element in new.iterfind("configuration/resources/*")] == ["pgsqld-clone", "vip", "sso-fence-b1"]
     pair = new.find(".//nvpair[@name='stonith-enabled']")
@@ -130,8 +130,8 @@ def test_owned_elements_are_removed_when_no_longer_wanted(live_cib: ET.Element) 
           <constraints><rsc_colocation id="vip-with-pgsqld"/></constraints>
         </configuration>"""
     )
-    obsolete = cib.left_over(owned, wish())
-    changes = cib.plan_present(within(live_cib), wish(), {}) + cib.plan_absent(within(live_cib), obsolete)
+    obsolete = cib.obsolete_elements(owned, desired_configuration())
+    changes = cib.plan_present(configuration_element(live_cib), desired_configuration(), {}) + cib.plan_absent(configuration_element(live_cib), obsolete)
     assert [(change.action, change.id) for change in changes] == [
         ("add", "sso-fence-b1"),
         ("add", "sso-fence-b1-not-itself"),
@@ -139,20 +139,20 @@ def test_owned_elements_are_removed_when_no_longer_wanted(live_cib: ET.Element) 
         ("remove", "vip"),
         ("remove", "vip-with-pgsqld"),
     ]
-    new = cib.changed_cib(live_cib, changes)
+    new = cib.apply_changes(live_cib, changes)
     assert [element.get("id") for element in new.iterfind("configuration/resources/*")] == ["pgsqld-clone", "sso-fence-b1"]
 
 
 def test_existing_elements_are_not_changed_again(live_cib: ET.Element) -> None:
     """White space, comments and the order of attributes are not differences."""
-    again = ET.fromstring(ET.tostring(added(live_cib)))
-    assert cib.plan_present(within(again), wish(), {"stonith-enabled": "true"}) == []
+    again = ET.fromstring(ET.tostring(configured_cib(live_cib)))
+    assert cib.plan_present(configuration_element(again), desired_configuration(), {"stonith-enabled": "true"}) == []
 
 
 def test_replaced_element_keeps_its_position(live_cib: ET.Element) -> None:
     """The whole element is replaced."""
-    there = added(live_cib)
-    new = cib.changed_cib(there, cib.plan_present(within(there), wish("another-password"), {}))
+    existing = configured_cib(live_cib)
+    new = cib.apply_changes(existing, cib.plan_present(configuration_element(existing), desired_configuration("another-password"), {}))
     names = [element.get("id") for element in new.iterfind("configuration/resources/*")]
     assert names == ["pgsqld-clone", "vip", "sso-fence-b1"]
     assert [pair.get("value") for pair in new.iter("nvpair") if pair.get("name") == "password"] == ["another-password"]
@@ -162,7 +162,7 @@ def test_reordered_children_are_a_change() -> None:
     """The members of a group start in their order."""
     one = ET.fromstring('<group id="g"><primitive id="a"/><primitive id="b"/></group>')
     other = ET.fromstring('<group id="g"><primitive id="b"/><primitive id="a"/></group>')
-    assert cib.canonical(one) != cib.canonical(other)
+    assert cib.canonical_form(one) != cib.canonical_form(other)
 
 
 @pytest.mark.parametrize(
@@ -177,52 +177,52 @@ def test_reordered_children_are_a_change() -> None:
 )
 def test_resource_is_refused_if_its_id_is_taken(live_cib: ET.Element, element: str, named: str) -> None:
     """The existing resource has another type or agent, or is in another place of the configuration."""
-    wanted = cib.read_wish(f"<configuration><resources>{element}</resources></configuration>")
-    text = refusal(cib.plan_present, within(live_cib), wanted, {})
+    wanted = cib.parse_desired(f"<configuration><resources>{element}</resources></configuration>")
+    text = error_message(cib.plan_present, configuration_element(live_cib), wanted, {})
     assert "existing resource of the same name" in text
     assert named in text
 
 
 def test_a_fence_device_may_change_its_agent(live_cib: ET.Element) -> None:
     """It still fences the same host, and must not be missing for a moment. So it is replaced, not removed and added."""
-    there = added(live_cib)
-    other = cib.read_wish(WISH.format(password=CANARY).replace("fence_redfish", "fence_ipmilan"))
-    assert [change.action for change in cib.plan_present(within(there), other, {})] == ["replace"]
+    existing = configured_cib(live_cib)
+    other = cib.parse_desired(DESIRED.format(password=CANARY).replace("fence_redfish", "fence_ipmilan"))
+    assert [change.action for change in cib.plan_present(configuration_element(existing), other, {})] == ["replace"]
 
 
 def test_removal_restores_the_original_configuration(live_cib: ET.Element) -> None:
     """It also removes the sections that we added, and the constraints that Pacemaker stored for our resources. Cluster properties stay."""
-    there = added(live_cib)
-    constraints = there.find("configuration/constraints")
+    existing = configured_cib(live_cib)
+    constraints = existing.find("configuration/constraints")
     assert constraints is not None
     ET.SubElement(constraints, "rsc_location", {"id": "cli-prefer-sso-fence-b1", "rsc": "sso-fence-b1", "node": "b2"})
-    new = cib.changed_cib(there, cib.plan_absent(within(there), wish()))
+    new = cib.apply_changes(existing, cib.plan_absent(configuration_element(existing), desired_configuration()))
     former = ET.SubElement(live_cib.find("configuration/crm_config/cluster_property_set"), "nvpair")  # type: ignore[arg-type]
     former.attrib.update({"id": "cib-bootstrap-options-stonith-enabled", "name": "stonith-enabled", "value": "true"})
-    assert cib.canonical(within(new)) == cib.canonical(within(live_cib))
-    assert cib.plan_absent(within(new), wish()) == []
+    assert cib.canonical_form(configuration_element(new)) == cib.canonical_form(configuration_element(live_cib))
+    assert cib.plan_absent(configuration_element(new), desired_configuration()) == []
 
 
 def test_an_id_is_enough_for_a_removal(live_cib: ET.Element) -> None:
     """The element's type is compared only if it is given."""
     resources = '<resources><primitive id="sso-fence-b1"/></resources>'
     constraints = '<constraints><rsc_location id="sso-fence-b1-not-itself"/></constraints>'
-    wanted = cib.read_wish(f"<configuration>{resources}{constraints}</configuration>")
-    changes = cib.plan_absent(within(added(live_cib)), wanted)
+    wanted = cib.parse_desired(f"<configuration>{resources}{constraints}</configuration>")
+    changes = cib.plan_absent(configuration_element(configured_cib(live_cib)), wanted)
     assert [change.id for change in changes] == ["sso-fence-b1", "sso-fence-b1-not-itself"]
 
 
 def test_resource_with_references_is_not_removed(live_cib: ET.Element) -> None:
     """An element that has the same id but another type is not removed either."""
     clone = '<configuration><resources><clone id="pgsqld-clone"/></resources></configuration>'
-    text = refusal(cib.plan_absent, within(live_cib), cib.read_wish(clone))
+    text = error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(clone))
     assert text == "rsc_colocation vip-with-pgsqld in section constraints still refers to pgsqld-clone"
     group = '<configuration><resources><group id="vip"/></resources></configuration>'
-    assert "not ours to remove" in refusal(cib.plan_absent, within(live_cib), cib.read_wish(group))
+    assert "not ours to remove" in error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(group))
 
 
 @pytest.mark.parametrize(
-    ("xml", "fault"),
+    ("xml", "error"),
     [
         ("<configuration>", "not well-formed"),
         ("<resources/>", "is a resources element"),
@@ -230,14 +230,14 @@ def test_resource_with_references_is_not_removed(live_cib: ET.Element) -> None:
         ("<configuration><resources><primitive/></resources></configuration>", "has no id"),
     ],
 )
-def test_invalid_configuration_xml_is_refused(xml: str, fault: str) -> None:
-    assert fault in refusal(cib.read_wish, xml)
+def test_invalid_configuration_xml_is_refused(xml: str, error: str) -> None:
+    assert error in error_message(cib.parse_desired, xml)
 
 
 def test_diff_masks_secrets(live_cib: ET.Element) -> None:
     """It still shows whether a hidden value changes."""
-    there = added(live_cib)
-    diff = cib.shown(cib.plan_present(within(there), wish("another-password"), {"stonith-enabled": "false"}))
+    existing = configured_cib(live_cib)
+    diff = cib.format_diff(cib.plan_present(configuration_element(existing), desired_configuration("another-password"), {"stonith-enabled": "false"}))
     assert CANARY not in str(diff) and "another-password" not in str(diff)
     assert 'name="password" value="********"/>' in diff["before"]
     assert 'name="password" value="******** (changed)"/>' in diff["after"]
@@ -247,7 +247,7 @@ def test_diff_masks_secrets(live_cib: ET.Element) -> None:
 
 
 def test_secrets_are_masked_in_messages_of_tools() -> None:
-    assert cib.masked(f"bad value {CANARY} here", wish()) == "bad value ******** here"
+    assert cib.mask_secrets(f"bad value {CANARY} here", desired_configuration()) == "bad value ******** here"
 
 
 # Replacements for Pacemaker's tools, with a CIB in a file. They support only what the module uses. A patch consists of the version that it
@@ -294,7 +294,7 @@ def cluster(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> pathlib.
         tool = tmp_path / name
         tool.write_text(TOOLS.replace("{python}", sys.executable))
         tool.chmod(0o755)
-    (tmp_path / "cib.xml").write_text(CIB.format(head=HEADS["3.0.0"], version="3.0.0", epoch=7))
+    (tmp_path / "cib.xml").write_text(CIB.format(head=SCHEMA_ATTRIBUTES["3.0.0"], version="3.0.0", epoch=7))
     monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.environ['PATH']}")
     return tmp_path
 
@@ -320,13 +320,13 @@ def runner() -> t.Callable[..., Outcome]:
 
 def test_only_the_first_run_changes_the_cluster(runner: t.Callable[..., Outcome], cluster: pathlib.Path) -> None:
     """Check mode predicts this change. No output contains a secret."""
-    options = {"xml": WISH.format(password=CANARY), "properties": {"stonith-enabled": True}}
+    options = {"xml": DESIRED.format(password=CANARY), "properties": {"stonith-enabled": True}}
     before = (cluster / "cib.xml").read_text()
-    foretold = runner(check=True, **options)
-    assert foretold.changed and (cluster / "cib.xml").read_text() == before
-    done = runner(**options)
-    assert done.changed
-    assert foretold["diff"] == done["diff"] and foretold["changes"] == done["changes"]
+    predicted = runner(check=True, **options)
+    assert predicted.changed and (cluster / "cib.xml").read_text() == before
+    result = runner(**options)
+    assert result.changed
+    assert predicted["diff"] == result["diff"] and predicted["changes"] == result["changes"]
     assert not runner(check=True, **options).changed
     assert not runner(**options).changed
     calls = (cluster / "calls").read_text()
@@ -337,7 +337,7 @@ def test_only_the_first_run_changes_the_cluster(runner: t.Callable[..., Outcome]
 def test_update_is_retried_after_a_concurrent_change(runner: t.Callable[..., Outcome], cluster: pathlib.Path) -> None:
     """The first update fails. Then the module reads the configuration again, and calculates a new update."""
     (cluster / "somebody-is-quicker").touch()
-    assert runner(xml=WISH.format(password=CANARY), wait=0).changed
+    assert runner(xml=DESIRED.format(password=CANARY), wait=0).changed
     assert 'epoch="9"' in (cluster / "cib.xml").read_text()
     assert (cluster / "calls").read_text().count("cibadmin --patch") == 2
 
@@ -345,23 +345,23 @@ def test_update_is_retried_after_a_concurrent_change(runner: t.Callable[..., Out
 @pytest.mark.parametrize("check", [True, False])
 def test_schema_violation_is_reported(runner: t.Callable[..., Outcome], cluster: pathlib.Path, check: bool) -> None:
     """Check mode reports it too."""
-    outcome = runner(check=check, xml='<configuration><resources><primitif id="x"/></resources></configuration>')
-    assert outcome.failed
-    assert outcome["faults"] == ["Pacemaker's schema refuses it: Did not expect element primitif there"]
+    result = runner(check=check, xml='<configuration><resources><primitif id="x"/></resources></configuration>')
+    assert result.failed
+    assert result["faults"] == ["Pacemaker's schema refuses it: Did not expect element primitif there"]
 
 
 def test_stopped_cluster_is_reported(runner: t.Callable[..., Outcome], cluster: pathlib.Path) -> None:
     (cluster / "cib.xml").unlink()
-    outcome = runner(xml="<configuration/>")
-    assert outcome["faults"] == ["the cluster is not running on this host"]
-    assert "systemctl status" in outcome["next"]
+    result = runner(xml="<configuration/>")
+    assert result["faults"] == ["the cluster is not running on this host"]
+    assert "systemctl status" in result["next"]
 
 
 def test_cluster_without_quorum_is_refused(runner: t.Callable[..., Outcome], cluster: pathlib.Path) -> None:
     path = cluster / "cib.xml"
     before = path.read_text().replace('have-quorum="1"', 'have-quorum="0"')
     path.write_text(before)
-    assert "no quorum" in runner(xml=WISH.format(password=CANARY))["msg"]
+    assert "no quorum" in runner(xml=DESIRED.format(password=CANARY))["msg"]
     assert path.read_text() == before
 
 

@@ -34,9 +34,9 @@ def alice(rig: Rig, ssod: FakeSsod, gateway: None) -> None:
 @pytest.mark.usefixtures("gateway")
 def test_a_mapping_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode uses the daemon's dry run, and no value is in any output."""
-    foretold, done = rig.assert_idempotent("credential_mapping", **ACCOUNT)
-    assert foretold["mapping"] == done["mapping"]
-    assert done["mapping"] == {
+    predicted, result = rig.assert_idempotent("credential_mapping", **ACCOUNT)
+    assert predicted["mapping"] == result["mapping"]
+    assert result["mapping"] == {
         **ALICE,
         "state": "present",
         "external_id": "A4711",
@@ -47,8 +47,8 @@ def test_a_mapping_is_created_once(rig: Rig, ssod: FakeSsod) -> None:
         "fields": ["password"],
         "version": 1,
     }
-    assert done["changes"] == {"added": ["password"], "changed": [], "removed": [], "mapping": []}
-    assert done["diff"]["before"] == {**ALICE, "state": "absent"}
+    assert result["changes"] == {"added": ["password"], "changed": [], "removed": [], "mapping": []}
+    assert result["diff"]["before"] == {**ALICE, "state": "absent"}
     assert ssod.state["mappings"]["gateway", "user:alice"]["credentials"] == {"password": CANARY}
     assert CANARY not in rig.output
 
@@ -70,10 +70,10 @@ def test_unset_options_are_kept(rig: Rig, ssod: FakeSsod, options: dict[str, t.A
     overwrite a newer one.
     """
     before = dict(ssod.state["mappings"]["gateway", "user:alice"])
-    foretold, done = rig.assert_idempotent("credential_mapping", **ALICE, **options)
-    assert foretold["diff"] == done["diff"]
-    assert done["changes"] == {"added": [], "changed": [], "removed": [], "mapping": [], **changes}
-    assert done["diff"]["after"]["fields"] == fields
+    predicted, result = rig.assert_idempotent("credential_mapping", **ALICE, **options)
+    assert predicted["diff"] == result["diff"]
+    assert result["changes"] == {"added": [], "changed": [], "removed": [], "mapping": [], **changes}
+    assert result["diff"]["after"]["fields"] == fields
     after = ssod.state["mappings"]["gateway", "user:alice"]
     assert {name for name in before if before[name] != after[name]} == {*options, "version"}
     assert next(body for method, _target, body in ssod.calls if method == "PUT")["if_version"] == 1
@@ -90,9 +90,9 @@ def test_module_does_not_read_stored_values(rig: Rig, ssod: FakeSsod) -> None:
 
 @pytest.mark.usefixtures("alice")
 def test_a_mapping_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
-    _foretold, done = rig.assert_idempotent("credential_mapping", **ALICE, state="absent")
-    assert done["mapping"] == {**ALICE, "state": "absent"}
-    assert done["changes"]["removed"] == ["password"]
+    _predicted, result = rig.assert_idempotent("credential_mapping", **ALICE, state="absent")
+    assert result["mapping"] == {**ALICE, "state": "absent"}
+    assert result["changes"]["removed"] == ["password"]
     assert ssod.state["mappings"] == {}
 
 
@@ -100,9 +100,9 @@ def test_a_mapping_is_deleted_once(rig: Rig, ssod: FakeSsod) -> None:
 def test_administrator_cannot_enable_a_mapping_that_its_user_disabled(rig: Rig, ssod: FakeSsod) -> None:
     """An administrator and the user can disable a mapping independently."""
     ssod.state["mappings"]["gateway", "user:alice"]["disabled_by_user"] = True
-    outcome = rig.run("credential_mapping", **ALICE, disabled_by_administrator=False)
-    assert not outcome.changed
-    assert outcome["mapping"]["enabled"] is False
+    result = rig.run("credential_mapping", **ALICE, disabled_by_administrator=False)
+    assert not result.changed
+    assert result["mapping"]["enabled"] is False
 
 
 @pytest.mark.usefixtures("gateway")
@@ -116,9 +116,9 @@ def test_new_mapping_without_credentials_is_disabled(rig: Rig) -> None:
 @pytest.mark.usefixtures("gateway")
 def test_new_mapping_needs_an_external_id(rig: Rig, ssod: FakeSsod) -> None:
     """Without external_id, the mapping has no target."""
-    outcome = rig.run("credential_mapping", **ALICE, credentials={"password": CANARY})
-    assert outcome["problem"] == "invalid-value"
-    assert "needs external_id" in outcome["msg"]
+    result = rig.run("credential_mapping", **ALICE, credentials={"password": CANARY})
+    assert result["problem"] == "invalid-value"
+    assert "needs external_id" in result["msg"]
     assert ssod.write_requests() == []
 
 
@@ -134,17 +134,17 @@ def test_exported_ciphertexts_can_be_imported(rig: Rig, ssod: FakeSsod) -> None:
 @pytest.mark.usefixtures("gateway")
 def test_boolean_credential_is_refused(rig: Rig, ssod: FakeSsod) -> None:
     """YAML has changed the text that somebody wrote, such as `yes`."""
-    outcome = rig.run("credential_mapping", **ALICE, external_id="A4711", credentials={"password": True})
-    assert outcome["conditions"] == ["password is bool"]
+    result = rig.run("credential_mapping", **ALICE, external_id="A4711", credentials={"password": True})
+    assert result["conditions"] == ["password is bool"]
     assert ssod.calls == []
 
 
 def test_an_absent_application_is_an_error_except_in_check_mode(rig: Rig) -> None:
     """In check mode, an earlier task may have only predicted the application. So the module only warns."""
-    foretold = rig.run("credential_mapping", check=True, **ACCOUNT)
-    assert foretold.changed
-    assert foretold["mapping"]["enabled"] is True
-    assert "gateway is absent" in foretold.output
+    predicted = rig.run("credential_mapping", check=True, **ACCOUNT)
+    assert predicted.changed
+    assert predicted["mapping"]["enabled"] is True
+    assert "gateway is absent" in predicted.output
     assert rig.run("credential_mapping", **ACCOUNT)["problem"] == "application-not-found"
     assert not rig.run("credential_mapping", **ALICE, state="absent").changed
     assert CANARY not in rig.output
@@ -163,8 +163,8 @@ def test_value_in_a_daemon_error_is_masked(rig: Rig, ssod: FakeSsod) -> None:
 def test_info_returns_field_names_but_no_values(rig: Rig) -> None:
     """The module can return one mapping or all of them. The result names only the fields that are set."""
     for options in (ALICE, {"application": "gateway"}, {"application": "gateway", "external_id": "A4711"}):
-        (found,) = rig.run("credential_mapping_info", **options)["mappings"]
-        assert {**ALICE, "external_id": "A4711", "fields": ["password"], "state": "present"}.items() <= found.items()
+        (info,) = rig.run("credential_mapping_info", **options)["mappings"]
+        assert {**ALICE, "external_id": "A4711", "fields": ["password"], "state": "present"}.items() <= info.items()
     assert CANARY not in rig.output
 
 
@@ -173,9 +173,9 @@ def test_info_reads_every_page(rig: Rig, ssod: FakeSsod) -> None:
     """The number of mappings has no limit."""
     for number in range(2500):
         ssod.state["mappings"]["gateway", f"user:u{number:04d}"] = ssod.state["mappings"]["gateway", "user:alice"]
-    found = rig.run("credential_mapping_info", application="gateway")["mappings"]
-    assert [mapping["principal"] for mapping in found[::2500]] == ["user:alice", "user:u2499"]
-    assert len(found) == 2501
+    info = rig.run("credential_mapping_info", application="gateway")["mappings"]
+    assert [mapping["principal"] for mapping in info[::2500]] == ["user:alice", "user:u2499"]
+    assert len(info) == 2501
 
 
 @pytest.mark.usefixtures("alice")

@@ -14,11 +14,11 @@ from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 def test_a_missing_secret_is_generated_once(rig: Rig, ssod: FakeSsod) -> None:
     """Check mode cannot predict the key id."""
-    foretold, done = rig.assert_idempotent("master_secret")
-    assert foretold["secret"]["state"] == "present"
-    assert foretold["secret"]["current_key_id"] is None
-    assert done["secret"]["current_key_id"] == ssod.current_key_id()
-    assert done["diff"] == {
+    predicted, result = rig.assert_idempotent("master_secret")
+    assert predicted["secret"]["state"] == "present"
+    assert predicted["secret"]["current_key_id"] is None
+    assert result["secret"]["current_key_id"] == ssod.current_key_id()
+    assert result["diff"] == {
         "before": {"state": "absent", "current_key_id": None, "next_key_id": None},
         "after": {"state": "present", "current_key_id": ssod.current_key_id(), "next_key_id": None},
     }
@@ -35,21 +35,21 @@ def test_standby_leaves_an_existing_secret_unchanged(rig: Rig, ssod: FakeSsod) -
 def test_standby_cannot_generate_a_secret(rig: Rig, ssod: FakeSsod) -> None:
     """The module's error contains the name and the next step of the daemon's error."""
     ssod.mastership = "passive"
-    outcome = rig.run("master_secret")
-    assert outcome.failed
-    assert outcome["problem"] == "not-master"
-    assert outcome["next"] == "mend not-master"
-    assert outcome["tracking_id"] == "t-1"
-    assert "Traceback" not in outcome.output
+    result = rig.run("master_secret")
+    assert result.failed
+    assert result["problem"] == "not-master"
+    assert result["next"] == "mend not-master"
+    assert result["tracking_id"] == "t-1"
+    assert "Traceback" not in result.output
 
 
 def test_a_next_secret_is_prepared_once(rig: Rig, ssod: FakeSsod) -> None:
     """The current secret does not change yet."""
     current = ssod.generate()
-    foretold, done = rig.assert_idempotent("master_secret", state="prepared")
-    assert foretold["secret"]["next_key_id"] is None
-    assert done["secret"]["current_key_id"] == current
-    assert done["diff"]["after"] == {"state": "present", "current_key_id": current, "next_key_id": ssod.state["next"]["key_id"]}
+    predicted, result = rig.assert_idempotent("master_secret", state="prepared")
+    assert predicted["secret"]["next_key_id"] is None
+    assert result["secret"]["current_key_id"] == current
+    assert result["diff"]["after"] == {"state": "present", "current_key_id": current, "next_key_id": ssod.state["next"]["key_id"]}
     assert ssod.write_requests() == ["POST /v1/secret/rotation/prepare"]
 
 
@@ -67,11 +67,11 @@ def test_rotation_makes_the_next_secret_current(rig: Rig, ssod: FakeSsod) -> Non
     """Check mode asks every server and predicts the result."""
     ssod.generate()
     ssod.prepare_rotation()
-    coming = ssod.state["next"]["key_id"]
-    foretold, done = rig.assert_idempotent("master_secret", state="rotated")
-    assert foretold["secret"]["current_key_id"] == done["secret"]["current_key_id"] == coming
-    assert [server["name"] for server in done["rotation"]["servers"]] == ["m1", "m2", "s1"]
-    assert done["rotation"]["left"] == 2500
+    next_key_id = ssod.state["next"]["key_id"]
+    predicted, result = rig.assert_idempotent("master_secret", state="rotated")
+    assert predicted["secret"]["current_key_id"] == result["secret"]["current_key_id"] == next_key_id
+    assert [server["name"] for server in result["rotation"]["servers"]] == ["m1", "m2", "s1"]
+    assert result["rotation"]["left"] == 2500
 
 
 def test_rotation_refusal_names_servers_without_the_next_secret(rig: Rig, ssod: FakeSsod) -> None:
@@ -79,8 +79,8 @@ def test_rotation_refusal_names_servers_without_the_next_secret(rig: Rig, ssod: 
     ssod.generate()
     ssod.prepare_rotation()
     ssod.state["servers"]["s1"]["attached"] = False
-    outcome = rig.run("master_secret", state="rotated", check=True)
-    assert (outcome["problem"], outcome["conditions"]) == ("rotation-refused", ["s1 does not hold it"])
+    result = rig.run("master_secret", state="rotated", check=True)
+    assert (result["problem"], result["conditions"]) == ("rotation-refused", ["s1 does not hold it"])
     assert rig.run("master_secret", state="rotated", without=["s1"]).changed
 
 
@@ -88,9 +88,9 @@ def test_values_are_renewed_in_batches_until_none_is_left(rig: Rig, ssod: FakeSs
     """The second run finds nothing to do."""
     ssod.generate()
     ssod.state["under_retired"] = 2500
-    foretold, done = rig.assert_idempotent("master_secret", state="renewed")
-    assert foretold["rotation"]["left"] == done["rotation"]["left"] == 0
-    assert done["rotation"]["renewed"] == 2500
+    predicted, result = rig.assert_idempotent("master_secret", state="renewed")
+    assert predicted["rotation"]["left"] == result["rotation"]["left"] == 0
+    assert result["rotation"]["renewed"] == 2500
     assert ssod.write_requests() == ["POST /v1/secret/rotation/renew"] * 11
 
 
@@ -98,42 +98,42 @@ def test_renewal_stops_between_batches_at_its_time_limit(rig: Rig, ssod: FakeSso
     """The result contains the number of remaining values, for the task that continues."""
     ssod.generate()
     ssod.state["under_retired"] = 2500
-    outcome = rig.run("master_secret", state="renewed", seconds=-1)
-    assert (outcome["rotation"]["renewed"], outcome["rotation"]["left"]) == (250, 2250)
+    result = rig.run("master_secret", state="renewed", seconds=-1)
+    assert (result["rotation"]["renewed"], result["rotation"]["left"]) == (250, 2250)
 
 
 def test_rotation_without_a_secret_is_refused(rig: Rig) -> None:
     """The error says what to do."""
     for state in ("prepared", "rotated", "renewed"):
-        outcome = rig.run("master_secret", state=state)
-        assert outcome["problem"] == "no-secret"
-        assert "state=present" in outcome["next"]
+        result = rig.run("master_secret", state=state)
+        assert result["problem"] == "no-secret"
+        assert "state=present" in result["next"]
 
 
 def test_info_result_can_be_passed_back_to_the_module(rig: Rig, ssod: FakeSsod) -> None:
     """The state can be passed back to master_secret."""
     assert rig.run("master_secret_info")["secret"]["state"] == "absent"
     ssod.generate()
-    found = rig.run("master_secret_info")["secret"]
-    assert found["state"] == "present"
-    assert found["current_key_id"] == ssod.current_key_id()
-    assert [key["key_id"] for key in found["keyring"]] == [ssod.current_key_id()]
-    assert not rig.run("master_secret", state=found["state"]).changed
+    info = rig.run("master_secret_info")["secret"]
+    assert info["state"] == "present"
+    assert info["current_key_id"] == ssod.current_key_id()
+    assert [key["key_id"] for key in info["keyring"]] == [ssod.current_key_id()]
+    assert not rig.run("master_secret", state=info["state"]).changed
 
 
 def test_missing_socket_is_reported(rig: Rig) -> None:
     """Without a daemon, every module fails in the same way."""
-    outcome = rig.run("master_secret_info", socket="/nowhere/ssod.sock")
-    assert outcome.failed
-    assert outcome["msg"] == ("there is no socket /nowhere/ssod.sock. Next: is ssod running on this host? systemctl status ssod.")
-    assert outcome["problem"] == "ssod-unreachable"
-    assert outcome["conditions"] == []
+    result = rig.run("master_secret_info", socket="/nowhere/ssod.sock")
+    assert result.failed
+    assert result["msg"] == ("there is no socket /nowhere/ssod.sock. Next: is ssod running on this host? systemctl status ssod.")
+    assert result["problem"] == "ssod-unreachable"
+    assert result["conditions"] == []
 
 
 def test_unauthorized_caller_is_refused(rig: Rig, ssod: FakeSsod) -> None:
     """A forbidden request is an error. It must not look like a missing secret, which would then be generated."""
     ssod.overrides["GET /v1/secret"] = Problem(403, "forbidden", "user nobody is not an SSO administrator")
-    outcome = rig.run("master_secret")
-    assert outcome["problem"] == "forbidden"
-    assert "user nobody is not an SSO administrator" in outcome["msg"]
+    result = rig.run("master_secret")
+    assert result["problem"] == "forbidden"
+    assert "user nobody is not an SSO administrator" in result["msg"]
     assert ssod.write_requests() == []

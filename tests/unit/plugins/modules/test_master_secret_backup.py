@@ -33,13 +33,13 @@ def options(ssod: FakeSsod, tmp_path: pathlib.Path) -> dict[str, t.Any]:
 
 def test_a_backup_is_made_verified_and_recorded_once(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The recorded backup is the file on disk."""
-    foretold, done = rig.assert_idempotent("master_secret_backup", **options, place="m1:/backup")
-    assert foretold["backup"]["reasons"][0] == "there is no file"
-    assert foretold["backup"]["sha256"] is None
-    assert ssod.state["backup"]["sha256"] == done["backup"]["sha256"]
+    predicted, result = rig.assert_idempotent("master_secret_backup", **options, place="m1:/backup")
+    assert predicted["backup"]["reasons"][0] == "there is no file"
+    assert predicted["backup"]["sha256"] is None
+    assert ssod.state["backup"]["sha256"] == result["backup"]["sha256"]
     assert ssod.state["backup"]["place"] == "m1:/backup"
-    assert done["backup"]["current_key_id"] == ssod.current_key_id()
-    assert done["diff"]["before"]["sha256"] is None
+    assert result["backup"]["current_key_id"] == ssod.current_key_id()
+    assert result["diff"]["before"]["sha256"] is None
     assert CANARY not in rig.output
 
 
@@ -55,13 +55,13 @@ def test_backup_is_verified_before_it_replaces_the_old_file(rig: Rig, ssod: Fake
 
 def test_backup_files_are_private_and_complete(rig: Rig, options: dict[str, t.Any]) -> None:
     """The backup has mode 0600. Its description is in a file beside it, and no draft is left."""
-    done = rig.run("master_secret_backup", **options)
-    path = done["backup"]["path"]
+    result = rig.run("master_secret_backup", **options)
+    path = result["backup"]["path"]
     assert os.stat(path).st_mode & 0o777 == 0o600
-    with open(done["backup"]["about_path"], encoding="utf-8") as stream:
+    with open(result["backup"]["about_path"], encoding="utf-8") as stream:
         about = json.load(stream)
     assert about["reminder"] == "in the safe"
-    assert about["sha256"] == done["backup"]["sha256"]
+    assert about["sha256"] == result["backup"]["sha256"]
     assert sorted(os.listdir(os.path.dirname(path))) == ["s.age", "s.age.about.json"]
 
 
@@ -90,20 +90,20 @@ def test_passphrase_from_a_file_appears_in_no_output(rig: Rig, ssod: FakeSsod, o
 def test_backup_for_recipients_is_verified_without_an_identity(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The ssod process that made the backup can verify it."""
     del options["passphrase_file"]
-    _foretold, done = rig.assert_idempotent("master_secret_backup", **options, recipients=[RECIPIENT])
-    assert done["backup"]["protection"] == "recipients"
+    _predicted, result = rig.assert_idempotent("master_secret_backup", **options, recipients=[RECIPIENT])
+    assert result["backup"]["protection"] == "recipients"
     assert ssod.state["backup"]["protection"] == "recipients"
 
 
 def test_changed_recipients_cause_a_new_backup(rig: Rig, options: dict[str, t.Any]) -> None:
     """The recipients are stored beside the backup, because the backup itself does not name them. Their order does not matter."""
     del options["passphrase_file"]
-    done = rig.run("master_secret_backup", **options, recipients=[RECIPIENT, OTHER_RECIPIENT])
-    about = json.loads(pathlib.Path(done["backup"]["about_path"]).read_text())
+    result = rig.run("master_secret_backup", **options, recipients=[RECIPIENT, OTHER_RECIPIENT])
+    about = json.loads(pathlib.Path(result["backup"]["about_path"]).read_text())
     assert about["recipients"] == sorted([RECIPIENT, OTHER_RECIPIENT])
     assert not rig.run("master_secret_backup", **options, recipients=[OTHER_RECIPIENT, RECIPIENT]).changed
-    foretold = rig.run("master_secret_backup", check=True, **options, recipients=[RECIPIENT])
-    assert foretold["backup"]["reasons"] == ["it is for other recipients"]
+    predicted = rig.run("master_secret_backup", check=True, **options, recipients=[RECIPIENT])
+    assert predicted["backup"]["reasons"] == ["it is for other recipients"]
     assert rig.run("master_secret_backup", **options, recipients=[RECIPIENT]).changed
     assert not rig.run("master_secret_backup", **options, recipients=[RECIPIENT]).changed
 
@@ -112,12 +112,12 @@ def test_changed_passphrase_causes_a_new_backup(rig: Rig, ssod: FakeSsod, option
     """If somebody has lost and replaced the passphrase, the module notices it now, and not during a restore."""
     assert rig.run("master_secret_backup", **options).changed
     pathlib.Path(options["passphrase_file"]).write_text("another-passphrase-4d1e\n")
-    foretold = rig.run("master_secret_backup", check=True, **options)
-    assert foretold["backup"]["reasons"] == ["the passphrase does not open it"]
+    predicted = rig.run("master_secret_backup", check=True, **options)
+    assert predicted["backup"]["reasons"] == ["the passphrase does not open it"]
     before = ssod.state["backup"]
-    done = rig.run("master_secret_backup", **options)
-    assert done["backup"]["reasons"] == ["the passphrase does not open it"]
-    assert ssod.state["backup"]["sha256"] == done["backup"]["sha256"] != before["sha256"]
+    result = rig.run("master_secret_backup", **options)
+    assert result["backup"]["reasons"] == ["the passphrase does not open it"]
+    assert ssod.state["backup"]["sha256"] == result["backup"]["sha256"] != before["sha256"]
     assert not rig.run("master_secret_backup", **options).changed
 
 
@@ -137,38 +137,36 @@ def test_check_mode_works_without_the_passphrase_file(rig: Rig, options: dict[st
     assert rig.run("master_secret_backup", **options)["problem"] == "credential-unusable"
 
 
-def altered(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
+def corrupt_backup(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
     with open(options["path"], "ab") as stream:
         stream.write(b"x")
 
 
-def gone(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
+def delete_backup(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
     os.unlink(options["path"])
 
 
-def about_gone(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
+def delete_metadata(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
     os.unlink(options["path"] + ".about.json")
 
 
-def rotated(_options: dict[str, t.Any], ssod: FakeSsod) -> None:
+def rotate_secret(_options: dict[str, t.Any], ssod: FakeSsod) -> None:
     ssod.generate()
 
 
-def forgotten(_options: dict[str, t.Any], ssod: FakeSsod) -> None:
+def clear_recorded_backup(_options: dict[str, t.Any], ssod: FakeSsod) -> None:
     ssod.state["backup"] = None
 
 
-def reminder(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
+def change_reminder(options: dict[str, t.Any], _ssod: FakeSsod) -> None:
     options["reminder"] = "in the other safe"
 
 
-@pytest.mark.parametrize("happens", [altered, gone, about_gone, rotated, forgotten, reminder])
-def test_outdated_backup_is_replaced(
-    rig: Rig, ssod: FakeSsod, options: dict[str, t.Any], happens: t.Callable[[dict[str, t.Any], FakeSsod], None]
-) -> None:
+@pytest.mark.parametrize("event", [corrupt_backup, delete_backup, delete_metadata, rotate_secret, clear_recorded_backup, change_reminder])
+def test_outdated_backup_is_replaced(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any], event: t.Callable[[dict[str, t.Any], FakeSsod], None]) -> None:
     """A backup is outdated if a file is missing or altered, the secret is newer, the record is lost, or the reminder has changed."""
     assert rig.run("master_secret_backup", **options).changed
-    happens(options, ssod)
+    event(options, ssod)
     assert rig.run("master_secret_backup", check=True, **options)["backup"]["reasons"]
     assert rig.run("master_secret_backup", **options).changed
     assert not rig.run("master_secret_backup", **options).changed
@@ -181,8 +179,8 @@ def test_failed_backup_keeps_the_old_one(rig: Rig, ssod: FakeSsod, options: dict
     recorded = ssod.state["backup"]
     ssod.generate()
     ssod.overrides["POST /v1/secret/backup/verify"] = Problem(422, "backup-damaged")
-    outcome = rig.run("master_secret_backup", **options)
-    assert outcome["problem"] == "backup-damaged"
+    result = rig.run("master_secret_backup", **options)
+    assert result["problem"] == "backup-damaged"
     assert pathlib.Path(options["path"]).read_bytes() == old
     assert ssod.state["backup"] == recorded
     assert sorted(os.listdir(os.path.dirname(options["path"]))) == ["s.age", "s.age.about.json"]
@@ -190,12 +188,12 @@ def test_failed_backup_keeps_the_old_one(rig: Rig, ssod: FakeSsod, options: dict
 
 def test_backup_with_a_wrong_checksum_is_refused(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """The file on disk is compared with the checksum from the daemon."""
-    made = ssod.make_backup({"passphrase": CANARY, "reminder": "in the safe"})
-    made["about"]["sha256"] = "0" * 64
-    ssod.overrides["POST /v1/secret/backup"] = made
-    outcome = rig.run("master_secret_backup", **options)
-    assert outcome["problem"] == "backup-damaged"
-    assert "nothing has been recorded" in outcome["next"]
+    created = ssod.make_backup({"passphrase": CANARY, "reminder": "in the safe"})
+    created["about"]["sha256"] = "0" * 64
+    ssod.overrides["POST /v1/secret/backup"] = created
+    result = rig.run("master_secret_backup", **options)
+    assert result["problem"] == "backup-damaged"
+    assert "nothing has been recorded" in result["next"]
     assert ssod.state["backup"] is None
 
 
@@ -205,9 +203,9 @@ def test_changed_file_mode_is_corrected_without_a_new_backup(rig: Rig, ssod: Fak
     os.chmod(options["path"], 0o644)
     assert rig.run("master_secret_backup", check=True, **options).changed
     assert os.stat(options["path"]).st_mode & 0o777 == 0o644
-    mended = rig.run("master_secret_backup", **options)
-    assert mended.changed
-    assert mended["backup"]["sha256"] == sha256
+    repaired = rig.run("master_secret_backup", **options)
+    assert repaired.changed
+    assert repaired["backup"]["sha256"] == sha256
     assert os.stat(options["path"]).st_mode & 0o777 == 0o600
     assert not rig.run("master_secret_backup", **options).changed
 
@@ -215,8 +213,8 @@ def test_changed_file_mode_is_corrected_without_a_new_backup(rig: Rig, ssod: Fak
 def test_a_passphrase_file_that_others_can_read_is_refused(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """This happens before a backup is made, and the message contains the command that corrects the mode."""
     os.chmod(options["passphrase_file"], 0o644)
-    outcome = rig.run("master_secret_backup", **options)
-    assert outcome["next"] == f"chmod 0600 {options['passphrase_file']}"
+    result = rig.run("master_secret_backup", **options)
+    assert result["next"] == f"chmod 0600 {options['passphrase_file']}"
     assert not os.path.exists(options["path"])
     assert CANARY not in rig.output
 
@@ -230,6 +228,6 @@ def test_exactly_one_protection_is_required(rig: Rig, options: dict[str, t.Any])
 
 def test_check_mode_works_before_there_is_a_secret(rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path) -> None:
     """On a new host, an earlier task would generate the secret."""
-    outcome = rig.run("master_secret_backup", check=True, path=str(tmp_path / "s.age"), passphrase=CANARY)
-    assert outcome.changed
+    result = rig.run("master_secret_backup", check=True, path=str(tmp_path / "s.age"), passphrase=CANARY)
+    assert result.changed
     assert ssod.write_requests() == []

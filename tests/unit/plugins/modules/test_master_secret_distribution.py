@@ -19,10 +19,10 @@ def test_server_with_an_old_key_gets_the_current_one(rig: Rig, ssod: FakeSsod) -
     ssod.give_current_key()
     new = ssod.generate()
     ssod.give_current_key("m1", "m2")
-    foretold, done = rig.assert_idempotent("master_secret_distribution")
-    assert foretold["diff"]["before"] == done["diff"]["before"] == {"m1": new, "m2": new, "s1": old}
-    assert foretold["diff"]["after"] == done["diff"]["after"] == {"m1": new, "m2": new, "s1": new}
-    assert done["distribution"]["key_id"] == new
+    predicted, result = rig.assert_idempotent("master_secret_distribution")
+    assert predicted["diff"]["before"] == result["diff"]["before"] == {"m1": new, "m2": new, "s1": old}
+    assert predicted["diff"]["after"] == result["diff"]["after"] == {"m1": new, "m2": new, "s1": new}
+    assert result["distribution"]["key_id"] == new
 
 
 def test_check_mode_only_reads(rig: Rig, ssod: FakeSsod) -> None:
@@ -51,25 +51,25 @@ def test_error_names_every_server_without_the_current_secret(rig: Rig, ssod: Fak
         {**ssod.notification_result("s2"), "key_id": None, "held_key_ids": []},
     ]
     ssod.overrides["POST /v1/secret/distribute"] = {"key_id": current, "next_key_id": None, "servers": servers}
-    outcome = rig.run("master_secret_distribution")
-    assert outcome.failed
-    assert outcome["conditions"] == [
+    result = rig.run("master_secret_distribution")
+    assert result.failed
+    assert result["conditions"] == [
         "m2 cannot be reached: no answer within 10 s",
         f"s1 holds {other}",
         "s2 holds no secret",
     ]
-    assert outcome["msg"].startswith(f"3 of 4 servers do not hold the current master secret {current}: m2 cannot")
-    assert outcome["distribution"]["servers"] == servers
+    assert result["msg"].startswith(f"3 of 4 servers do not hold the current master secret {current}: m2 cannot")
+    assert result["distribution"]["servers"] == servers
 
 
 def test_server_without_the_next_secret_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """During a rotation, the current secret is not enough."""
     current = ssod.generate()
-    coming = ssod.prepare_rotation()["next_key_id"]
+    next_key_id = ssod.prepare_rotation()["next_key_id"]
     answer = ssod.distribute({"servers": ["m2", "s1"]})
     answer["servers"][1]["held_key_ids"] = [current]
     ssod.overrides["POST /v1/secret/distribute"] = answer
-    assert rig.run("master_secret_distribution")["conditions"] == [f"s1 does not hold the next secret {coming}"]
+    assert rig.run("master_secret_distribution")["conditions"] == [f"s1 does not hold the next secret {next_key_id}"]
 
 
 def test_server_missing_from_the_answer_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
@@ -82,9 +82,9 @@ def test_server_missing_from_the_answer_is_an_error(rig: Rig, ssod: FakeSsod) ->
 def test_unknown_server_names_are_refused(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     """Check mode refuses them too. No server is told to refresh before the names are checked."""
     ssod.generate()
-    outcome = rig.run("master_secret_distribution", check=check, servers=["s9", "m1", "s8"])
-    assert outcome["problem"] == "server-not-found"
-    assert outcome["conditions"] == ["s8 is not enrolled", "s9 is not enrolled"]
+    result = rig.run("master_secret_distribution", check=check, servers=["s9", "m1", "s8"])
+    assert result["problem"] == "server-not-found"
+    assert result["conditions"] == ["s8 is not enrolled", "s9 is not enrolled"]
     assert ssod.write_requests() == []
 
 
@@ -92,9 +92,9 @@ def test_unreachable_database_is_an_error(rig: Rig, ssod: FakeSsod) -> None:
     """An unknown list of servers must not look like a list of servers that all hold the secret."""
     database = {"reachable": False, "kind": "postgresql", "detail": "db1 refuses the connection"}
     ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
-    outcome = rig.run("master_secret_distribution")
-    assert outcome["problem"] == "database-unavailable"
-    assert "db1 refuses the connection" in outcome["msg"]
+    result = rig.run("master_secret_distribution")
+    assert result["problem"] == "database-unavailable"
+    assert "db1 refuses the connection" in result["msg"]
 
 
 def test_daemon_errors_are_reported(rig: Rig, ssod: FakeSsod) -> None:
@@ -107,7 +107,7 @@ def test_daemon_errors_are_reported(rig: Rig, ssod: FakeSsod) -> None:
 @pytest.mark.parametrize("check", [False, True])
 def test_missing_secret_is_an_error(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     """Otherwise, every server would seem to hold the current secret. Check mode fails too."""
-    outcome = rig.run("master_secret_distribution", check=check)
-    assert outcome.failed
-    assert outcome["problem"] == "no-secret"
+    result = rig.run("master_secret_distribution", check=check)
+    assert result.failed
+    assert result["problem"] == "no-secret"
     assert ssod.write_requests() == []

@@ -30,9 +30,9 @@ def options(ssod: FakeSsod, tmp_path: pathlib.Path) -> dict[str, t.Any]:
 
 def test_a_secret_is_restored_once(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """Check mode uses the daemon's dry run."""
-    foretold, done = rig.assert_idempotent("master_secret_restore", **options)
-    assert foretold["restored"] == done["restored"]
-    assert ssod.state["held"] == done["restored"]["key_ids"] == [ssod.current_key_id()]
+    predicted, result = rig.assert_idempotent("master_secret_restore", **options)
+    assert predicted["restored"] == result["restored"]
+    assert ssod.state["held"] == result["restored"]["key_ids"] == [ssod.current_key_id()]
     assert CANARY not in rig.output
 
 
@@ -41,10 +41,10 @@ def test_a_refusal_lists_every_condition(rig: Rig, ssod: FakeSsod, options: dict
     conditions = ["m1 may not become master", "the canary of key 01ab does not open"]
     ssod.overrides["POST /v1/secret/restore"] = Problem(409, "restore-refused", "the backup cannot be restored here", conditions)
     for check in (True, False):
-        outcome = rig.run("master_secret_restore", check=check, **options)
-        assert outcome["problem"] == "restore-refused"
-        assert outcome["conditions"] == conditions
-        assert all(condition in outcome["msg"] for condition in conditions)
+        result = rig.run("master_secret_restore", check=check, **options)
+        assert result["problem"] == "restore-refused"
+        assert result["conditions"] == conditions
+        assert all(condition in result["msg"] for condition in conditions)
 
 
 def test_shares_are_sent_but_never_printed(rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path) -> None:
@@ -68,15 +68,13 @@ def test_shares_are_sent_but_never_printed(rig: Rig, ssod: FakeSsod, tmp_path: p
 
 def test_wrong_passphrase_is_reported_but_not_printed(rig: Rig, options: dict[str, t.Any]) -> None:
     """The error names the problem. The passphrase is in no output."""
-    outcome = rig.run("master_secret_restore", **{**options, "passphrase": "canary-wrong-passphrase"})
-    assert outcome["problem"] == "wrong-passphrase"
+    result = rig.run("master_secret_restore", **{**options, "passphrase": "canary-wrong-passphrase"})
+    assert result["problem"] == "wrong-passphrase"
     assert "canary-wrong" not in rig.output
 
 
 @pytest.mark.parametrize("ending", ["\r\n", "\n\n", "\nsecond line\n"])
-def test_old_backup_opens_with_its_original_passphrase_file(
-    rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path, options: dict[str, t.Any], ending: str
-) -> None:
+def test_old_backup_opens_with_its_original_passphrase_file(rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path, options: dict[str, t.Any], ending: str) -> None:
     """Earlier versions removed only the last line end from the passphrase."""
     former = (CANARY + ending)[:-1]
     pathlib.Path(options["path"]).write_bytes(base64.b64decode(ssod.make_backup({"passphrase": former})["backup"]))
@@ -89,9 +87,9 @@ def test_old_backup_opens_with_its_original_passphrase_file(
 
 def test_missing_backup_file_error_says_where_to_look(rig: Rig, options: dict[str, t.Any]) -> None:
     """The next step is to look up the recorded place of the backup."""
-    outcome = rig.run("master_secret_restore", **{**options, "path": "/nowhere/s.age"})
-    assert "there is no backup file /nowhere/s.age" in outcome["msg"]
-    assert "backup_place" in outcome["next"]
+    result = rig.run("master_secret_restore", **{**options, "path": "/nowhere/s.age"})
+    assert "there is no backup file /nowhere/s.age" in result["msg"]
+    assert "backup_place" in result["next"]
 
 
 def test_an_identity_is_read_from_a_private_file(rig: Rig, ssod: FakeSsod, tmp_path: pathlib.Path, options: dict[str, t.Any]) -> None:
@@ -101,8 +99,8 @@ def test_an_identity_is_read_from_a_private_file(rig: Rig, ssod: FakeSsod, tmp_p
     identity = tmp_path / "identity"
     identity.write_text(f"Public key: age1x\n# created: 2026-11-23\n{IDENTITY}\n")
     identity.chmod(0o600)
-    outcome = rig.run("master_secret_restore", path=options["path"], identity_file=str(identity))
-    assert outcome.changed
+    result = rig.run("master_secret_restore", path=options["path"], identity_file=str(identity))
+    assert result.changed
     assert ssod.calls[-1][2]["identity"] == IDENTITY
     ssod.overrides["POST /v1/secret/restore"] = Undescribed(Problem(500, "internal", f"the daemon leaks {IDENTITY}"), "an ssod with a defect")
     assert rig.run("master_secret_restore", path=options["path"], identity_file=str(identity)).failed
@@ -121,8 +119,8 @@ def test_identity_file_must_have_one_identity(rig: Rig, tmp_path: pathlib.Path, 
 
 def test_an_empty_passphrase_is_refused(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
     """So an unset variable is noticed before any request."""
-    outcome = rig.run("master_secret_restore", **{**options, "passphrase": ""})
-    assert "is empty" in outcome["msg"]
+    result = rig.run("master_secret_restore", **{**options, "passphrase": ""})
+    assert "is empty" in result["msg"]
     assert ssod.calls == []
 
 

@@ -15,28 +15,28 @@ def test_a_standby_is_promoted_once(rig: Rig, ssod: FakeSsod) -> None:
     """The expected epoch applies only to the promotion, and not to later runs."""
     ssod.mastership = "passive"
     ssod.state["master"] = "m9"
-    foretold, done = rig.assert_idempotent("master_server", state="active", expected_epoch=3)
+    predicted, result = rig.assert_idempotent("master_server", state="active", expected_epoch=3)
     assert (
-        foretold["diff"]
-        == done["diff"]
+        predicted["diff"]
+        == result["diff"]
         == {
             "before": {"state": "inactive", "master": "m9", "epoch": 3},
             "after": {"state": "active", "master": "m1", "epoch": 4},
         }
     )
-    assert done["master"]["mastership"] == "active"
+    assert result["master"]["mastership"] == "active"
 
 
 def test_repair_by_the_active_master_is_a_change_without_a_new_epoch(rig: Rig, ssod: FakeSsod) -> None:
     ssod.overrides["POST /v1/master/activate"] = {"changed": True, "master": "m1", "epoch": 3, "servers": []}
-    foretold = rig.run("master_server", check=True, state="active")
-    assert (foretold["changed"], foretold["master"]["epoch"]) == (True, 3)
+    predicted = rig.run("master_server", check=True, state="active")
+    assert (predicted["changed"], predicted["master"]["epoch"]) == (True, 3)
 
 
 def test_a_master_steps_down_once(rig: Rig, ssod: FakeSsod) -> None:
-    foretold, done = rig.assert_idempotent("master_server", state="inactive")
-    assert foretold["diff"] == done["diff"]
-    assert done["diff"]["after"] == {"state": "inactive", "master": None, "epoch": 4}
+    predicted, result = rig.assert_idempotent("master_server", state="inactive")
+    assert predicted["diff"] == result["diff"]
+    assert result["diff"]["after"] == {"state": "inactive", "master": None, "epoch": 4}
 
 
 def test_promotion_sends_only_necessary_requests(rig: Rig, ssod: FakeSsod) -> None:
@@ -61,9 +61,9 @@ def test_dry_run_can_ignore_conditions_that_a_restore_fulfils(rig: Rig, ssod: Fa
 def test_an_unexpected_epoch_is_refused(rig: Rig, ssod: FakeSsod) -> None:
     """If two promotions start at the same time, only one succeeds."""
     ssod.mastership = "passive"
-    outcome = rig.run("master_server", state="active", expected_epoch=2)
-    assert outcome["problem"] == "activation-refused"
-    assert outcome["conditions"] == ["epoch 2 was expected; the database is at epoch 3"]
+    result = rig.run("master_server", state="active", expected_epoch=2)
+    assert result["problem"] == "activation-refused"
+    assert result["conditions"] == ["epoch 2 was expected; the database is at epoch 3"]
 
 
 @pytest.mark.parametrize("check", [False, True])
@@ -72,11 +72,11 @@ def test_a_refusal_lists_every_condition(rig: Rig, ssod: FakeSsod, check: bool) 
     ssod.mastership = "passive"
     conditions = ["m1 holds no keyring", "m1 may not become master", "the database is at epoch 7"]
     ssod.overrides["POST /v1/master/activate"] = Problem(409, "activation-refused", "m1 cannot become the master", conditions)
-    outcome = rig.run("master_server", check=check, state="active")
-    assert outcome.failed
-    assert outcome["problem"] == "activation-refused"
-    assert outcome["conditions"] == conditions
-    assert outcome["msg"] == (
+    result = rig.run("master_server", check=check, state="active")
+    assert result.failed
+    assert result["problem"] == "activation-refused"
+    assert result["conditions"] == conditions
+    assert result["msg"] == (
         "m1 cannot become the master. (1) m1 holds no keyring. (2) m1 may not become master. (3) the database is at epoch 7. Next: mend activation-refused."
     )
 
@@ -92,8 +92,8 @@ def test_module_does_not_trust_the_last_known_mastership(rig: Rig, ssod: FakeSso
 
 def test_info_result_can_be_passed_back_to_the_module(rig: Rig, ssod: FakeSsod) -> None:
     """The state and the epoch can be passed back to the module."""
-    found = rig.run("master_server_info")["master"]
-    assert (found["state"], found["master"], found["epoch"]) == ("active", "m1", 3)
-    assert not rig.run("master_server", state=found["state"], expected_epoch=found["epoch"]).changed
+    info = rig.run("master_server_info")["master"]
+    assert (info["state"], info["master"], info["epoch"]) == ("active", "m1", 3)
+    assert not rig.run("master_server", state=info["state"], expected_epoch=info["epoch"]).changed
     ssod.mastership = "unconfirmed"
     assert rig.run("master_server_info")["master"]["state"] == "inactive"

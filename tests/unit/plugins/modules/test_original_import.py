@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.holdfast.sso.plugins.modules import original_import as module
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Outcome
 
-DONE = {"changes": 2, "equal": 1, "plan": ["Quay: new, group, disabled"], "tables": ["/t/Quay.csv"]}
+REPORT = {"changes": 2, "equal": 1, "plan": ["Quay: new, group, disabled"], "tables": ["/t/Quay.csv"]}
 
 
 @pytest.fixture
@@ -36,9 +36,9 @@ def run(tmp_path: pathlib.Path, capsys: pytest.CaptureFixture[str]) -> t.Callabl
 
 
 def test_result_and_diff_contain_the_plan(run: t.Callable[..., Outcome], tmp_path: pathlib.Path) -> None:
-    done = run(DONE, replace=True, accounts="/a.yml", passphrase_file="/p", name=["A=B"], open=["Host"])
-    assert done.changed
-    assert (done["plan"], done["tables"], done["diff"]) == (DONE["plan"], DONE["tables"], {"prepared": "Quay: new, group, disabled\n"})
+    result = run(REPORT, replace=True, accounts="/a.yml", passphrase_file="/p", name=["A=B"], open=["Host"])
+    assert result.changed
+    assert (result["plan"], result["tables"], result["diff"]) == (REPORT["plan"], REPORT["tables"], {"prepared": "Quay: new, group, disabled\n"})
     assert (tmp_path / "asked").read_text().split() == [
         *("original", "import", "--json", "--accounts=/a.yml", "--name=A=B", "--open=Host", "--passphrase-file=/p", "--replace"),
         *("--", "/f/a.xml", "/f/-b.sso"),
@@ -46,14 +46,14 @@ def test_result_and_diff_contain_the_plan(run: t.Callable[..., Outcome], tmp_pat
 
 
 def test_lists_may_be_text_with_spaces(run: t.Callable[..., Outcome], tmp_path: pathlib.Path) -> None:
-    run(DONE, files="/a.xml, /b.xml", open="Host, Port")
+    run(REPORT, files="/a.xml, /b.xml", open="Host, Port")
     assert (tmp_path / "asked").read_text().splitlines()[3:] == ["--open=Host", "--open=Port", "--", "/a.xml", "/b.xml"]
 
 
 def test_check_mode_runs_ssoctl_with_dry_run(run: t.Callable[..., Outcome], tmp_path: pathlib.Path) -> None:
-    assert run(DONE, check=True).changed
+    assert run(REPORT, check=True).changed
     assert "--dry-run" in (tmp_path / "asked").read_text().split()
-    assert not run({**DONE, "changes": 0}).changed
+    assert not run({**REPORT, "changes": 0}).changed
 
 
 def test_error_of_ssoctl_is_returned_unchanged(run: t.Callable[..., Outcome]) -> None:
@@ -62,5 +62,5 @@ def test_error_of_ssoctl_is_returned_unchanged(run: t.Callable[..., Outcome]) ->
 
 
 def test_placeholders_are_accepted_on_request(run: t.Callable[..., Outcome], tmp_path: pathlib.Path) -> None:
-    run(DONE, accept_placeholders=True)
+    run(REPORT, accept_placeholders=True)
     assert "--accept-placeholders" in (tmp_path / "asked").read_text().split()

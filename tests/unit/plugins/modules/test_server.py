@@ -13,17 +13,17 @@ from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 def test_a_server_is_enrolled_once(rig: Rig, ssod: FakeSsod) -> None:
     """A new server is not a standby by default."""
-    foretold, done = rig.assert_idempotent("server", name="s2", address="10.0.0.9:7443")
-    assert foretold["server"] == done["server"]
-    assert done["server"] == {"name": "s2", "state": "enrolled", "address": "10.0.0.9:7443", "may_become_master": False}
+    predicted, result = rig.assert_idempotent("server", name="s2", address="10.0.0.9:7443")
+    assert predicted["server"] == result["server"]
+    assert result["server"] == {"name": "s2", "state": "enrolled", "address": "10.0.0.9:7443", "may_become_master": False}
     assert ssod.calls[-1][1] == "/v1/servers"
 
 
 def test_a_server_is_removed_once(rig: Rig, ssod: FakeSsod) -> None:
     """A removal needs no address, and revokes the server's certificate."""
-    _foretold, done = rig.assert_idempotent("server", name="s1", state="removed")
-    (revoked,) = done["server"].pop("revoked")
-    assert done["server"] == {"name": "s1", "state": "removed"}
+    _predicted, result = rig.assert_idempotent("server", name="s1", state="removed")
+    (revoked,) = result["server"].pop("revoked")
+    assert result["server"] == {"name": "s1", "state": "removed"}
     assert revoked["name"] == "s1"
     assert rig.run("server_info", revocations=True)["revocations"] == [revoked]
     assert "s1" not in ssod.state["servers"]
@@ -35,18 +35,18 @@ def test_changed_address_or_standby_role_updates_the_server(rig: Rig, changes: d
 
 
 def test_server_keeps_its_standby_role_by_default(rig: Rig) -> None:
-    outcome = rig.run("server", name="m2", address="m2.example.com:7443")
-    assert not outcome.changed
-    assert outcome["server"]["may_become_master"] is True
+    result = rig.run("server", name="m2", address="m2.example.com:7443")
+    assert not result.changed
+    assert result["server"]["may_become_master"] is True
 
 
 @pytest.mark.parametrize("check", [False, True])
 def test_the_master_is_not_removed(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     """Check mode refuses it too, although the daemon has no dry run for a removal."""
-    outcome = rig.run("server", check=check, name="m1", state="removed")
-    assert outcome.failed
-    assert outcome["problem"] == "server-is-master"
-    assert "m1 is the master" in outcome["msg"]
+    result = rig.run("server", check=check, name="m1", state="removed")
+    assert result.failed
+    assert result["problem"] == "server-is-master"
+    assert "m1 is the master" in result["msg"]
     assert "m1" in ssod.state["servers"]
 
 
@@ -60,11 +60,11 @@ def test_unreachable_database_is_not_an_empty_server_list(rig: Rig, ssod: FakeSs
 
 def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:
     """This changes nothing."""
-    found = rig.run("server_info")
-    assert found["environment"]["master"] == "m1"
-    assert found["server"]["name"] == "m1"
-    assert found["database"]["reachable"] is True
-    for server in found["servers"]:
+    info = rig.run("server_info")
+    assert info["environment"]["master"] == "m1"
+    assert info["server"]["name"] == "m1"
+    assert info["database"]["reachable"] is True
+    for server in info["servers"]:
         own = {option: server[option] for option in ("name", "address", "may_become_master", "state")}
         assert not rig.run("server", **own).changed
 
@@ -80,9 +80,9 @@ def test_info_returns_none_if_the_servers_are_unknown(rig: Rig, ssod: FakeSsod) 
     """The last known servers are not returned as the current ones."""
     database = {"reachable": False, "kind": "postgresql", "detail": "away"}
     ssod.overrides["GET /v1/status"] = {**ssod.get_status(), "database": database, "environment": None, "servers": None}
-    found = rig.run("server_info")
-    assert found["servers"] is None
-    assert found["environment"] is None
+    info = rig.run("server_info")
+    assert info["servers"] is None
+    assert info["environment"] is None
 
 
 def test_server_that_does_not_answer_cannot_become_the_master(rig: Rig, ssod: FakeSsod) -> None:

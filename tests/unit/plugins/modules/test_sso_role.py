@@ -14,9 +14,9 @@ from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 @pytest.mark.parametrize("members", [["user:eve", "group:audit"], ["user:eve"], []])
 def test_given_members_replace_the_whole_list(rig: Rig, members: list[str]) -> None:
     """An empty list removes all members."""
-    foretold, done = rig.assert_idempotent("sso_role", role="sso_auditor", members=members)
-    assert foretold["role"] == done["role"] == {"role": "sso_auditor", "members": sorted(members), "configured": []}
-    assert done["diff"]["before"]["members"] == ["group:audit"]
+    predicted, result = rig.assert_idempotent("sso_role", role="sso_auditor", members=members)
+    assert predicted["role"] == result["role"] == {"role": "sso_auditor", "members": sorted(members), "configured": []}
+    assert result["diff"]["before"]["members"] == ["group:audit"]
 
 
 @pytest.mark.parametrize(("text", "members"), [("user:a, group:b", ["group:b", "user:a"]), ("user:a,", ["user:a"]), ("", [])])
@@ -35,8 +35,8 @@ def test_reordered_members_are_not_a_change(rig: Rig) -> None:
 def test_change_that_locks_out_the_caller_is_refused(rig: Rig, ssod: FakeSsod, check: bool) -> None:
     """Check mode fails too, because the daemon sees which user sends the request."""
     ssod.overrides["PUT /v1/roles/sso_administrator"] = Problem(409, "would-lock-out")
-    outcome = rig.run("sso_role", check=check, role="sso_administrator", members=["user:a"])
-    assert outcome["problem"] == "would-lock-out"
+    result = rig.run("sso_role", check=check, role="sso_administrator", members=["user:a"])
+    assert result["problem"] == "would-lock-out"
 
 
 def test_info_result_can_be_passed_back_to_the_module(rig: Rig) -> None:

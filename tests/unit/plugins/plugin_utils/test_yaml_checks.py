@@ -14,16 +14,23 @@ import typing as t
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.holdfast.sso.plugins.action.role_variables import LIMITS, OTHERS, declared, misspelt_keys, out_of_limits, similar_names
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Read, misread, misread_number, misread_variable
+from ansible_collections.holdfast.sso.plugins.action.role_variables import (
+    LIMITS,
+    NON_ROLE_VARIABLES,
+    load_variable_specs,
+    range_errors,
+    typo_warnings,
+    unknown_key_errors,
+)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import FileReader, check_number_variable, check_text_options, check_text_variable
 
 
-def found_in(file: pathlib.Path, text: str) -> list[str]:
+def option_errors(file: pathlib.Path, text: str) -> list[str]:
     """The misread values of the options `text` and `texts` when Ansible loads them from a file."""
     file.write_text(text)
     loader = DataLoader()
     options: dict[str, t.Any] = loader.load_from_file(str(file))
-    return misread(options, ("text", "texts"), loader.get_text_file_contents)
+    return check_text_options(options, ("text", "texts"), loader.get_text_file_contents)
 
 
 @pytest.mark.parametrize(
@@ -32,13 +39,13 @@ def found_in(file: pathlib.Path, text: str) -> list[str]:
 def test_a_value_that_yaml_changes_is_found(tmp_path: pathlib.Path, value: str) -> None:
     """The message contains name and line, but not the value."""
     for text in (f"text: {value}\n", f"texts: {{other: x, pin: {value}}}\n", f"# first\ntexts:\n  pin: {value} # why\n"):
-        (found,) = found_in(tmp_path / "v.yml", text)
-        assert found.startswith(("text ", "texts.pin "))
-        assert value not in found
+        (errors,) = option_errors(tmp_path / "v.yml", text)
+        assert errors.startswith(("text ", "texts.pin "))
+        assert value not in errors
 
 
 @pytest.mark.parametrize(
-    ("name", "written", "is_found"),
+    ("name", "written", "is_refused"),
     [
         ("text", "horse #7", True),
         ("text", "horse # 7", False),
@@ -48,13 +55,13 @@ def test_a_value_that_yaml_changes_is_found(tmp_path: pathlib.Path, value: str) 
         ("credentials", "horse #gitleaks:allow", False),
     ],
 )
-def test_value_that_yaml_cuts_off_at_a_hash_is_found(tmp_path: pathlib.Path, name: str, written: str, is_found: bool) -> None:
+def test_value_that_yaml_cuts_off_at_a_hash_is_found(tmp_path: pathlib.Path, name: str, written: str, is_refused: bool) -> None:
     """A space after the hash means that the rest of the line is a real comment."""
     file = tmp_path / "v.yml"
     file.write_text(f"{name}:\n  pin: {written}\n")
     loader = DataLoader()
-    found = misread(loader.load_from_file(str(file)), (name,), loader.get_text_file_contents)
-    assert [f"{name}.pin " in each and "begins a comment" in each for each in found] == [True] * is_found
+    errors = check_text_options(loader.load_from_file(str(file)), (name,), loader.get_text_file_contents)
+    assert [f"{name}.pin " in each and "begins a comment" in each for each in errors] == [True] * is_refused
 
 
 @pytest.mark.parametrize(
@@ -62,7 +69,7 @@ def test_value_that_yaml_cuts_off_at_a_hash_is_found(tmp_path: pathlib.Path, nam
 )
 def test_values_that_yaml_keeps_are_accepted(tmp_path: pathlib.Path, value: str) -> None:
     """Examples are numbers in their usual form, quoted text, and anchors that an alias uses."""
-    assert found_in(tmp_path / "v.yml", f"texts: {value if value[0] == '{' else f'{{pin: {value}}}'}\n") == []
+    assert option_errors(tmp_path / "v.yml", f"texts: {value if value[0] == '{' else f'{{pin: {value}}}'}\n") == []
 
 
 @pytest.mark.parametrize("account", ["alice", "bob", "nina"])
@@ -72,11 +79,11 @@ def test_account_with_a_single_backslash_in_quotes_is_refused(tmp_path: pathlib.
     loader = DataLoader()
     for written, is_refused in (f'"CORP\\{account}"', True), (f'"CORP\\\\{account}"', False), (f"CORP\\{account}", False):
         file.write_text(f"external_id: {written}\n")
-        found = misread(loader.load_from_file(str(file), cache="none"), ("external_id",), loader.get_text_file_contents)
-        assert ["control character" in each for each in found] == [True] * is_refused
+        errors = check_text_options(loader.load_from_file(str(file), cache="none"), ("external_id",), loader.get_text_file_contents)
+        assert ["control character" in each for each in errors] == [True] * is_refused
 
 
-def faults(file: pathlib.Path, check: t.Callable[[str, t.Any, Read], list[str]], written: str) -> list[str]:
+def variable_errors(file: pathlib.Path, check: t.Callable[[str, t.Any, FileReader], list[str]], written: str) -> list[str]:
     """The faults in a role's variable when Ansible loads it from a file."""
     file.write_text(f"sso_x: {written}\n")
     loader = DataLoader()
@@ -84,7 +91,7 @@ def faults(file: pathlib.Path, check: t.Callable[[str, t.Any, Read], list[str]],
 
 
 @pytest.mark.parametrize(
-    ("written", "fault"),
+    ("written", "error"),
     [
         ("0470", "a number"),
         ("00123", "a number"),
@@ -104,25 +111,25 @@ def faults(file: pathlib.Path, check: t.Callable[[str, t.Any, Read], list[str]],
         ("[\u201cgroup:a\u201d]", "in curly quotes, which"),
     ],
 )
-def test_text_that_yaml_changes_is_refused(tmp_path: pathlib.Path, written: str, fault: str) -> None:
-    (found,) = faults(tmp_path / "v.yml", misread_variable, written)
-    assert found.startswith("sso_x")
-    assert f"is {fault}" in found
-    assert "YAML" in found
+def test_text_that_yaml_changes_is_refused(tmp_path: pathlib.Path, written: str, error: str) -> None:
+    (errors,) = variable_errors(tmp_path / "v.yml", check_text_variable, written)
+    assert errors.startswith("sso_x")
+    assert f"is {error}" in errors
+    assert "YAML" in errors
 
 
 @pytest.mark.parametrize(
     "written", ["2026", "-1", "1.5", "2026-12-24", '"0470"', "'on'", "m1 #master", "&a m1", "[group:a, 2026]", "{ssl: true, ipport: 623}", "", "[]"]
 )
 def test_text_that_yaml_keeps_is_accepted(tmp_path: pathlib.Path, written: str) -> None:
-    assert faults(tmp_path / "v.yml", misread_variable, written) == []
+    assert variable_errors(tmp_path / "v.yml", check_text_variable, written) == []
 
 
 def test_variable_with_an_invisible_character_is_refused(tmp_path: pathlib.Path) -> None:
     """It comes along when people copy an address from a web page."""
-    (found,) = faults(tmp_path / "v.yml", misread_variable, "[m1, m2\u200b]")
-    assert found.startswith("sso_x[1] ")
-    assert "an invisible character" in found
+    (errors,) = variable_errors(tmp_path / "v.yml", check_text_variable, "[m1, m2\u200b]")
+    assert errors.startswith("sso_x[1] ")
+    assert "an invisible character" in errors
 
 
 @pytest.mark.parametrize(
@@ -130,7 +137,7 @@ def test_variable_with_an_invisible_character_is_refused(tmp_path: pathlib.Path)
     [("07443", True), ("1:30", True), ("7443", False), ("0", False), ("0.5", False), ("1_000", False), ("0x1F", False), ('"07443"', False)],
 )
 def test_octal_and_base_60_numbers_are_refused(tmp_path: pathlib.Path, written: str, is_refused: bool) -> None:
-    assert len(faults(tmp_path / "v.yml", misread_number, written)) == is_refused
+    assert len(variable_errors(tmp_path / "v.yml", check_number_variable, written)) == is_refused
 
 
 def test_variables_are_checked_wherever_they_are_set(tmp_path: pathlib.Path) -> None:
@@ -171,21 +178,21 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
     )
     (tmp_path / "play.yml").write_text("- hosts: all\n  gather_facts: false\n  tasks: [{holdfast.sso.role_variables: {hosts: [h1]}}]\n")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "play.yml"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert "These variables have no value: sso_administrators, sso_control_dir, sso_environment, sso_port. Next: write one" in done.stdout
-    assert "sso_backup_shares.treshold does not exist: did you mean threshold?; sso_event_port is 70000: use 1 to 65535" in done.stdout
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert "These variables have no value: sso_administrators, sso_control_dir, sso_environment, sso_port. Next: write one" in result.stdout
+    assert "sso_backup_shares.treshold does not exist: did you mean threshold?; sso_event_port is 70000: use 1 to 65535" in result.stdout
 
 
 def test_variables_with_nearly_our_names_are_reported() -> None:
     """People may have other variables that begin with sso_."""
-    known = declared().keys() | OTHERS
-    assert similar_names({"sso_databse_host", "sso_team", "sso_port", "sso_store_host", "port"}, known) == [
+    known = load_variable_specs().keys() | NON_ROLE_VARIABLES
+    assert typo_warnings({"sso_databse_host", "sso_team", "sso_port", "sso_store_host", "port"}, known) == [
         "no role uses the variable sso_databse_host: did you mean sso_database_host?"
     ]
 
 
 def test_every_number_has_limits() -> None:
-    assert {name for name, option in declared().items() if option["type"] in ("int", "float")} == set(LIMITS)
+    assert {name for name, option in load_variable_specs().items() if option["type"] in ("int", "float")} == set(LIMITS)
 
 
 @pytest.mark.parametrize(
@@ -193,11 +200,11 @@ def test_every_number_has_limits() -> None:
 )
 def test_a_port_is_at_most_65535(value: t.Any, is_refused: bool) -> None:
     """The role's argument specification already refuses values that are not numbers."""
-    assert bool(out_of_limits("sso_port", value)) == is_refused
+    assert bool(range_errors("sso_port", value)) == is_refused
 
 
 @pytest.mark.parametrize(
-    ("name", "value", "faults"),
+    ("name", "value", "expected"),
     [
         ("sso_original_options", {"witout": ["A"], "replace": True}, ["sso_original_options.witout does not exist: did you mean without?"]),
         ("sso_original_options", "replace=yes,encodng=cp1252", ["sso_original_options.encodng does not exist: did you mean encoding?"]),
@@ -205,8 +212,8 @@ def test_a_port_is_at_most_65535(value: t.Any, is_refused: bool) -> None:
         ("sso_backup_copies", [{"directory": "/a", "x": 1}], ["sso_backup_copies.x does not exist: use directory, host"]),
     ],
 )
-def test_misspelt_key_is_refused_with_the_nearest_one(name: str, value: t.Any, faults: list[str]) -> None:
-    assert misspelt_keys(name, value, declared()[name]["options"]) == faults
+def test_misspelt_key_is_refused_with_the_nearest_one(name: str, value: t.Any, expected: list[str]) -> None:
+    assert unknown_key_errors(name, value, load_variable_specs()[name]["options"]) == expected
 
 
 def test_names_that_yaml_changes_are_refused(tmp_path: pathlib.Path) -> None:

@@ -20,10 +20,10 @@ VAULT = VaultLib([("default", VaultSecret(b"a password"))])
 
 @pytest.mark.slow
 def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Path) -> None:
-    key = ca.new_key()
+    key = ca.generate_key()
     (tmp_path / "pki").mkdir()
     (tmp_path / "pki/ca.key").write_bytes(VAULT.encrypt(key))
-    (tmp_path / "pki/ca.pem").write_bytes(ca.new_certificate(key, "e", 3650, datetime.datetime.now(datetime.UTC)))
+    (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.UTC)))
     (tmp_path / "password").write_text("a password")
     (tmp_path / "hosts.yml").write_text("sso_servers: {hosts: {m1: {ansible_host: 192.0.2.1, sso_address: '{{ ansible_facts.eth1.ipv4.address }}:7443'}}}")
     command = [sys.executable, "-m", "ansible", "playbook", "holdfast.sso.issue_certificate", "-i", "hosts.yml", "--vault-password-file", "password"]

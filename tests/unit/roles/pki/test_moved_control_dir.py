@@ -23,10 +23,10 @@ MOVED = ("-e", "sso_control_dir=shared")
 
 
 def make_ca(folder: pathlib.Path) -> None:
-    key = ca.new_key()
+    key = ca.generate_key()
     (folder / "pki").mkdir(parents=True)
     (folder / "pki/ca.key").write_bytes(key)
-    (folder / "pki/ca.pem").write_bytes(ca.new_certificate(key, "prod", 3650, datetime.datetime.now(datetime.UTC)))
+    (folder / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "prod", 3650, datetime.datetime.now(datetime.UTC)))
 
 
 def run(place: pathlib.Path, tasks: str, *options: str, collections: pathlib.Path = PROJECT / "collections") -> tuple[int, str]:

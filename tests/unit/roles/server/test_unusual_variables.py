@@ -13,7 +13,7 @@ import sys
 
 import pytest
 import yaml
-from ansible_collections.holdfast.sso.plugins.action.role_variables import ROLES, declared, with_default
+from ansible_collections.holdfast.sso.plugins.action.role_variables import ROLES, load_variable_specs, variables_with_default
 
 FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "systemd", "user_id": "root", "architecture": "x86_64"}
 
@@ -22,7 +22,7 @@ FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "syste
 def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """A directory with a file for each server: its faults, and its ssod.toml."""
     tmp_path = tmp_path_factory.mktemp("written")
-    empty = dict.fromkeys(declared().keys() - with_default())
+    empty = dict.fromkeys(load_variable_specs().keys() - variables_with_default())
     defaults = yaml.safe_load((ROLES / "server/defaults/main.yml").read_text(encoding="utf-8"))
     url = "postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&password=pw"
     inventory = {

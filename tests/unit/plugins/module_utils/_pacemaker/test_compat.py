@@ -12,7 +12,7 @@ import xml.etree.ElementTree as ET
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import cib, compat
 
-WISH = """
+DESIRED = """
 <configuration>
   <resources>
     <clone id="master">
@@ -39,21 +39,21 @@ def make_cib(schema: str = "pacemaker-3.9", symmetric: str | None = None) -> ET.
     )
 
 
-def fitted(there: ET.Element, nodes: t.Sequence[str] = (), **properties: t.Any) -> ET.Element:
-    return compat.fitted(ET.fromstring(WISH), there, nodes, properties)
+def adapt(existing: ET.Element, nodes: t.Sequence[str] = (), **properties: t.Any) -> ET.Element:
+    return compat.adapt_to_cluster(ET.fromstring(DESIRED), existing, nodes, properties)
 
 
-def words(wish: ET.Element) -> str:
-    return ET.tostring(wish, encoding="unicode")
+def adapted_xml(desired: ET.Element) -> str:
+    return ET.tostring(desired, encoding="unicode")
 
 
-def places(wish: ET.Element) -> dict[str, str]:
-    return {each.get("node", ""): each.get("score", "") for each in wish.iter("rsc_location") if "-on-" in each.get("id", "")}
+def placements(desired: ET.Element) -> dict[str, str]:
+    return {each.get("node", ""): each.get("score", "") for each in desired.iter("rsc_location") if "-on-" in each.get("id", "")}
 
 
 @pytest.mark.parametrize("schema", ["pacemaker-3.7", "pacemaker-3.10", "pacemaker-4.0", "pacemaker-next", "none"])
 def test_recent_schema_gets_the_configuration_unchanged(schema: str) -> None:
-    assert cib.canonical(fitted(make_cib(schema))) == cib.canonical(ET.fromstring(WISH))
+    assert cib.canonical_form(adapt(make_cib(schema))) == cib.canonical_form(ET.fromstring(DESIRED))
 
 
 @pytest.mark.parametrize(
@@ -66,22 +66,22 @@ def test_recent_schema_gets_the_configuration_unchanged(schema: str) -> None:
     ],
 )
 def test_configuration_is_translated_for_older_schemas(schema: str, has: list[str], has_not: list[str]) -> None:
-    text = words(fitted(make_cib(schema)))
+    text = adapted_xml(adapt(make_cib(schema)))
     assert [word for word in has if word not in text] == []
     assert [word for word in has_not if word in text] == []
 
 
 def test_old_and_new_role_names_are_equivalent() -> None:
     """So an upgrade of the cluster's schema does not change our configuration."""
-    older, newer = fitted(make_cib("pacemaker-3.6")), fitted(make_cib("pacemaker-3.7"))
-    assert words(older) != words(newer) and cib.canonical(older) == cib.canonical(newer)
+    older, newer = adapt(make_cib("pacemaker-3.6")), adapt(make_cib("pacemaker-3.7"))
+    assert adapted_xml(older) != adapted_xml(newer) and cib.canonical_form(older) == cib.canonical_form(newer)
 
 
 def test_unsupported_influence_on_a_foreign_resource_is_refused() -> None:
     """The resource belongs to somebody else, so its settings cannot be changed instead."""
-    wish = '<configuration><constraints><rsc_colocation id="c" rsc="other" with-rsc="db" influence="false"/></constraints></configuration>'
-    with pytest.raises(cib.Refused) as caught:
-        compat.fitted(ET.fromstring(wish), make_cib("pacemaker-3.0"), [], {})
+    desired = '<configuration><constraints><rsc_colocation id="c" rsc="other" with-rsc="db" influence="false"/></constraints></configuration>'
+    with pytest.raises(cib.CibError) as caught:
+        compat.adapt_to_cluster(ET.fromstring(desired), make_cib("pacemaker-3.0"), [], {})
     assert "pacemaker-3.0" in str(caught.value) and "cibadmin --upgrade" in caught.value.next_step
 
 
@@ -98,20 +98,20 @@ def test_unsupported_influence_on_a_foreign_resource_is_refused() -> None:
 )
 def test_resources_run_only_on_the_given_nodes(symmetric: str | None, properties: dict[str, t.Any], expected: dict[str, str]) -> None:
     """The constraints depend on whether the cluster allows resources on all nodes by default."""
-    assert places(fitted(make_cib(symmetric=symmetric), ["a", "b"], **properties)) == expected
+    assert placements(adapt(make_cib(symmetric=symmetric), ["a", "b"], **properties)) == expected
 
 
 def test_no_node_constraints_are_added_if_none_are_necessary() -> None:
-    assert places(fitted(make_cib(), ["a", "b", "c"])) == {}
-    assert places(fitted(make_cib(symmetric="false"))) == {}
+    assert placements(adapt(make_cib(), ["a", "b", "c"])) == {}
+    assert placements(adapt(make_cib(symmetric="false"))) == {}
 
 
 def test_our_node_constraints_are_recognized_by_their_ids() -> None:
     """Other constraints are ignored."""
-    there = make_cib(symmetric="false")
-    made = fitted(there, ["a", "b"]).findall("constraints/rsc_location")
-    there.find("configuration/constraints").extend(made)  # type: ignore[union-attr]
-    configuration = there.find("configuration")
+    existing = make_cib(symmetric="false")
+    made = adapt(existing, ["a", "b"]).findall("constraints/rsc_location")
+    existing.find("configuration/constraints").extend(made)  # type: ignore[union-attr]
+    configuration = existing.find("configuration")
     assert configuration is not None
-    assert [each.get("id") for each in compat.placements(configuration, {"master"})] == ["master-on-a", "master-on-b"]
-    assert compat.placements(configuration, {"another"}) == []
+    assert [each.get("id") for each in compat.placement_constraints(configuration, {"master"})] == ["master-on-a", "master-on-b"]
+    assert compat.placement_constraints(configuration, {"another"}) == []

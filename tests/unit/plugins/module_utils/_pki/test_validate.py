@@ -25,7 +25,7 @@ OIDS = x509.ExtendedKeyUsageOID
 NAMES = [x509.DNSName("m1"), x509.DNSName("m1.example.com"), x509.IPAddress(ipaddress.ip_address("2001:db8::1"))]
 
 
-class Signed(t.NamedTuple):
+class KeyAndCertificate(t.NamedTuple):
     certificate: x509.Certificate
     key: t.Any
 
@@ -37,98 +37,102 @@ class Signed(t.NamedTuple):
         return self.key.private_bytes(encoding, PrivateFormat.PKCS8, encryption or NoEncryption())
 
 
-def signed(name: str, by: Signed | None = None, days: int = 300, names: t.Any = None, usages: t.Any = None, key: t.Any = None, since: int = 10) -> Signed:
+def make_certificate(
+    name: str, by: KeyAndCertificate | None = None, days: int = 300, names: t.Any = None, usages: t.Any = None, key: t.Any = None
+) -> KeyAndCertificate:
     key = key or ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
     issuer = by.certificate.subject if by else subject
-    builder = x509.CertificateBuilder(issuer, subject, key.public_key(), x509.random_serial_number(), NOW - since * DAY, NOW + days * DAY)
+    builder = x509.CertificateBuilder(issuer, subject, key.public_key(), x509.random_serial_number(), NOW - 10 * DAY, NOW + days * DAY)
     builder = builder.add_extension(x509.BasicConstraints(ca=names is None, path_length=None), critical=True)
     if names:
         builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
     if usages:
         builder = builder.add_extension(x509.ExtendedKeyUsage(usages), critical=False)
-    return Signed(builder.sign(by.key if by else key, hashes.SHA256()), key)
+    return KeyAndCertificate(builder.sign(by.key if by else key, hashes.SHA256()), key)
 
 
-ROOT = signed("Corp Root", key=rsa.generate_private_key(65537, 2048))
-ISSUING = signed("Corp Issuing CA", ROOT)
-OWN = signed("m1", ISSUING, names=NAMES, usages=[OIDS.SERVER_AUTH, OIDS.CLIENT_AUTH])
-OTHER = signed("m1", ISSUING, names=NAMES)
-CHAIN = OWN.pem + ISSUING.pem
-WANTED = validate.Wanted("m1", "m1", ["m1.example.com"], ["serverAuth", "clientAuth"])
+ROOT = make_certificate("Corp Root", key=rsa.generate_private_key(65537, 2048))
+ISSUING = make_certificate("Corp Issuing CA", ROOT)
+LEAF = make_certificate("m1", ISSUING, names=NAMES, usages=[OIDS.SERVER_AUTH, OIDS.CLIENT_AUTH])
+OTHER = make_certificate("m1", ISSUING, names=NAMES)
+CHAIN = LEAF.pem + ISSUING.pem
+REQUIREMENTS = validate.Requirements("m1", "m1", ["m1.example.com"], ["serverAuth", "clientAuth"])
 
 
-def faults(certificate: bytes = CHAIN, key: bytes | None = None, ca: bytes = ROOT.pem, wanted: validate.Wanted = WANTED, later: int = 0) -> list[str]:
-    files = [validate.File(f"/tls/{name}", content) for name, content in {"sso.pem": certificate, "sso.key": key or OWN.key_as(), "ca.pem": ca}.items()]
-    return validate.faults(*files, wanted, NOW + later * DAY)
+def validate_files(
+    certificate: bytes = CHAIN, key: bytes | None = None, ca: bytes = ROOT.pem, requirements: validate.Requirements = REQUIREMENTS, later: int = 0
+) -> list[str]:
+    files = [validate.PemFile(f"/tls/{name}", content) for name, content in {"sso.pem": certificate, "sso.key": key or LEAF.key_as(), "ca.pem": ca}.items()]
+    return validate.certificate_errors(*files, requirements, NOW + later * DAY)
 
 
-FIT = {
+VALID_CASES = {
     "a chain": {},
-    "the issuing CA in the CA's file": {"certificate": OWN.pem, "ca": ISSUING.pem + ROOT.pem},
-    "several CAs": {"ca": signed("Old Root", days=-1).pem + ROOT.pem + signed("Next Root").pem},
+    "the issuing CA in the CA's file": {"certificate": LEAF.pem, "ca": ISSUING.pem + ROOT.pem},
+    "several CAs": {"ca": make_certificate("Old Root", days=-1).pem + ROOT.pem + make_certificate("Next Root").pem},
     "the root in both": {"certificate": CHAIN + ROOT.pem},
     "lines of Windows": {"certificate": CHAIN.replace(b"\n", b"\r\n"), "ca": ROOT.pem.replace(b"\n", b"\r\n")},
     "words before the certificate": {"certificate": b"subject=CN = m1\n" + CHAIN},
-    "the server's name in another place and case": {"wanted": validate.Wanted("M1.example.com", None, [], [])},
-    "an address in another spelling": {"wanted": validate.Wanted("m1", "m1", ["[2001:DB8:0::1]"], [])},
+    "the server's name in another place and case": {"requirements": validate.Requirements("M1.example.com", None, [], [])},
+    "an address in another spelling": {"requirements": validate.Requirements("m1", "m1", ["[2001:DB8:0::1]"], [])},
 }
 
 
-@pytest.mark.parametrize("case", FIT)
+@pytest.mark.parametrize("case", VALID_CASES)
 def test_usable_external_certificates_are_accepted(case: str) -> None:
-    assert faults(**FIT[case]) == []
+    assert validate_files(**VALID_CASES[case]) == []
 
 
-PKCS12 = pkcs12.serialize_key_and_certificates(b"m1", OWN.key, OWN.certificate, None, BestAvailableEncryption(b"x"))
-FAULTS = {
-    "DER": ({"certificate": OWN.certificate.public_bytes(Encoding.DER)}, ["sso.pem is DER: convert it with openssl x509"]),
-    "a key in DER": ({"key": OWN.key_as(Encoding.DER)}, ["sso.key is DER: convert it with openssl pkey"]),
+PKCS12 = pkcs12.serialize_key_and_certificates(b"m1", LEAF.key, LEAF.certificate, None, BestAvailableEncryption(b"x"))
+INVALID_CASES = {
+    "DER": ({"certificate": LEAF.certificate.public_bytes(Encoding.DER)}, ["sso.pem is DER: convert it with openssl x509"]),
+    "a key in DER": ({"key": LEAF.key_as(Encoding.DER)}, ["sso.key is DER: convert it with openssl pkey"]),
     "PKCS#12": ({"certificate": PKCS12, "key": PKCS12}, ["sso.pem is PKCS#12", "sso.key is PKCS#12"]),
     "a byte-order mark": ({"certificate": b"\xef\xbb\xbf" + CHAIN}, ["sso.pem is saved as UTF-8 with a byte-order mark"]),
     "UTF-16": ({"ca": ROOT.pem.decode().encode("utf-16")}, ["ca.pem is saved as UTF-16"]),
     "a vaulted key on a host": ({"key": b"$ANSIBLE_VAULT;1.1;AES256\n3132"}, ["sso.key is encrypted with ansible-vault"]),
     "an empty file": ({"ca": b"\n"}, ["ca.pem is empty"]),
-    "two files joined without a line break": ({"certificate": OWN.pem.strip() + ISSUING.pem}, ["sso.pem is not PEM as OpenSSL reads it"]),
+    "two files joined without a line break": ({"certificate": LEAF.pem.strip() + ISSUING.pem}, ["sso.pem is not PEM as OpenSSL reads it"]),
     "line breaks written as text": ({"certificate": CHAIN.replace(b"\n", rb"\n")}, ["sso.pem is not PEM as OpenSSL reads it"]),
-    "an indented key": ({"key": OWN.key_as().replace(b"-----BEGIN", b"  -----BEGIN")}, ["sso.key is not PEM as OpenSSL reads it"]),
+    "an indented key": ({"key": LEAF.key_as().replace(b"-----BEGIN", b"  -----BEGIN")}, ["sso.key is not PEM as OpenSSL reads it"]),
     "a file that is cut off": ({"ca": ROOT.pem[:300]}, ["ca.pem is not PEM as OpenSSL reads it"]),
     "an old name of the form": ({"ca": ROOT.pem.replace(b"CERTIFICATE", b"X509 CERTIFICATE")}, ["ca.pem has a certificate in an unusual form"]),
     "something else": ({"ca": b"<html>"}, ["ca.pem has no certificate in PEM"]),
     "the two files exchanged": (
-        {"certificate": OWN.key_as(), "key": OWN.pem},
+        {"certificate": LEAF.key_as(), "key": LEAF.pem},
         ["sso.pem has a private key in it", "sso.key has a certificate and no private key"],
     ),
-    "a key with a passphrase": ({"key": OWN.key_as(encryption=BestAvailableEncryption(b"x"))}, ["sso.key is protected with a passphrase"]),
+    "a key with a passphrase": ({"key": LEAF.key_as(encryption=BestAvailableEncryption(b"x"))}, ["sso.key is protected with a passphrase"]),
     "another key": ({"key": OTHER.key_as()}, ["sso.key is not the key of /tls/sso.pem"]),
-    "the chain in the wrong order": ({"certificate": ISSUING.pem + OWN.pem}, ["does not begin with the host's certificate"]),
-    "no issuing CA": ({"certificate": OWN.pem}, ["the chain is incomplete: m1 is issued by Corp Issuing CA"]),
+    "the chain in the wrong order": ({"certificate": ISSUING.pem + LEAF.pem}, ["does not begin with the host's certificate"]),
+    "no issuing CA": ({"certificate": LEAF.pem}, ["the chain is incomplete: m1 is issued by Corp Issuing CA"]),
     "only the issuing CA": ({"ca": ISSUING.pem}, ["the chain is incomplete: Corp Issuing CA is issued by Corp Root"]),
-    "another CA": ({"certificate": CHAIN + ROOT.pem, "ca": signed("Another Root").pem}, ["ca.pem does not have the CA Corp Root"]),
+    "another CA": ({"certificate": CHAIN + ROOT.pem, "ca": make_certificate("Another Root").pem}, ["ca.pem does not have the CA Corp Root"]),
     "all of it expired": (
         {"later": 301},
         ["certificate m1 in /tls/sso.pem expired on 2027-09-25", "certificate Corp Issuing CA", "the CA Corp Root in /tls/ca.pem"],
     ),
     "not valid yet": ({"later": -11}, ["m1 in /tls/sso.pem is not valid before 2026-11-19", "Corp Issuing CA"]),
     "another name": (
-        {"wanted": validate.Wanted("m2", "m2", ["192.0.2.1"], [])},
+        {"requirements": validate.Requirements("m2", "m2", ["192.0.2.1"], [])},
         ["sso.pem is for m1, m1.example.com, and the other servers know this host as m2", "the common name in /tls/sso.pem is m1", "not for 192.0.2.1"],
     ),
 }
 
 
-@pytest.mark.parametrize("case", FAULTS)
+@pytest.mark.parametrize("case", INVALID_CASES)
 def test_each_certificate_fault_has_its_own_message(case: str) -> None:
-    changes, words = FAULTS[case]
-    found = faults(**changes)
-    assert len(found) == len(words), found
-    assert [word for word, fault in zip(words, found) if word not in fault] == []
+    changes, words = INVALID_CASES[case]
+    errors = validate_files(**changes)
+    assert len(errors) == len(words), errors
+    assert [word for word, error in zip(words, errors) if word not in error] == []
 
 
 def test_server_only_certificate_is_refused_for_a_client() -> None:
-    own = signed("m1", ROOT, names=NAMES, usages=[OIDS.SERVER_AUTH])
-    assert ["clientAuth" in fault for fault in faults(own.pem, own.key_as())] == [True]
-    assert faults(own.pem, own.key_as(), wanted=validate.Wanted(None, None, ["m1"], ["serverAuth"])) == []
+    leaf = make_certificate("m1", ROOT, names=NAMES, usages=[OIDS.SERVER_AUTH])
+    assert ["clientAuth" in error for error in validate_files(leaf.pem, leaf.key_as())] == [True]
+    assert validate_files(leaf.pem, leaf.key_as(), requirements=validate.Requirements(None, None, ["m1"], ["serverAuth"])) == []
 
 
 def test_a_signature_of_a_windows_ca_is_known_on_debian_12() -> None:
@@ -143,10 +147,10 @@ def test_a_signature_of_a_windows_ca_is_known_on_debian_12() -> None:
             return getattr(certificate, name)
 
     scheme = padding.PSS(padding.MGF1(hashes.SHA512()), padding.PSS.DIGEST_LENGTH)
-    builder = x509.CertificateBuilder(ROOT.certificate.subject, ISSUING.certificate.subject, OWN.key.public_key(), 1, NOW, NOW + DAY)
+    builder = x509.CertificateBuilder(ROOT.certificate.subject, ISSUING.certificate.subject, LEAF.key.public_key(), 1, NOW, NOW + DAY)
     certificate = builder.sign(ROOT.key, hashes.SHA512(), rsa_padding=scheme)
     assert is_issued_by(t.cast("x509.Certificate", AsOnDebian12()), ROOT.certificate)
-    assert not is_issued_by(t.cast("x509.Certificate", AsOnDebian12()), signed("Corp Root", key=rsa.generate_private_key(65537, 2048)).certificate)
+    assert not is_issued_by(t.cast("x509.Certificate", AsOnDebian12()), make_certificate("Corp Root", key=rsa.generate_private_key(65537, 2048)).certificate)
 
 
 # A certificate and its root, from `openssl x509 -req -sha1`. Python's cryptography refuses to make one.
@@ -173,13 +177,13 @@ o7SjR5aKYBqw7LqKnbACIFVOEr572NhOoWf77qzeceiTnjDnEhtv270hsz2KOsvy
 
 
 def test_what_openssl_finds_too_weak_is_refused() -> None:
-    assert "the certificate m1 is signed with SHA-1" in " ".join(faults(SIGNED_WITH_SHA1, ca=SIGNED_WITH_SHA1))
-    short = signed("m1", ISSUING, names=NAMES, key=rsa.generate_private_key(65537, 1024))
-    assert ["the RSA key of m1 has 1024 bits" in fault for fault in faults(short.pem + ISSUING.pem, short.key_as())] == [True]
+    assert "the certificate m1 is signed with SHA-1" in " ".join(validate_files(SIGNED_WITH_SHA1, ca=SIGNED_WITH_SHA1))
+    short = make_certificate("m1", ISSUING, names=NAMES, key=rsa.generate_private_key(65537, 1024))
+    assert ["the RSA key of m1 has 1024 bits" in error for error in validate_files(short.pem + ISSUING.pem, short.key_as())] == [True]
 
 
 def test_messages_never_contain_a_private_key() -> None:
     """The repr of a `File` must not contain the key either, because a traceback could print the repr."""
-    lines = [line for own in (OWN, OTHER) for line in own.key_as().decode().splitlines()[1:-1]]
-    printed = repr(validate.File("x", OWN.key_as())) + " ".join(fault for changes, _unused in FAULTS.values() for fault in faults(**changes))
-    assert [line for line in lines if line in printed] == []
+    lines = [line for leaf in (LEAF, OTHER) for line in leaf.key_as().decode().splitlines()[1:-1]]
+    output = repr(validate.PemFile("x", LEAF.key_as())) + " ".join(error for changes, _unused in INVALID_CASES.values() for error in validate_files(**changes))
+    assert [line for line in lines if line in output] == []

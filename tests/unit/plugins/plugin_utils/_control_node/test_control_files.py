@@ -11,7 +11,7 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles, NoFittingPassword
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles, VaultPasswordError
 
 SECRET = b"a canary of a key\n"
 
@@ -27,10 +27,10 @@ class FakeVault:
         return bool(self.passwords)
 
     def decrypt(self, content: bytes) -> bytes:
-        _unused, password, turned = content.split(b";", 2)
+        _unused, password, reversed_content = content.split(b";", 2)
         if password.decode() not in self.passwords:
-            raise NoFittingPassword("no vault password of this run opens it")
-        return turned[::-1]
+            raise VaultPasswordError("no vault password of this run opens it")
+        return reversed_content[::-1]
 
     def encrypt(self, content: bytes, like: bytes | None) -> bytes:
         password = like.split(b";")[1] if like else self.passwords[0].encode()
@@ -90,7 +90,7 @@ def test_public_files_are_never_encrypted(path: str) -> None:
 
 def test_decrypted_copy_is_private_and_deleted_after_use(path: str) -> None:
     files("default").write_secret(path, SECRET, like=path)
-    with files("default").in_the_clear(path) as copy:
+    with files("default").decrypted_path(path) as copy:
         assert (content(copy), mode(copy)) == (SECRET, 0o600)
         assert copy != path
         assert os.path.basename(copy) == os.path.basename(path)  # a copy to a directory keeps this name
@@ -99,7 +99,7 @@ def test_decrypted_copy_is_private_and_deleted_after_use(path: str) -> None:
 
 def test_plain_file_is_used_without_a_copy(path: str) -> None:
     files().write_secret(path, SECRET, like=path)
-    with files("default").in_the_clear(path) as copy:
+    with files("default").decrypted_path(path) as copy:
         assert copy == path
     assert content(path) == SECRET
 

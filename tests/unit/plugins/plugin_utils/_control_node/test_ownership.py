@@ -16,17 +16,17 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 
 NOW = datetime.datetime(2026, 11, 29, tzinfo=datetime.timezone.utc)
-SERVER, DATABASE, WATCHER = "/etc/ssod/tls/ca.pem", "/etc/postgresql/tls/ca.pem", "/etc/prometheus/holdfast/tls/ca.pem"
+SERVER_CA_FILE, DATABASE_CA_FILE, MONITORING_CA_FILE = "/etc/ssod/tls/ca.pem", "/etc/postgresql/tls/ca.pem", "/etc/prometheus/holdfast/tls/ca.pem"
 
 
 def new_ca(environment: str = "prod") -> x509.Certificate:
-    return x509.load_pem_x509_certificate(ca.new_certificate(ca.new_key(), environment, 10, NOW))
+    return x509.load_pem_x509_certificate(ca.create_ca_certificate(ca.generate_key(), environment, 10, NOW))
 
 
-OURS, NEXT, OTHER, ELSEWHERE = new_ca(), new_ca(), new_ca(), new_ca("test")
+OUR_CA, NEXT_CA, OTHER_CA, ELSEWHERE = new_ca(), new_ca(), new_ca(), new_ca("test")
 
 
-def host(name: str, *authorities: x509.Certificate, path: str = SERVER, **more: t.Any) -> Host:
+def host(name: str, *authorities: x509.Certificate, path: str = SERVER_CA_FILE, **more: t.Any) -> Host:
     return Host(name, {path: authorities} if authorities else {}, **more)
 
 
@@ -35,38 +35,46 @@ def node(*known: x509.Certificate, **more: t.Any) -> ControlNode:
 
 
 LOST = ["/home/a/prod/pki/ca.pem", "/home/a/prod/pki/ca.key", "/home/a/prod/backup/passphrase"]
-SILENT = Host("m1", unseen="no route to host")
+UNREACHABLE = Host("m1", unreachable_reason="no route to host")
 
 ALLOWED = {
     "a new environment": (node(missing=LOST), [host("m1"), host("db1")]),
-    "an environment that is here": (node(OURS), [host("m1", OURS), host("db1", OURS, path=DATABASE), host("new")]),
-    "between two CAs": (node(OURS, NEXT), [host("m1", OURS, NEXT), host("m2", OURS)]),
-    "a host that does not answer, where the CA is here": (node(OURS), [SILENT, host("m2", OURS)]),
-    "a new environment whose Prometheus does not answer": (node(), [host("m1"), Host("mon", unseen="timeout", only_watches=True)]),
-    "a new environment, one server of which does not answer": (node(), [SILENT, host("db1", is_first=True)]),
-    "a new environment, as somebody says": (node(is_new=True), [SILENT, host("m2")]),
-    "a CA that was made before the hosts": (node(OURS), [host("m1")]),
-    "who watches still has the CA of before": (node(NEXT), [host("m1", NEXT), host("mon", OURS, path=WATCHER, only_watches=True)]),
+    "an environment that is here": (node(OUR_CA), [host("m1", OUR_CA), host("db1", OUR_CA, path=DATABASE_CA_FILE), host("new")]),
+    "between two CAs": (node(OUR_CA, NEXT_CA), [host("m1", OUR_CA, NEXT_CA), host("m2", OUR_CA)]),
+    "a host that does not answer, where the CA is here": (node(OUR_CA), [UNREACHABLE, host("m2", OUR_CA)]),
+    "a new environment whose Prometheus does not answer": (node(), [host("m1"), Host("mon", unreachable_reason="timeout", is_monitoring_only=True)]),
+    "a new environment, one server of which does not answer": (node(), [UNREACHABLE, host("db1", is_first=True)]),
+    "a new environment, as somebody says": (node(is_new=True), [UNREACHABLE, host("m2")]),
+    "a CA that was made before the hosts": (node(OUR_CA), [host("m1")]),
+    "who watches still has the CA of before": (node(NEXT_CA), [host("m1", NEXT_CA), host("mon", OUR_CA, path=MONITORING_CA_FILE, is_monitoring_only=True)]),
     "a new environment cannot lack a passphrase": (node(unusable=["missing on this control node: passphrase"]), [host("m1")]),
 }
 
 REFUSED = {
-    "another control node": (node(missing=LOST), [host("m1", OURS), host("db1", OURS, path=DATABASE)], ["db1, m1: environment prod", *LOST, "sso_control_dir"]),
-    "one of the same name": (node(OTHER), [host("m1", OURS)], ["m1: environment prod", "is a different one, even if it has the same name"]),
-    "a host of another environment": (node(OURS), [host("m1", OURS), host("s9", ELSEWHERE)], ["s9: environment test", "remove_server.yml", SERVER]),
-    "another environment watches": (node(OURS), [host("m1", OURS), host("mon", ELSEWHERE, path=WATCHER, only_watches=True)], ["mon: environment test"]),
-    "only one that watches tells": (node(), [host("m1"), host("mon", OURS, path=WATCHER, only_watches=True)], ["mon: environment prod"]),
-    "PostgreSQL is of another one": (node(OURS), [host("m1", OURS), host("db1", OTHER, path=DATABASE)], ["db1", DATABASE]),
+    "another control node": (
+        node(missing=LOST),
+        [host("m1", OUR_CA), host("db1", OUR_CA, path=DATABASE_CA_FILE)],
+        ["db1, m1: environment prod", *LOST, "sso_control_dir"],
+    ),
+    "one of the same name": (node(OTHER_CA), [host("m1", OUR_CA)], ["m1: environment prod", "is a different one, even if it has the same name"]),
+    "a host of another environment": (node(OUR_CA), [host("m1", OUR_CA), host("s9", ELSEWHERE)], ["s9: environment test", "remove_server.yml", SERVER_CA_FILE]),
+    "another environment watches": (
+        node(OUR_CA),
+        [host("m1", OUR_CA), host("mon", ELSEWHERE, path=MONITORING_CA_FILE, is_monitoring_only=True)],
+        ["mon: environment test"],
+    ),
+    "only one that watches tells": (node(), [host("m1"), host("mon", OUR_CA, path=MONITORING_CA_FILE, is_monitoring_only=True)], ["mon: environment prod"]),
+    "PostgreSQL is of another one": (node(OUR_CA), [host("m1", OUR_CA), host("db1", OTHER_CA, path=DATABASE_CA_FILE)], ["db1", DATABASE_CA_FILE]),
     "the environment was renamed": (
         node(others={fingerprint(ELSEWHERE): "/home/a/test"}),
         [host("m1", ELSEWHERE)],
         ["that CA is in /home/a/test", "set sso_environment back"],
     ),
-    "nobody knows": (node(missing=LOST), [SILENT, host("m2")], ["m1: no route to host", "sso_environment_is_new=true", *LOST]),
-    "one that answers settles it": (node(is_new=True), [SILENT, host("m2", OURS)], ["m2: environment prod"]),
+    "nobody knows": (node(missing=LOST), [UNREACHABLE, host("m2")], ["m1: no route to host", "sso_environment_is_new=true", *LOST]),
+    "one that answers settles it": (node(is_new=True), [UNREACHABLE, host("m2", OUR_CA)], ["m2: environment prod"]),
     "the key is missing": (
-        node(OURS, missing=LOST[1:2], unusable=[f"missing on this control node: {LOST[1]}"]),
-        [host("m1", OURS)],
+        node(OUR_CA, missing=LOST[1:2], unusable=[f"missing on this control node: {LOST[1]}"]),
+        [host("m1", OUR_CA)],
         [LOST[1], "if it is lost"],
     ),
 }
@@ -74,21 +82,21 @@ REFUSED = {
 
 @pytest.mark.parametrize("case", ALLOWED)
 def test_control_node_may_change_new_hosts_and_its_own(case: str) -> None:
-    assert ownership.judge(*ALLOWED[case]).refusals == []
+    assert ownership.check_ownership(*ALLOWED[case]).refusals == []
 
 
 @pytest.mark.parametrize("case", REFUSED)
 def test_control_node_without_the_environments_files_is_refused(case: str) -> None:
     here, hosts, words = REFUSED[case]
-    refusals = ownership.judge(here, hosts).refusals
+    refusals = ownership.check_ownership(here, hosts).refusals
     assert "nothing was changed" in refusals[0]
     assert [word for word in words if word not in "\n".join(refusals)] == []
 
 
 def test_previous_ca_on_a_prometheus_host_counts_as_known() -> None:
     """The role that replaces the CA on this host checks no other host. So it must know both CAs."""
-    verdict = ownership.judge(*ALLOWED["who watches still has the CA of before"])
-    assert set(verdict.known) == {fingerprint(OURS), fingerprint(NEXT)}
+    verdict = ownership.check_ownership(*ALLOWED["who watches still has the CA of before"])
+    assert set(verdict.known) == {fingerprint(OUR_CA), fingerprint(NEXT_CA)}
 
 
 @pytest.mark.parametrize(
@@ -100,20 +108,20 @@ def test_folder_that_ansible_reads_as_inventory_is_detected(directory: str, is_r
 
 
 def test_cas_of_the_first_release_are_recognised() -> None:
-    for name in ("Holdfast prod CA", "Holdfast prod CA 2026-11-29", OURS.subject.rfc4514_string().removeprefix("CN=")):
-        found = ownership._OURS.fullmatch(name)
-        assert found
-        assert found["environment"] == "prod"
+    for name in ("Holdfast prod CA", "Holdfast prod CA 2026-11-29", OUR_CA.subject.rfc4514_string().removeprefix("CN=")):
+        host_files = ownership._HOLDFAST_CA_NAME.fullmatch(name)
+        assert host_files
+        assert host_files["environment"] == "prod"
 
 
 def test_certificates_are_parsed_from_the_output_of_a_host() -> None:
-    pem = x509_pem(OURS)
-    printed = f"== 644 root root /etc/ssod/tls/server.pem\nx\n\n== 600 root root {SERVER}\n{pem}{x509_pem(NEXT)}\n"
-    files = ownership.files_in(printed)
-    assert files["/etc/ssod/tls/server.pem"] == ownership.FoundFile("644 root root", b"x")
-    assert files[SERVER].access == "600 root root"
-    assert Host.of("m1", printed) == Host("m1", {SERVER: [OURS, NEXT]})
-    assert Host.of("m1", "") == Host("m1")
+    pem = x509_pem(OUR_CA)
+    output = f"== 644 root root /etc/ssod/tls/server.pem\nx\n\n== 600 root root {SERVER_CA_FILE}\n{pem}{x509_pem(NEXT_CA)}\n"
+    files = ownership.parse_host_files(output)
+    assert files["/etc/ssod/tls/server.pem"] == ownership.HostFile("644 root root", b"x")
+    assert files[SERVER_CA_FILE].permissions == "600 root root"
+    assert Host.from_output("m1", output) == Host("m1", {SERVER_CA_FILE: [OUR_CA, NEXT_CA]})
+    assert Host.from_output("m1", "") == Host("m1")
 
 
 def x509_pem(certificate: x509.Certificate) -> str:

@@ -10,7 +10,7 @@ import datetime
 import ipaddress
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import begins_at, common_name, ends_at, extension, is_issued_by
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, find_extension, is_issued_by, not_after, not_before
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
@@ -21,18 +21,18 @@ NOW = datetime.datetime(2026, 11, 29, 13, 0, tzinfo=datetime.timezone.utc)
 DAY = datetime.timedelta(days=1)
 
 
-def authority(days: int = 3650, environment: str = "prod") -> ca.Authority:
-    key = ca.new_key()
-    return ca.load(ca.new_certificate(key, environment, days, NOW), key)
+def make_ca(days: int = 3650, environment: str = "prod") -> ca.CertificateAuthority:
+    key = ca.generate_key()
+    return ca.load(ca.create_ca_certificate(key, environment, days, NOW), key)
 
 
-def request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
+def signing_request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
     builder = x509.CertificateSigningRequestBuilder().subject_name(x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "another name")]))
     return builder.sign(key or ec.generate_private_key(ec.SECP256R1()), hashes.SHA256()).public_bytes(Encoding.PEM)
 
 
-def wanted(days: int = 397, *names: str) -> ca.Wanted:
-    return ca.Wanted("m1", ca.alternative_names(["DNS:m1", *names]), days)
+def certificate_spec(days: int = 397, *names: str) -> ca.CertificateSpec:
+    return ca.CertificateSpec("m1", ca.alternative_names(["DNS:m1", *names]), days)
 
 
 def names(*written: str) -> list[str]:
@@ -40,90 +40,90 @@ def names(*written: str) -> list[str]:
 
 
 def test_two_cas_of_one_environment_have_different_names_and_keys() -> None:
-    one, other = authority(), authority()
+    one, other = make_ca(), make_ca()
     assert one.certificate.subject != other.certificate.subject
     assert one.identifier != other.identifier
-    assert extension(one.certificate, x509.AuthorityKeyIdentifier) == one.identifier
+    assert find_extension(one.certificate, x509.AuthorityKeyIdentifier) == one.identifier
 
 
 @pytest.mark.parametrize("environment", ["p" * 200, "ü" * 60, "🚢" * 30])
 def test_ca_shortens_a_long_environment_name(environment: str) -> None:
-    name = authority(environment=environment).name
+    name = make_ca(environment=environment).name
     assert len(name.encode()) <= 64
     assert name.startswith("Holdfast " + environment[0])
 
 
 def test_new_certificates_are_valid_on_hosts_with_a_slow_clock() -> None:
-    issuer = authority()
-    issued = ca.issue(issuer, request(), wanted(), NOW)
-    revoked = x509.load_pem_x509_crl(ca.revocation_list(issuer, None, [], NOW) or b"")
-    for begins in (begins_at(issuer.certificate), begins_at(issued), revoked.last_update_utc):
+    issuer = make_ca()
+    issued = ca.issue(issuer, signing_request(), certificate_spec(), NOW)
+    revoked = x509.load_pem_x509_crl(ca.update_crl(issuer, None, [], NOW) or b"")
+    for begins in (not_before(issuer.certificate), not_before(issued), revoked.last_update_utc):
         assert begins <= NOW - datetime.timedelta(hours=12)
 
 
 def test_ca_ignores_the_name_in_a_signing_request() -> None:
-    issuer = authority()
-    issued = ca.issue(issuer, request(), wanted(397, "192.0.2.1"), NOW)
+    issuer = make_ca()
+    issued = ca.issue(issuer, signing_request(), certificate_spec(397, "192.0.2.1"), NOW)
     assert is_issued_by(issued, issuer.certificate)
     assert common_name(issued.subject) == "m1"
-    alternatives = extension(issued, x509.SubjectAlternativeName)
+    alternatives = find_extension(issued, x509.SubjectAlternativeName)
     assert alternatives.get_values_for_type(x509.DNSName) == ["m1"]
     assert alternatives.get_values_for_type(x509.IPAddress) == [ipaddress.ip_address("192.0.2.1")]
 
 
 def test_no_certificate_outlives_its_ca() -> None:
-    issuer = authority(days=100)
-    assert ends_at(ca.issue(issuer, request(), wanted(397), NOW)) == issuer.ends_at
+    issuer = make_ca(days=100)
+    assert not_after(ca.issue(issuer, signing_request(), certificate_spec(397), NOW)) == issuer.expires_at
 
 
 def test_an_expired_ca_issues_nothing() -> None:
-    with pytest.raises(ca.AuthorityError, match="expired"):
-        ca.issue(authority(days=10), request(), wanted(), NOW + 11 * DAY)
+    with pytest.raises(ca.CaError, match="expired"):
+        ca.issue(make_ca(days=10), signing_request(), certificate_spec(), NOW + 11 * DAY)
 
 
 @pytest.mark.parametrize(
     ("days", "later", "words"), [(3650, 0, None), (397, 0, None), (396, 0, "in 396 days"), (30, 0, "rotate_ca"), (30, 31, "expired on 2026-12-29")]
 )
 def test_warning_appears_if_the_ca_expires_before_new_certificates(days: int, later: int, words: str | None) -> None:
-    warning = ca.warning_of(authority(days).certificate, 397, NOW + later * DAY)
+    warning = ca.expiry_warning(make_ca(days).certificate, 397, NOW + later * DAY)
     assert (warning is None) == (words is None)
     assert (words or "") in (warning or "")
 
 
 def test_certificate_is_renewed_only_if_necessary() -> None:
-    issuer, asked = authority(), request()
-    issued = ca.issue(issuer, asked, wanted(), NOW)
+    issuer, csr = make_ca(), signing_request()
+    issued = ca.issue(issuer, csr, certificate_spec(), NOW)
 
     def is_due(**changes: object) -> bool:
-        arguments = {"current": issued, "authority": issuer.certificate, "request": asked, "wanted": wanted(), "renew_days": 30, "now": NOW} | changes
-        return ca.is_due(**arguments)  # type: ignore[arg-type]
+        arguments = {"current": issued, "authority": issuer.certificate, "request": csr, "spec": certificate_spec(), "renew_days": 30, "now": NOW} | changes
+        return ca.needs_renewal(**arguments)  # type: ignore[arg-type]
 
     assert not is_due()
     assert is_due(current=None)
-    assert is_due(request=request())
-    assert is_due(wanted=wanted(397, "192.0.2.9"))
-    assert is_due(authority=authority().certificate)
+    assert is_due(request=signing_request())
+    assert is_due(spec=certificate_spec(397, "192.0.2.9"))
+    assert is_due(authority=make_ca().certificate)
     assert not is_due(now=NOW + 366 * DAY)
     assert is_due(now=NOW + 368 * DAY)
     assert is_due(renew_days=398)
 
 
 def test_certificate_that_expires_with_its_ca_is_not_renewed() -> None:
-    issuer, asked = authority(days=20), request()
-    issued = ca.issue(issuer, asked, wanted(), NOW)
+    issuer, csr = make_ca(days=20), signing_request()
+    issued = ca.issue(issuer, csr, certificate_spec(), NOW)
     for later in (0, 10, 21):  # also when both have expired, because then only a new CA helps
-        assert not ca.is_due(issued, issuer.certificate, asked, wanted(), 30, NOW + later * DAY)
+        assert not ca.needs_renewal(issued, issuer.certificate, csr, certificate_spec(), 30, NOW + later * DAY)
 
 
 def test_a_certificate_that_outlives_its_ca_is_replaced() -> None:
-    key, asked = ca.new_key(), request()
-    long, short = (ca.load(ca.new_certificate(key, "prod", days, NOW), key) for days in (3650, 100))
-    issued = ca.issue(long, asked, wanted(), NOW)
-    assert ca.is_due(issued, short.certificate, asked, wanted(), 30, NOW)
+    key, csr = ca.generate_key(), signing_request()
+    long, short = (ca.load(ca.create_ca_certificate(key, "prod", days, NOW), key) for days in (3650, 100))
+    issued = ca.issue(long, csr, certificate_spec(), NOW)
+    assert ca.needs_renewal(issued, short.certificate, csr, certificate_spec(), 30, NOW)
 
 
 @pytest.mark.parametrize(
-    ("written", "found"),
+    ("written", "result"),
     [
         (["192.0.2.1"], ["192.0.2.1"]),
         (["IP:2001:DB8::1", "2001:db8:0::1"], ["2001:db8::1"]),
@@ -137,8 +137,8 @@ def test_a_certificate_that_outlives_its_ca_is_replaced() -> None:
         (["URI:https://sso.example.com/", "email:sso@example.com"], ["https://sso.example.com/", "sso@example.com"]),
     ],
 )
-def test_certificate_names_are_accepted_in_common_notations(written: list[str], found: list[str]) -> None:
-    assert names(*written) == found
+def test_certificate_names_are_accepted_in_common_notations(written: list[str], result: list[str]) -> None:
+    assert names(*written) == result
 
 
 def test_server_name_keeps_its_upper_case_letters() -> None:
@@ -147,30 +147,30 @@ def test_server_name_keeps_its_upper_case_letters() -> None:
 
 @pytest.mark.parametrize("written", ["IP:m1", "2001:db8::zz", "10.0.0.1:7443", "DNS:"])
 def test_invalid_certificate_name_is_refused(written: str) -> None:
-    with pytest.raises(ca.AuthorityError, match="ansible_host or sso_certificate_names"):
+    with pytest.raises(ca.CaError, match="ansible_host or sso_certificate_names"):
         names(written)
 
 
 def test_revocation_list_keeps_earlier_entries() -> None:
-    issuer = authority()
-    one, two = ca.Revoked(1, NOW), ca.Revoked(2, NOW)
-    first = ca.revocation_list(issuer, None, [one], NOW)
-    assert ca.revocation_list(issuer, first, [one], NOW) is None
-    second = x509.load_pem_x509_crl(ca.revocation_list(issuer, first, [two], NOW) or b"")
+    issuer = make_ca()
+    one, two = ca.Revocation(1, NOW), ca.Revocation(2, NOW)
+    first = ca.update_crl(issuer, None, [one], NOW)
+    assert ca.update_crl(issuer, first, [one], NOW) is None
+    second = x509.load_pem_x509_crl(ca.update_crl(issuer, first, [two], NOW) or b"")
     assert {entry.serial_number for entry in second} == {1, 2}
     assert second.is_signature_valid(issuer.certificate.public_key())  # type: ignore[arg-type]
     assert second.next_update_utc is not None
-    assert second.next_update_utc > issuer.ends_at
+    assert second.next_update_utc > issuer.expires_at
     assert second.extensions.get_extension_for_class(x509.AuthorityKeyIdentifier).value == issuer.identifier
 
 
 def test_revocation_list_of_another_ca_is_ignored() -> None:
-    old, new = authority(), authority()
-    before = ca.revocation_list(old, None, [ca.Revoked(1, NOW)], NOW)
-    assert list(x509.load_pem_x509_crl(ca.revocation_list(new, before, [], NOW) or b"")) == []
+    old, new = make_ca(), make_ca()
+    before = ca.update_crl(old, None, [ca.Revocation(1, NOW)], NOW)
+    assert list(x509.load_pem_x509_crl(ca.update_crl(new, before, [], NOW) or b"")) == []
 
 
 def test_ca_certificate_with_the_wrong_key_is_refused() -> None:
-    one, other = ca.new_key(), ca.new_key()
-    with pytest.raises(ca.AuthorityError, match="belong together"):
-        ca.load(ca.new_certificate(one, "prod", 10, NOW), other)
+    one, other = ca.generate_key(), ca.generate_key()
+    with pytest.raises(ca.CaError, match="belong together"):
+        ca.load(ca.create_ca_certificate(one, "prod", 10, NOW), other)

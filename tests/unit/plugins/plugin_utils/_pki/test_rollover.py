@@ -15,19 +15,23 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import 
 ca_step_errors = FilterModule().filters()["ca_step_errors"]
 
 GROUPS = {"sso_servers": ["m1", "s1"]}
-OLD = {"authorities": ["a1"], "issuer": "a1"}
+OLD_CERTIFICATE = {"authorities": ["a1"], "issuer": "a1"}
 
 
-def look(name: str, certificate: t.Mapping[str, t.Any] | None = None, enrolled: t.Sequence[str] = ("m1", "s1")) -> dict[str, t.Any]:
-    return {"server": {"name": name, "certificate": certificate or OLD}, "environment": {"master": "m1"}, "servers": [{"name": each} for each in enrolled]}
+def server_info(name: str, certificate: t.Mapping[str, t.Any] | None = None, enrolled: t.Sequence[str] = ("m1", "s1")) -> dict[str, t.Any]:
+    return {
+        "server": {"name": name, "certificate": certificate or OLD_CERTIFICATE},
+        "environment": {"master": "m1"},
+        "servers": [{"name": each} for each in enrolled],
+    }
 
 
-LOOKS = {name: look(name) for name in GROUPS["sso_servers"]}
+SERVER_INFOS = {name: server_info(name) for name in GROUPS["sso_servers"]}
 
 
-def only(found: list[str]) -> str:
-    assert len(found) == 1, found
-    return found[0]
+def only_error(messages: list[str]) -> str:
+    assert len(messages) == 1, messages
+    return messages[0]
 
 
 def test_rollover_allows_only_the_defined_steps() -> None:
@@ -49,32 +53,32 @@ def test_rollover_allows_only_the_defined_steps() -> None:
 
 
 def test_step_may_begin_when_all_servers_have_taken_the_previous_one() -> None:
-    assert ca_step_errors("issue", GROUPS, LOOKS, {"authorities": ["a1"]}) == []
-    assert ca_step_errors("drop", GROUPS, LOOKS, OLD) == []
+    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {"authorities": ["a1"]}) == []
+    assert ca_step_errors("drop", GROUPS, SERVER_INFOS, OLD_CERTIFICATE) == []
 
 
 def test_error_names_every_server_that_blocks_a_step() -> None:
     wanted = {"authorities": ["a1"]}
-    assert "s1 has not taken the step before (authorities)" in only(
-        ca_step_errors("issue", GROUPS, LOOKS | {"s1": look("s1", {"authorities": ["b2"]})}, wanted)
+    assert "s1 has not taken the step before (authorities)" in only_error(
+        ca_step_errors("issue", GROUPS, SERVER_INFOS | {"s1": server_info("s1", {"authorities": ["b2"]})}, wanted)
     )
-    assert "s1 does not answer" in only(ca_step_errors("issue", GROUPS, LOOKS | {"s1": {"unreachable": True}}, wanted))
-    assert "--limit leaves s1 out" in only(ca_step_errors("issue", GROUPS, {"m1": look("m1")}, wanted))
-    assert "s1 is enrolled and not in the inventory" in only(ca_step_errors("issue", {"sso_servers": ["m1"]}, {"m1": look("m1")}, wanted))
+    assert "s1 does not answer" in only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS | {"s1": {"unreachable": True}}, wanted))
+    assert "--limit leaves s1 out" in only_error(ca_step_errors("issue", GROUPS, {"m1": server_info("m1")}, wanted))
+    assert "s1 is enrolled and not in the inventory" in only_error(ca_step_errors("issue", {"sso_servers": ["m1"]}, {"m1": server_info("m1")}, wanted))
 
 
 def test_a_rollover_needs_the_list_of_servers() -> None:
-    faults = ca_step_errors("trust", GROUPS, {name: {"msg": "ssod does not answer"} for name in LOOKS}, {})
-    assert "it is not known which servers there are" in faults[0]
-    assert len(faults) == 3
+    errors = ca_step_errors("trust", GROUPS, {name: {"msg": "ssod does not answer"} for name in SERVER_INFOS}, {})
+    assert "it is not known which servers there are" in errors[0]
+    assert len(errors) == 3
 
 
 def test_external_database_must_trust_the_new_ca_first() -> None:
-    said = only(ca_step_errors("issue", GROUPS, LOOKS, {}, engine="external", new_ca="/pki/ca-new.pem"))
-    assert "ask them to trust /pki/ca-new.pem beside the old one" in said
-    assert ca_step_errors("issue", GROUPS, LOOKS, {}, engine="external", database_trusts=True) == []
-    assert ca_step_errors("trust", GROUPS, LOOKS, {}, engine="external") == []
+    message = only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, engine="external", new_ca="/pki/ca-new.pem"))
+    assert "ask them to trust /pki/ca-new.pem beside the old one" in message
+    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, engine="external", database_trusts=True) == []
+    assert ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, engine="external") == []
 
 
 def test_rollover_of_an_external_ca_is_refused() -> None:
-    assert "the CA is yours" in only(ca_step_errors("trust", GROUPS, LOOKS, {}, source="files"))
+    assert "the CA is yours" in only_error(ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, source="files"))

@@ -15,7 +15,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import fen
 AGENTS = [line.split() for line in (pathlib.Path(__file__).parent / "fence-agents.txt").read_text().splitlines() if not line.startswith("#")]
 SINCE_13 = {"fence_eaton_ssh", "fence_epsr2", "fence_nutanix_ahv", "fence_ovm"}
 # The packages that provide the programs which the agents use.
-BRINGS = {
+PACKAGE_BY_PROGRAM = {
     "amttool": "amtterm",
     "gnutls-cli": "gnutls-bin",
     "mpathpersist": "multipath-tools",
@@ -32,7 +32,7 @@ SWITCH = {"ip": "192.0.2.9", "username": "apc", "password": "p"}
 @pytest.mark.parametrize(("agent", "package", "uses"), [(name, package, uses) for name, package, *uses in AGENTS])
 def test_fence_agent_packages_include_the_programs_it_uses(agent: str, package: str, uses: list[str]) -> None:
     """The test covers Debian 12 and 13. If recommended packages are not installed, no other package brings these programs."""
-    needed = {BRINGS.get(name, name) for name in uses}
+    needed = {PACKAGE_BY_PROGRAM.get(name, name) for name in uses}
     assert set(fencing.fence_packages([agent], 13)) == {package} | needed
     if agent not in SINCE_13:
         assert set(fencing.fence_packages([agent], 12)) == {"fence-virt" if package == "fence-virt" else "fence-agents"} | needed
@@ -44,7 +44,7 @@ def test_several_agents_share_their_packages() -> None:
 
 
 @pytest.mark.parametrize(
-    ("parameters", "given"),
+    ("parameters", "expected"),
     [
         ({}, {"port": "c1"}),
         ({"port": 3}, {"port": "3"}),
@@ -61,8 +61,8 @@ def test_several_agents_share_their_packages() -> None:
         ({"pcmk_delay_base": "5s", "pcmk_reboot_action": "off", "action": "off"}, {"port": "c1"}),
     ],
 )
-def test_fence_agent_gets_the_same_arguments_as_from_pacemaker(parameters: dict[str, t.Any], given: dict[str, str]) -> None:
-    assert fencing.arguments(parameters, "c1") == {"nodename": "c1", **given}
+def test_fence_agent_gets_the_same_arguments_as_from_pacemaker(parameters: dict[str, t.Any], expected: dict[str, str]) -> None:
+    assert fencing.agent_arguments(parameters, "c1") == {"nodename": "c1", **expected}
 
 
 def test_fence_agent_is_asked_for_its_status() -> None:
@@ -73,9 +73,9 @@ def test_fence_agent_is_asked_for_its_status() -> None:
 
 def test_user_parameters_override_the_device_defaults() -> None:
     """Our defaults are used only for parameters that the user has not set."""
-    mine = {"ip": "192.0.2.9", "pcmk_off_timeout": "5s", "pcmk_host_list": ["c1", "c2"], "ssl": True}
-    wanted = {"ip": "192.0.2.9", "pcmk_off_timeout": "5s", "pcmk_host_list": "c1,c2", "ssl": "True", "pcmk_reboot_timeout": "90s"}
-    assert fencing.fence_device(mine, "c1") == wanted
+    parameters = {"ip": "192.0.2.9", "pcmk_off_timeout": "5s", "pcmk_host_list": ["c1", "c2"], "ssl": True}
+    expected = {"ip": "192.0.2.9", "pcmk_off_timeout": "5s", "pcmk_host_list": "c1,c2", "ssl": "True", "pcmk_reboot_timeout": "90s"}
+    assert fencing.fence_device(parameters, "c1") == expected
     assert fencing.fence_device({"plug": 3}, "c1")["pcmk_host_argument"] == "plug"
 
 
@@ -105,12 +105,12 @@ def test_one_fence_device_can_serve_several_members(agent: str, parameters: dict
     ],
 )
 def test_two_members_with_the_same_fence_target_are_refused(agent: str, one: dict[str, t.Any], other: dict[str, t.Any]) -> None:
-    [fault] = fencing.fence_errors({"c2": (agent, other), "c1": (agent, one)})
-    assert fault.startswith("c1 and c2 have the same fence parameters: each would power off the same machine")
-    assert "pcmk_host_map" in fault
+    [error] = fencing.fence_errors({"c2": (agent, other), "c1": (agent, one)})
+    assert error.startswith("c1 and c2 have the same fence parameters: each would power off the same machine")
+    assert "pcmk_host_map" in error
 
 
 def test_fence_device_that_omits_its_member_is_refused() -> None:
     """Pacemaker would never use it for this member."""
-    [fault] = fencing.fence_errors({"c1": ("fence_apc", {**SWITCH, "pcmk_host_list": "c2, c3"})})
-    assert fault.startswith("the fence device of c1 is for c2, c3: name c1 in its pcmk_host_list")
+    [error] = fencing.fence_errors({"c1": ("fence_apc", {**SWITCH, "pcmk_host_list": "c2, c3"})})
+    assert error.startswith("the fence device of c1 is for c2, c3: name c1 in its pcmk_host_list")

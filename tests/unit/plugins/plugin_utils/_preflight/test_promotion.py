@@ -19,11 +19,24 @@ KEY = "a1" * 16
 ONLINE = '<status with_quorum="true"/>\n<node name="m2" id="2" online="true"/>\n2026-01-01 00:00:00Z\nm2'
 
 
-def look(
-    *, held: t.Sequence[str] = (KEY,), master: str | None = "m1", mastership: str = "passive", may: bool = True, unfit: t.Sequence[str] = (), **more: t.Any
+def server_info(
+    *,
+    held: t.Sequence[str] = (KEY,),
+    master: str | None = "m1",
+    mastership: str = "passive",
+    may_become_master: bool = True,
+    unfit: t.Sequence[str] = (),
+    **more: t.Any,
 ) -> dict[str, t.Any]:
     """The status that a server returns about itself and the environment."""
-    server = {"name": "m2", "mastership": mastership, "held_key_ids": list(held), "may_become_master": may, "unfit": list(unfit), "managed_by": "operator"}
+    server = {
+        "name": "m2",
+        "mastership": mastership,
+        "held_key_ids": list(held),
+        "may_become_master": may_become_master,
+        "unfit": list(unfit),
+        "managed_by": "operator",
+    }
     environment = {"master": master, "epoch": 3, "current_key_id": KEY}
     return {"server": server, "database": {"reachable": True, "detail": None}, "environment": environment} | more
 
@@ -34,28 +47,28 @@ def promote(info: dict[str, t.Any], host: str = "m2", **arguments: t.Any) -> lis
 
 LOST_DATABASE = {"database": {"reachable": False, "detail": "timeout"}, "environment": None}
 PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
-    "a fit standby": (promote(look()), []),
+    "a fit standby": (promote(server_info()), []),
     "no name": (promote({}, ""), ["it can be m1, m2, m3"]),
     "a wrong name": (promote({}, "m9"), ["m9, which is not in group sso_servers: name one of m1, m2, m3"]),
     "a host that does not answer": (promote({"msg": "no route"}), ["m2 does not answer: no route. Others that can be the master: m1, m3"]),
-    "no database": (promote(look(**LOST_DATABASE)), ["cannot be reached from m2: timeout"]),
-    "no keyring, and a backup": (promote(look(held=())), []),
-    "no keyring, and no backup": (promote(look(held=()), restore=["there is no backup"]), ["there is no backup"]),
-    "no keyring, and no standby": (promote(look(held=(), may=False)), ["may not become master: put it into group sso_standbys"]),
-    "what ssod has against it": (promote(look(), trial={"problem": "activation-refused", "conditions": ["a", "b"]}), ["a", "b"]),
-    "an ssod that knows no trial": (promote(look(), trial={"problem": "malformed-request", "msg": "x"}), []),
-    "another epoch": (promote(look(), expected_epoch=2), ["for epoch 2, and the environment is at epoch 3"]),
-    "another epoch, of which it is the master": (promote(look(master="m2", mastership="active"), expected_epoch=2), []),
-    "a member of a cluster": (promote(look(), **IN_CLUSTER, cluster=ONLINE), []),
-    "a member without quorum": (promote(look(), **IN_CLUSTER, cluster="m2"), ["not online in a cluster with quorum"]),
+    "no database": (promote(server_info(**LOST_DATABASE)), ["cannot be reached from m2: timeout"]),
+    "no keyring, and a backup": (promote(server_info(held=())), []),
+    "no keyring, and no backup": (promote(server_info(held=()), restore=["there is no backup"]), ["there is no backup"]),
+    "no keyring, and no standby": (promote(server_info(held=(), may_become_master=False)), ["may not become master: put it into group sso_standbys"]),
+    "what ssod has against it": (promote(server_info(), trial={"problem": "activation-refused", "conditions": ["a", "b"]}), ["a", "b"]),
+    "an ssod that knows no trial": (promote(server_info(), trial={"problem": "malformed-request", "msg": "x"}), []),
+    "another epoch": (promote(server_info(), expected_epoch=2), ["for epoch 2, and the environment is at epoch 3"]),
+    "another epoch, of which it is the master": (promote(server_info(master="m2", mastership="active"), expected_epoch=2), []),
+    "a member of a cluster": (promote(server_info(), **IN_CLUSTER, cluster=ONLINE), []),
+    "a member without quorum": (promote(server_info(), **IN_CLUSTER, cluster="m2"), ["not online in a cluster with quorum"]),
     "an online member without quorum": (
-        promote(look(), **IN_CLUSTER, cluster=ONLINE.replace('with_quorum="true"', 'with_quorum="false"')),
+        promote(server_info(), **IN_CLUSTER, cluster=ONLINE.replace('with_quorum="true"', 'with_quorum="false"')),
         ["not online in a cluster with quorum"],
     ),
-    "an unfit member": (promote(look(unfit=["no disk"]), **IN_CLUSTER, cluster=ONLINE), ["m2 is not fit to be the master: no disk"]),
-    "no member": (promote(look(), "s1", **IN_CLUSTER, cluster=ONLINE), ["s1 is not a member of the cluster"]),
+    "an unfit member": (promote(server_info(unfit=["no disk"]), **IN_CLUSTER, cluster=ONLINE), ["m2 is not fit to be the master: no disk"]),
+    "no member": (promote(server_info(), "s1", **IN_CLUSTER, cluster=ONLINE), ["s1 is not a member of the cluster"]),
     "a database cluster of somebody else's": (
-        promote(look(), groups=CLUSTER, topology="database_cluster", database="external", moved="pg", cluster=ONLINE),
+        promote(server_info(), groups=CLUSTER, topology="database_cluster", database="external", moved="pg", cluster=ONLINE),
         ["crm_resource --move --promoted --resource pg --node m2"],
     ),
 }
@@ -63,50 +76,50 @@ PROMOTIONS: dict[str, tuple[list[str], list[str]]] = {
 
 @pytest.mark.parametrize("name", PROMOTIONS)
 def test_promotion_is_refused_with_every_reason(name: str) -> None:
-    check(*PROMOTIONS[name])
+    assert_messages(*PROMOTIONS[name])
 
 
-def check(found: t.Sequence[str], wanted: t.Sequence[str]) -> None:
-    """Check that each message contains the corresponding text in `wanted`, and that there are no other messages."""
-    assert len(found) == len(wanted), found
-    for sentence, part in zip(found, wanted):
+def assert_messages(messages: t.Sequence[str], expected: t.Sequence[str]) -> None:
+    """Check that each message contains the corresponding text in `expected`, and that there are no other messages."""
+    assert len(messages) == len(expected), messages
+    for sentence, part in zip(messages, expected):
         assert part in sentence
 
 
-def candidates(**against: str) -> dict[str, t.Any]:
-    """The candidates in ssod's order: m3 before m2. A candidate is fit unless `against` contains a reason."""
-    found = [{"name": name, "fit": name not in against, "reasons": [against[name]] if name in against else []} for name in ("m3", "m2")]
-    return {"everywhere": {"servers": [], "candidates": found}}
+def candidates(**reasons: str) -> dict[str, t.Any]:
+    """The candidates in ssod's order: m3 before m2. A candidate is fit unless `reasons` contains a reason."""
+    entries = [{"name": name, "fit": name not in reasons, "reasons": [reasons[name]] if name in reasons else []} for name in ("m3", "m2")]
+    return {"everywhere": {"servers": [], "candidates": entries}}
 
 
 def failover(info: dict[str, t.Any], topology: str = "standby_promotion", **arguments: t.Any) -> dict[str, list[str]]:
     return FILTERS["failover_plan"](info, GROUPS, topology, **{"mode": "promote", **arguments})
 
 
-STEPPED_DOWN = look(master=None, **candidates())
-OLD = look(everywhere=None, servers=[{"name": name, "may_become_master": name != "s1"} for name in ("m1", "m2", "m3", "s1")])
+STEPPED_DOWN = server_info(master=None, **candidates())
+OLD_SSOD = server_info(everywhere=None, servers=[{"name": name, "may_become_master": name != "s1"} for name in ("m1", "m2", "m3", "s1")])
 FAILOVERS: dict[str, tuple[t.Any, list[str], list[str]]] = {
-    "the first of the inventory": (failover(look(**candidates())), [], ["m2", "m3"]),
-    "only those that are fit": (failover(look(**candidates(m2="its copy is stale"))), [], ["m3"]),
-    "nobody, and why": (failover(look(**candidates(m2="stale", m3="silent"))), ["(m3: silent. m2: stale)"], []),
+    "the first of the inventory": (failover(server_info(**candidates())), [], ["m2", "m3"]),
+    "only those that are fit": (failover(server_info(**candidates(m2="its copy is stale"))), [], ["m3"]),
+    "nobody, and why": (failover(server_info(**candidates(m2="stale", m3="silent"))), ["(m3: silent. m2: stale)"], []),
     "nobody without the database": (failover({}), ["no server that answers reaches the SSO database"], []),
-    "nobody in a cluster": (failover(look(**candidates()), "cluster"), ["a cluster decides", "no standby is fit"], []),
-    "nobody for another environment": (failover(look(**candidates()), told="test"), ["the alert is of environment test"], ["m2", "m3"]),
-    "nobody in an unknown mode": (failover(look(**candidates()), mode="maybe"), ["it is ask or promote"], ["m2", "m3"]),
+    "nobody in a cluster": (failover(server_info(**candidates()), "cluster"), ["a cluster decides", "no standby is fit"], []),
+    "nobody for another environment": (failover(server_info(**candidates()), told="test"), ["the alert is of environment test"], ["m2", "m3"]),
+    "nobody in an unknown mode": (failover(server_info(**candidates()), mode="maybe"), ["it is ask or promote"], ["m2", "m3"]),
     "nobody after a person stepped it down": (failover(STEPPED_DOWN), ["somebody has stepped it down"], ["m2", "m3"]),
     "somebody after that, if a person is asked": (failover(STEPPED_DOWN, mode="ask"), [], ["m2", "m3"]),
-    "a standby, where ssod is too old to say more": (failover(OLD), [], ["m2", "m3"]),
+    "a standby, where ssod is too old to say more": (failover(OLD_SSOD), [], ["m2", "m3"]),
 }
 
 
 @pytest.mark.parametrize("name", FAILOVERS)
 def test_lost_master_is_replaced_by_a_fit_standby(name: str) -> None:
     plan, refusals, standbys = FAILOVERS[name]
-    check(plan["refusals"], refusals)
+    assert_messages(plan["refusals"], refusals)
     assert plan["standbys"] == standbys
 
 
-@pytest.mark.parametrize(("confirmed", "acts"), [(0.0, True), (5.9, True), (6.0, False), (None, False)])
-def test_master_counts_as_active_for_six_seconds_after_a_confirmation(confirmed: float | None, acts: bool) -> None:
-    assert FILTERS["master_is_active"]({"master_confirmed_seconds": confirmed}) is acts
+@pytest.mark.parametrize(("confirmed", "is_active"), [(0.0, True), (5.9, True), (6.0, False), (None, False)])
+def test_master_counts_as_active_for_six_seconds_after_a_confirmation(confirmed: float | None, is_active: bool) -> None:
+    assert FILTERS["master_is_active"]({"master_confirmed_seconds": confirmed}) is is_active
     assert not FILTERS["master_is_active"](None)

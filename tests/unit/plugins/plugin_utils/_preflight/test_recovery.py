@@ -16,88 +16,88 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.recovery i
 
 recovery_errors = FilterModule().filters()["recovery_errors"]
 
-Refuse = t.Callable[..., list[str]]
+CheckRecovery = t.Callable[..., list[str]]
 
 
 @pytest.fixture
-def refuse(tmp_path: pathlib.Path) -> Refuse:
+def check_recovery(tmp_path: pathlib.Path) -> CheckRecovery:
     """A function that returns the faults of a recovery. Its default arguments describe an allowed recovery, and each test changes some."""
     for name in ("dump", "secret"):
         (tmp_path / name).touch()
 
     def ask(dump: str = "dump", secret: str = "secret", **changed: t.Any) -> list[str]:
-        usual: dict[str, t.Any] = {"groups": {"sso_servers": ["r1"]}, "kind": "postgresql 17", "sha256": "ab", "holds": {"r1": []}}
-        return recovery_errors(str(tmp_path / dump), str(tmp_path / secret), **{**usual, **changed})
+        defaults: dict[str, t.Any] = {"groups": {"sso_servers": ["r1"]}, "kind": "postgresql 17", "sha256": "ab", "holds": {"r1": []}}
+        return recovery_errors(str(tmp_path / dump), str(tmp_path / secret), **{**defaults, **changed})
 
     return ask
 
 
-def only(found: list[str]) -> str:
-    assert len(found) == 1, found
-    return found[0]
+def only_error(backups: list[str]) -> str:
+    assert len(backups) == 1, backups
+    return backups[0]
 
 
-def test_a_dump_is_recovered_to_empty_hosts_with_the_same_engine(refuse: Refuse) -> None:
-    assert refuse() == []
-    assert refuse(kind="sqlite", engine="sqlite") == []
+def test_a_dump_is_recovered_to_empty_hosts_with_the_same_engine(check_recovery: CheckRecovery) -> None:
+    assert check_recovery() == []
+    assert check_recovery(kind="sqlite", engine="sqlite") == []
 
 
-def test_a_dump_of_sqlite_is_recovered_to_postgresql_but_not_the_reverse(refuse: Refuse) -> None:
-    assert refuse(kind="sqlite", engine="postgresql", version=15) == []
-    assert "name a host for PostgreSQL in group sso_database" in only(refuse(kind="postgresql 17", engine="sqlite"))
+def test_a_dump_of_sqlite_is_recovered_to_postgresql_but_not_the_reverse(check_recovery: CheckRecovery) -> None:
+    assert check_recovery(kind="sqlite", engine="postgresql", version=15) == []
+    assert "name a host for PostgreSQL in group sso_database" in only_error(check_recovery(kind="postgresql 17", engine="sqlite"))
 
 
-def test_missing_files_are_named(refuse: Refuse) -> None:
-    assert "-e sso_recover_dump=FILE" in only(refuse(dump="none", kind="", sha256=""))
-    assert "-e sso_recover_secret=FILE" in only(refuse(secret="none"))
-    assert only(refuse(opener_fault="no identity")).startswith("no identity (the passphrase in sso_backup_passphrase_file")
+def test_missing_files_are_named(check_recovery: CheckRecovery) -> None:
+    assert "-e sso_recover_dump=FILE" in only_error(check_recovery(dump="none", kind="", sha256=""))
+    assert "-e sso_recover_secret=FILE" in only_error(check_recovery(secret="none"))
+    assert only_error(check_recovery(opener_fault="no identity")).startswith("no identity (the passphrase in sso_backup_passphrase_file")
 
 
-def test_dump_of_an_unknown_or_other_database_is_refused(refuse: Refuse) -> None:
-    assert "is neither a dump of PostgreSQL" in only(refuse(kind=""))
-    assert "restore the dump; docs/operations/recovery.md has the steps" in only(refuse(kind="sqlite", engine="external"))
+def test_dump_of_an_unknown_or_other_database_is_refused(check_recovery: CheckRecovery) -> None:
+    assert "is neither a dump of PostgreSQL" in only_error(check_recovery(kind=""))
+    assert "restore the dump; docs/operations/recovery.md has the steps" in only_error(check_recovery(kind="sqlite", engine="external"))
 
 
-def test_a_dump_from_a_newer_postgresql_is_refused(refuse: Refuse) -> None:
-    said = only(refuse(version=15, groups={"sso_servers": ["r1"], "sso_database": ["db1"]}, holds={"r1": [], "db1": []}))
-    assert said.startswith("the dump is from PostgreSQL 17, and db1 has or would get PostgreSQL 15")
-    assert refuse(version=17) == refuse(version=18) == refuse(kind="postgresql 0", version=15) == []
+def test_a_dump_from_a_newer_postgresql_is_refused(check_recovery: CheckRecovery) -> None:
+    message = only_error(check_recovery(version=15, groups={"sso_servers": ["r1"], "sso_database": ["db1"]}, holds={"r1": [], "db1": []}))
+    assert message.startswith("the dump is from PostgreSQL 17, and db1 has or would get PostgreSQL 15")
+    assert check_recovery(version=17) == check_recovery(version=18) == check_recovery(kind="postgresql 0", version=15) == []
 
 
-def test_recovery_to_an_unsuitable_inventory_is_refused(refuse: Refuse) -> None:
-    assert "group sso_servers is empty" in only(refuse(groups={}))
-    assert "recover to standby_promotion first" in only(refuse(topology="cluster"))
-    assert "restore the dump; docs/operations/recovery.md has the steps" in refuse(engine="external")[0]
+def test_recovery_to_an_unsuitable_inventory_is_refused(check_recovery: CheckRecovery) -> None:
+    assert "group sso_servers is empty" in only_error(check_recovery(groups={}))
+    assert "recover to standby_promotion first" in only_error(check_recovery(topology="cluster"))
+    assert "restore the dump; docs/operations/recovery.md has the steps" in check_recovery(engine="external")[0]
 
 
-def test_a_limit_without_the_database_or_the_master_is_refused(refuse: Refuse) -> None:
+def test_a_limit_without_the_database_or_the_master_is_refused(check_recovery: CheckRecovery) -> None:
     """Other servers can follow later."""
     groups = {"sso_servers": ["s1", "m1"], "sso_master": ["m1"], "sso_database": ["db1", "db2"]}
-    assert "--limit leaves out db1 and m1" in only(refuse(groups=groups, holds={"s1": []}))
-    assert "--limit leaves out db1," in only(refuse(groups=groups, holds={"s1": [], "m1": []}))
-    assert refuse(groups=groups, holds={"m1": [], "db1": []}) == []
+    assert "--limit leaves out db1 and m1" in only_error(check_recovery(groups=groups, holds={"s1": []}))
+    assert "--limit leaves out db1," in only_error(check_recovery(groups=groups, holds={"s1": [], "m1": []}))
+    assert check_recovery(groups=groups, holds={"m1": [], "db1": []}) == []
 
 
-def test_a_host_that_holds_an_environment_is_not_overwritten(refuse: Refuse) -> None:
-    said = only(refuse(holds={"r1": ["/etc/ssod/ssod.toml", "/var/lib/ssod/sso.db"], "r2": []}))
-    assert said.startswith("r1 holds an environment already (/etc/ssod/ssod.toml, /var/lib/ssod/sso.db)")
-    assert "r1 holds" in only(refuse(holds={"r1": ["/etc/ssod/ssod.toml", "cd"]}))
+def test_a_host_that_holds_an_environment_is_not_overwritten(check_recovery: CheckRecovery) -> None:
+    message = only_error(check_recovery(holds={"r1": ["/etc/ssod/ssod.toml", "/var/lib/ssod/sso.db"], "r2": []}))
+    assert message.startswith("r1 holds an environment already (/etc/ssod/ssod.toml, /var/lib/ssod/sso.db)")
+    assert "r1 holds" in only_error(check_recovery(holds={"r1": ["/etc/ssod/ssod.toml", "cd"]}))
 
 
-def test_interrupted_recovery_of_the_same_dump_can_continue(refuse: Refuse) -> None:
-    assert refuse(holds={"r1": ["/etc/ssod/ssod.toml", "ab"]}) == []
+def test_interrupted_recovery_of_the_same_dump_can_continue(check_recovery: CheckRecovery) -> None:
+    assert check_recovery(holds={"r1": ["/etc/ssod/ssod.toml", "ab"]}) == []
 
 
-def test_empty_recovery_mark_does_not_hide_an_existing_environment(refuse: Refuse) -> None:
-    faults = refuse(dump="none", kind="", sha256="", holds={"r1": ["/etc/ssod/ssod.toml", ""]})
-    assert any("r1 holds an environment already" in fault for fault in faults)
+def test_empty_recovery_mark_does_not_hide_an_existing_environment(check_recovery: CheckRecovery) -> None:
+    errors = check_recovery(dump="none", kind="", sha256="", holds={"r1": ["/etc/ssod/ssod.toml", ""]})
+    assert any("r1 holds an environment already" in error for error in errors)
 
 
 def test_the_newest_backup_comes_last() -> None:
-    abouts = {
+    metadata = {
         f"/backup/{name}.age.about.json": json.dumps({"made_at": made_at, "sha256": name, "protection": "passphrase", "key_ids": []})
         for name, made_at in (("b", "2026-02-01"), ("a", "2026-03-01"), ("c", "2026-01-01"))
     }
-    found = secret_backups(list(abouts), list(abouts.values()))
-    assert [backup["path"] for backup in found] == ["/backup/c.age", "/backup/b.age", "/backup/a.age"]
-    assert found[-1] == {"path": "/backup/a.age", "made_at": "2026-03-01", "sha256": "a", "protection": "passphrase"}
+    backups = secret_backups(list(metadata), list(metadata.values()))
+    assert [backup["path"] for backup in backups] == ["/backup/c.age", "/backup/b.age", "/backup/a.age"]
+    assert backups[-1] == {"path": "/backup/a.age", "made_at": "2026-03-01", "sha256": "a", "protection": "passphrase"}

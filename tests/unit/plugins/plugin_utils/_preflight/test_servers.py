@@ -23,55 +23,55 @@ DOWN = {"unreachable": True, "msg": "no route"}
 NO_SSOD = {"msg": "ssod does not answer"}
 
 
-def look(name: str, master: str | None = "m1", state: str = "attached", **more: t.Any) -> dict[str, t.Any]:
+def server_info(name: str, master: str | None = "m1", state: str = "attached", **more: t.Any) -> dict[str, t.Any]:
     """The answer of a server that reaches the SSO database."""
     servers = [{"name": each, "version": "1.0" if each == "s1" else "1.1"} for each in ENROLLED]
     return {"server": {"name": name, "state": state}, "environment": {"master": master, "id": "e1"}, "servers": servers} | more
 
 
 def environment(**changed: dict[str, t.Any]) -> dict[str, t.Any]:
-    return {name: look(name) for name in ENROLLED} | changed
+    return {name: server_info(name) for name in ENROLLED} | changed
 
 
-def only(found: list[str]) -> str:
-    assert len(found) == 1, found
-    return found[0]
+def only_error(variables: list[str]) -> str:
+    assert len(variables) == 1, variables
+    return variables[0]
 
 
 def test_another_server_is_asked_if_the_master_does_not_answer() -> None:
     assert environment_summary(environment())["asked"] == "m1"
     assert environment_summary(environment(m1=DOWN))["asked"] == "m2"
     assert environment_summary(environment(m1=DOWN), removed="m2")["asked"] == "s1"
-    assert environment_summary(environment(m1=look("m1", environment=None), m2=DOWN))["asked"] == "s1"
+    assert environment_summary(environment(m1=server_info("m1", environment=None), m2=DOWN))["asked"] == "s1"
     assert environment_summary({"m1": DOWN, "m2": NO_SSOD})["asked"] == ""
     assert environment_summary({})["asked"] == ""
 
 
 def test_added_server_is_asked_only_if_it_is_already_attached() -> None:
-    assert environment_summary({"new": look("new", state="detached")}, added="new")["asked"] == ""
-    assert environment_summary({"new": look("new")}, added="new")["asked"] == "new"
+    assert environment_summary({"new": server_info("new", state="detached")}, added="new")["asked"] == ""
+    assert environment_summary({"new": server_info("new")}, added="new")["asked"] == "new"
 
 
 def test_summary_lists_answering_and_enrolled_servers() -> None:
-    summary = environment_summary(environment(m1=DOWN, m2=look("m2", environment=None, servers=None), new=NO_SSOD))
+    summary = environment_summary(environment(m1=DOWN, m2=server_info("m2", environment=None, servers=None), new=NO_SSOD))
     assert summary["answering"] == ["m2", "s1"]
     assert summary["enrolled"] == list(ENROLLED)
     assert summary["environment"]["id"] == "e1"
 
 
 def test_absent_host_with_another_version_counts_as_left_behind() -> None:
-    looks = environment(s1=DOWN, m2=DOWN)
-    assert environment_summary(looks, present=["m1"], versions=["1.1"])["left_behind"] == ["s1"]
-    assert environment_summary(looks, present=["m1", "s1"], versions=["1.1"])["left_behind"] == []
-    assert environment_summary(looks, present=["m1"], versions=["1.1", "1.0"])["left_behind"] == []
+    infos = environment(s1=DOWN, m2=DOWN)
+    assert environment_summary(infos, present=["m1"], versions=["1.1"])["left_behind"] == ["s1"]
+    assert environment_summary(infos, present=["m1", "s1"], versions=["1.1"])["left_behind"] == []
+    assert environment_summary(infos, present=["m1"], versions=["1.1", "1.0"])["left_behind"] == []
     # --limit excludes s1, so it is unknown whether s1 answers.
-    assert environment_summary({"m1": look("m1")}, present=["m1"], versions=["1.1"])["left_behind"] == []
+    assert environment_summary({"m1": server_info("m1")}, present=["m1"], versions=["1.1"])["left_behind"] == []
 
 
 def remove(
-    host: str, looks: dict[str, t.Any] | None = None, groups: t.Mapping[str, t.Sequence[str]] | None = None, rotate: t.Any = "yes", is_gone: bool = False
+    host: str, infos: dict[str, t.Any] | None = None, groups: t.Mapping[str, t.Sequence[str]] | None = None, rotate: t.Any = "yes", is_gone: bool = False
 ) -> list[str]:
-    return removal_errors(host, groups or GROUPS, looks or environment(), rotate=rotate, is_gone=is_gone)
+    return removal_errors(host, groups or GROUPS, infos or environment(), rotate=rotate, is_gone=is_gone)
 
 
 @pytest.mark.parametrize("rotate", ["yes", "No", True, False, "true"])
@@ -81,29 +81,29 @@ def test_removal_is_allowed_if_sso_rotate_is_set(rotate: t.Any) -> None:
 
 @pytest.mark.parametrize("rotate", ["", "maybe", None])
 def test_removal_without_sso_rotate_is_refused(rotate: t.Any) -> None:
-    assert "-e sso_rotate=yes rotates it" in only(remove("s1", rotate=rotate))
+    assert "-e sso_rotate=yes rotates it" in only_error(remove("s1", rotate=rotate))
 
 
 def test_removal_of_an_invalid_host_is_refused() -> None:
-    assert "enrolled are m1, m2, s1" in only(remove(""))
-    assert "x9 is neither enrolled nor in group sso_servers" in only(remove("x9"))
-    assert "m1 is the master: make another server the master first" in only(remove("m1"))
-    assert "crm_node --force --remove s1" in only(remove("s1", groups={**GROUPS, "sso_cluster": ["s1"]}))
+    assert "enrolled are m1, m2, s1" in only_error(remove(""))
+    assert "x9 is neither enrolled nor in group sso_servers" in only_error(remove("x9"))
+    assert "m1 is the master: make another server the master first" in only_error(remove("m1"))
+    assert "crm_node --force --remove s1" in only_error(remove("s1", groups={**GROUPS, "sso_cluster": ["s1"]}))
     # A server that is no longer in the inventory is still enrolled.
     assert remove("s1", groups={"sso_servers": ["m1", "m2"]}) == []
 
 
 def test_unreachable_server_is_removed_only_if_it_is_declared_gone() -> None:
-    assert "-e sso_server_is_gone=true" in only(remove("s1", environment(s1=DOWN)))
+    assert "-e sso_server_is_gone=true" in only_error(remove("s1", environment(s1=DOWN)))
     assert remove("s1", environment(s1=DOWN), is_gone=True) == []
 
 
 def test_removal_needs_another_server_that_answers() -> None:
-    assert "no other server answers" in only(remove("s1", {"m1": NO_SSOD, "s1": look("s1")}))
+    assert "no other server answers" in only_error(remove("s1", {"m1": NO_SSOD, "s1": server_info("s1")}))
 
 
 def test_removal_reports_every_reason_against_it() -> None:
-    assert len(remove("m1", {"m1": look("m1")}, rotate="")) == 3
+    assert len(remove("m1", {"m1": server_info("m1")}, rotate="")) == 3
 
 
 def test_host_in_the_inventory_can_be_added() -> None:
@@ -112,41 +112,51 @@ def test_host_in_the_inventory_can_be_added() -> None:
 
 
 def test_impossible_addition_is_refused() -> None:
-    assert "name the host with -e sso_new_server=HOST" in only(addition_errors("", GROUPS, environment()))
-    assert "x9 is not in group sso_servers" in only(addition_errors("x9", GROUPS, environment()))
-    assert "a member is added with site.yml" in only(addition_errors("new", {**GROUPS, "sso_cluster": ["new"]}, environment()))
-    assert "new cannot be reached: no route" in only(addition_errors("new", GROUPS, environment(new=DOWN)))
-    assert "or make the environment with site.yml" in only(addition_errors("new", GROUPS, {"m1": NO_SSOD, "new": NO_SSOD}))
-    assert "no server is the master" in only(addition_errors("new", GROUPS, {"m2": look("m2", master=None), "new": NO_SSOD}))
+    assert "name the host with -e sso_new_server=HOST" in only_error(addition_errors("", GROUPS, environment()))
+    assert "x9 is not in group sso_servers" in only_error(addition_errors("x9", GROUPS, environment()))
+    assert "a member is added with site.yml" in only_error(addition_errors("new", {**GROUPS, "sso_cluster": ["new"]}, environment()))
+    assert "new cannot be reached: no route" in only_error(addition_errors("new", GROUPS, environment(new=DOWN)))
+    assert "or make the environment with site.yml" in only_error(addition_errors("new", GROUPS, {"m1": NO_SSOD, "new": NO_SSOD}))
+    assert "no server is the master" in only_error(addition_errors("new", GROUPS, {"m2": server_info("m2", master=None), "new": NO_SSOD}))
 
 
-def host(*findings: str, keeps: bool | None = None, mastership: str | None = None, **more: t.Any) -> dict[str, t.Any]:
+def host_variables(*findings: str, keeps: bool | None = None, mastership: str | None = None, **more: t.Any) -> dict[str, t.Any]:
     """The variables of a host. Those for `keeps` and `mastership` are optional, because they are not yet set when the filter is first used."""
-    found: dict[str, t.Any] = {"__sso_running": {"stdout_lines": list(findings)}, **more}
+    variables: dict[str, t.Any] = {"__sso_running": {"stdout_lines": list(findings)}, **more}
     if keeps is not None:
-        found["_sso_keeps_copy"] = keeps
+        variables["_sso_keeps_copy"] = keeps
     if mastership:
-        found["__sso_before"] = {"server": {"mastership": mastership}}
-    return found
+        variables["__sso_before"] = {"server": {"mastership": mastership}}
+    return variables
 
 
 def test_standbys_are_restarted_first_and_the_master_last() -> None:
     hosts = {
-        "a": host("outdated", mastership="active", keeps=True),
-        "b": host("outdated", mastership="passive", keeps=False),
-        "d": host("outdated", mastership="passive", keeps=True),
-        "c": host("outdated", mastership="passive", keeps=True),
+        "a": host_variables("outdated", mastership="active", keeps=True),
+        "b": host_variables("outdated", mastership="passive", keeps=False),
+        "d": host_variables("outdated", mastership="passive", keeps=True),
+        "c": host_variables("outdated", mastership="passive", keeps=True),
     }
     assert restart_order(list(hosts), hosts) == ["c", "d", "b", "a"]
 
 
 def test_only_outdated_servers_are_restarted() -> None:
-    hosts = {"current": host(), "starts": host("stopped", "outdated"), "reloads": host("certificates"), "old": host("outdated"), "left out": {}}
+    hosts = {
+        "current": host_variables(),
+        "starts": host_variables("stopped", "outdated"),
+        "reloads": host_variables("certificates"),
+        "old": host_variables("outdated"),
+        "left out": {},
+    }
     assert restart_order(["current", "starts", "reloads", "old"], hosts) == ["old"]
 
 
 def test_check_mode_predicts_restarts_from_the_files_it_would_write() -> None:
-    hosts = {"a": host(__sso_written={"changed": True}), "b": host(__sso_written={"changed": False}), "c": host("stopped", __sso_written={"changed": True})}
+    hosts = {
+        "a": host_variables(__sso_written={"changed": True}),
+        "b": host_variables(__sso_written={"changed": False}),
+        "c": host_variables("stopped", __sso_written={"changed": True}),
+    }
     assert restart_order(list(hosts), hosts, written=["__sso_written"]) == ["a"]
     assert restart_order(list(hosts), hosts) == []
 
