@@ -12,8 +12,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Y
 
 
 class ActionModule(YamlCheckingAction):
-    """Lists the options in which people type text, so that YamlCheckingAction checks them."""
-
     NAME_OPTIONS = ("name", "description", "contact")
 
     def name_values(self) -> dict[str, t.Any]:

@@ -10,7 +10,5 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Y
 
 
 class ActionModule(YamlCheckingAction):
-    """Lists the options in which people type text, so that YamlCheckingAction checks them."""
-
     TEXT_OPTIONS = ("properties",)
     NAME_OPTIONS = ("application", "name")

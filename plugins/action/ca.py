@@ -20,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
 def _now() -> datetime.datetime:
-    return datetime.datetime.now(datetime.timezone.utc)
+    return datetime.datetime.now(datetime.UTC)
 
 
 class ActionModule(LocalAction):
@@ -80,7 +80,7 @@ class ActionModule(LocalAction):
         """Return the files that the host needs. Empty if it has them already. While the CA's key is lost, the host keeps its
         certificate.
 
-        Without a signing request, issue nothing, and only check whether the host has all files. The host's public key in `host_files` is
+        Without a signing request, issue nothing, and only check whether the host has all files. The host's public key in `found` is
         enough for that.
         """
         now, request, directory = _now(), (options["request"] or "").encode(), options["found_in"]
@@ -94,27 +94,15 @@ class ActionModule(LocalAction):
         is_due = ca.needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
         keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
         is_due = is_due and not keeps_certificate
-        if is_due and not request:
-            return {"complete": False}
-        if is_due and not self._task.check_mode:
+        if is_due and request and not self._task.check_mode:
             current = ca.issue(ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
         certificate = ca.to_pem(current) if current else ""
-        contents = {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]}
-        install = [
-            {"name": name, "content": content}
-            for name, content in contents.items()
-            if content and (before[name].permissions != "644 root root" or before[name].content != content.strip().encode())
-        ]
-        if install and not request:
+        install = _files_to_install(before, {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]})
+        is_complete = not (is_due or install)
+        if not is_complete and not request:
             return {"complete": False}
         warning = ca.expiry_warning(authority, options["days"], now)
-        return {
-            "changed": is_due,
-            "complete": not is_due and not install,
-            "certificate": certificate,
-            "install": install,
-            **({"warnings": [warning]} if warning else {}),
-        }
+        return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": [warning]} if warning else {})}
 
     def _revoke(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
         """Add certificates to the list of revoked ones."""
@@ -129,6 +117,15 @@ class ActionModule(LocalAction):
         return {"changed": crl is not None}
 
 
+def _files_to_install(before: t.Mapping[str, ownership.HostFile], contents: t.Mapping[str, str]) -> list[dict[str, str]]:
+    """The files that the host lacks, or has with other content or permissions. A file with empty content is left as it is."""
+    return [
+        {"name": name, "content": content}
+        for name, content in contents.items()
+        if content and before[name] != ownership.HostFile("644 root root", content.strip().encode())
+    ]
+
+
 def _archive_certificate(files: ControlFiles, certificate: str, former: str) -> None:
     """Move the certificate of a CA to the file of former CAs, which is used to recognize hosts."""
     files.write_public(former, (files.read(former) if os.path.exists(former) else b"") + files.read(certificate))
@@ -137,4 +134,4 @@ def _archive_certificate(files: ControlFiles, certificate: str, former: str) -> 
 
 def _parse_time(text: str) -> datetime.datetime:
     """Parse a time that ssod has written, and convert it to UTC."""
-    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).astimezone(datetime.timezone.utc)
+    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).astimezone(datetime.UTC)

@@ -10,6 +10,4 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import Y
 
 
 class ActionModule(YamlCheckingAction):
-    """Lists the options in which people type text, so that YamlCheckingAction checks them."""
-
     TEXT_OPTIONS = ("passphrase", "reminder")

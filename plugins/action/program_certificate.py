@@ -59,7 +59,7 @@ class ActionModule(LocalAction):
 
     def _issue(self, name: str, stem: str, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
         """Write the files that are missing, outdated or about to expire. The key stays the same."""
-        now = datetime.datetime.now(datetime.timezone.utc)
+        now = datetime.datetime.now(datetime.UTC)
         key_file, certificate_file, ca_file = (f"{options['directory']}/{each}" for each in ("client.key", "client.pem", "ca.pem"))
         authority = ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
         new_key = None

@@ -15,11 +15,16 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import FileReader, check_number_variable, check_spelling, check_text_variable
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
+    FileReader,
+    check_number_variable,
+    check_spelling,
+    check_text_variable,
+)
 
 ROLES = pathlib.Path(__file__).resolve().parents[2] / "roles"
 TEXT_TYPES = {"str", "path"}
-# The values of these variables are yes and no. YAML may read them as true and false, which is no fault.
+# The values of these variables are yes and no. YAML may read them as true and false, which is no error.
 YES_NO_VARIABLES = {"sso_rotate"}
 # If one of these is empty, the role uses its default.
 MAY_BE_EMPTY = {"sso_cluster_link_address", "sso_database_host"}
@@ -31,7 +36,7 @@ CENTURY = 36500  # days
 PORTS = (1, 65535)
 # Variables that only a playbook or a lookup reads.
 NON_ROLE_VARIABLES = {"sso_drill_host", "sso_lookup_socket", "sso_store_host"}
-# The least and the greatest value of each number.
+# The minimum and the maximum of each number.
 LIMITS = {
     "sso_alert_certificate_days": (0, 3650),
     "sso_alert_master_lost_seconds": (1, DAY),
@@ -60,7 +65,7 @@ LIMITS = {
     "sso_takeover_after": (6, DAY),  # a lost master can act for 6 s
 }
 
-# A function that returns the faults of a variable. It gets the variable's name and value.
+# A function that returns the errors in a variable. It gets the variable's name and value.
 Check = t.Callable[[str, t.Any, FileReader], list[str]]
 
 
@@ -68,7 +73,7 @@ def load_variable_specs() -> dict[str, dict[str, t.Any]]:
     """The specification of each variable."""
     specs: dict[str, dict[str, t.Any]] = {}
     for path in ROLES.glob("*/meta/argument_specs.yml"):
-        specification = yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+        specification = yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506
         for entry in specification["argument_specs"].values():
             specs.update(entry.get("options") or {})
     return specs
@@ -82,7 +87,7 @@ def choose_yaml_check(option: t.Mapping[str, t.Any]) -> Check | None:
 
 
 def range_errors(name: str, value: t.Any) -> list[str]:
-    """The fault of a number that is outside its limits. If the value is not a number, the role's specification refuses it."""
+    """An error for a number that is outside its limits. If the value is not a number, the role's specification refuses it."""
     minimum, maximum = LIMITS[name]
     try:
         is_allowed = minimum <= int(value) <= maximum
@@ -92,7 +97,7 @@ def range_errors(name: str, value: t.Any) -> list[str]:
 
 
 def unknown_key_errors(name: str, value: t.Any, known: t.Collection[str]) -> list[str]:
-    """The fault of each key that the role would ignore. `value` is a dictionary, or a list of dictionaries."""
+    """An error for each key that the role would ignore. `value` is a dictionary, or a list of dictionaries."""
     errors = []
     for each in value if isinstance(value, list) else [value]:
         try:

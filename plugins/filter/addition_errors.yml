@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: addition_errors
-  short_description: List the reasons against the addition of a server
+  short_description: "Internal: list the reasons against the addition of a server"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

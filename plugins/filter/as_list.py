@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: as_list
-short_description: Read a variable as a list, even if it was written as text
+short_description: "Internal: read a variable as a list, even if it was written as text"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: ca_step_errors
-  short_description: List the reasons against a step of the replacement of the CA
+  short_description: "Internal: list the reasons against a step of the replacement of the CA"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 name: client_addresses
-short_description: Write addresses in the form of PostgreSQL's pg_hba.conf
+short_description: "Internal: write addresses in the form of PostgreSQL's pg_hba.conf"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: environment_errors
-  short_description: List the reasons why a run of site.yml must not start
+  short_description: "Internal: list the reasons why a run of site.yml must not start"
   version_added: 0.2.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: environment_summary
-  short_description: Summarize what the servers of an environment say
+  short_description: "Internal: summarize what the servers of an environment say"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

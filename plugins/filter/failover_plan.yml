@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: failover_plan
-  short_description: Choose the standby that replaces a lost master
+  short_description: "Internal: choose the standby that replaces a lost master"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -3,7 +3,7 @@ DOCUMENTATION:
   name: fence_device
   author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
-  short_description: Complete the parameters of a member's fence device
+  short_description: "Internal: complete the parameters of a member's fence device"
   description:
     - Adds the member and timeouts if the parameters do not contain them.
     - The role P(holdfast.sso.cluster#role) uses it.

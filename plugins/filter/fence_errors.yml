@@ -3,7 +3,7 @@ DOCUMENTATION:
   name: fence_errors
   author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
-  short_description: List the fence devices that cannot fence their members
+  short_description: "Internal: list the fence devices that cannot fence their members"
   description:
     - Finds devices that are for other members, and members that share a machine.
     - The role P(holdfast.sso.cluster#role) uses it.

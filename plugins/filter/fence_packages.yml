@@ -3,7 +3,7 @@ DOCUMENTATION:
   name: fence_packages
   author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
-  short_description: List the Debian packages of fence agents
+  short_description: "Internal: list the Debian packages of fence agents"
   description:
     - Returns the packages of the agents, and of the programs and libraries that they use.
     - The role P(holdfast.sso.cluster#role) uses it.

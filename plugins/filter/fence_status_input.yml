@@ -3,7 +3,7 @@ DOCUMENTATION:
   name: fence_status_input
   author: Holdfast maintainers (!UNKNOWN)
   version_added: 0.1.0
-  short_description: Write the input with which a fence agent reports a member's state
+  short_description: "Internal: write the input with which a fence agent reports a member's state"
   description:
     - The agent gets the same input as from Pacemaker, including the effect of C(pcmk_host_map) and C(pcmk_host_argument).
     - The role P(holdfast.sso.cluster#role) uses it.

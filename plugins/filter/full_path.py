@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: full_path
-short_description: Write a path of the control node in full
+short_description: "Internal: write a path of the control node in full"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: host_port
-short_description: Join a host and a port
+short_description: "Internal: join a host and a port"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: master_is_active
-  short_description: Say whether the master of an environment acts
+  short_description: "Internal: say whether the master of an environment acts"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: promotion_errors
-  short_description: List the reasons against a promotion
+  short_description: "Internal: list the reasons against a promotion"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

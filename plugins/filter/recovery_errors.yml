@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: recovery_errors
-  short_description: List the reasons against the recovery of an environment
+  short_description: "Internal: list the reasons against the recovery of an environment"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

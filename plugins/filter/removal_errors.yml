@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: removal_errors
-  short_description: List the reasons against the removal of a server
+  short_description: "Internal: list the reasons against the removal of a server"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: restart_order
-  short_description: List the servers that need a restart, in order
+  short_description: "Internal: list the servers that need a restart, in order"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: secret_backups
-  short_description: List backups of the master secret
+  short_description: "Internal: list backups of the master secret"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

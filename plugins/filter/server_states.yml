@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: server_states
-  short_description: Summarize the states of all servers
+  short_description: "Internal: summarize the states of all servers"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: to_toml
-short_description: Write a value in TOML
+short_description: "Internal: write a value in TOML"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)

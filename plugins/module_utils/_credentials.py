@@ -17,7 +17,14 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._text import IDENTITY_PREFIX, NotText, former_lines, identities_in, line_of, text_of
+from ansible_collections.holdfast.sso.plugins.module_utils._text import (
+    IDENTITY_PREFIX,
+    NotText,
+    former_lines,
+    identities_in,
+    line_of,
+    text_of,
+)
 
 # Much larger than any passphrase or age identity file, so that a wrong path is noticed before its content is sent.
 MAX_CREDENTIAL_BYTES = 64 * 1024

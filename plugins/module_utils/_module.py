@@ -20,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_
 from ansible_collections.holdfast.sso.plugins.module_utils._text import principals_in
 
 # Python evaluates this line, unlike annotations. `dict[...]` would fail here if the managed host has an old Python.
-Fields = t.Dict[str, t.Any]  # noqa: UP006
+Fields = t.Dict[str, t.Any]
 
 # Shorter values are hidden only in their own option, and not in other text. If Ansible masked "5432" or "m1" everywhere, messages would be unreadable.
 MIN_MASKED_LENGTH = 8

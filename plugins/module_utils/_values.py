@@ -30,6 +30,12 @@ def to_strings(option: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
     return {name: str(value) for name, value in values.items()}
 
 
+def mark_changed_fields(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
+    """A configuration or mapping for the diff. Changed fields are marked, because their names alone would not show the change."""
+    marks = {field: kind for kind in ("added", "changed") for field in changes[kind]}
+    return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
+
+
 def values_body(module: SsoModule, option: str) -> Fields:
     """The member of a request body with the values. Empty if neither the option nor ciphertexts are given."""
     if module.params["ciphertexts"] is not None:

@@ -112,7 +112,7 @@ changes:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
-from ansible_collections.holdfast.sso.plugins.module_utils._values import values_body
+from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, values_body
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
@@ -155,12 +155,6 @@ def plan_absent(before: Fields) -> Plan:
     return Plan(before["state"] != "absent", {**pick(before, ("application", "name")), "state": "absent"})
 
 
-def marked(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
-    """A configuration for the diff. Changed fields are marked, because their names alone would not show the change."""
-    marks = {field: kind for kind in ("added", "changed") for field in changes[kind]}
-    return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
-
-
 def write_config(module: SsoModule, before: Fields, values: Fields, application_exists: bool) -> dict[str, t.Any]:
     """Write the configuration. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
     if module.check_mode and not application_exists:
@@ -187,7 +181,7 @@ def main() -> None:
         if module.params["state"] == "present":
             response = write_config(module, before, values, application_exists=listing is not None)
             plan = plan_present(before, response, field_names(values))
-            diff_after, changes = marked(plan.predicted, response["changes"]), response["changes"]
+            diff_after, changes = mark_changed_fields(plan.predicted, response["changes"]), response["changes"]
         else:
             plan = plan_absent(before)
             module.apply_plan(plan, lambda: module.api.delete("applications", application, "config", name))

@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: ca
-short_description: Make an environment's CA on the control node, and issue and revoke certificates with it
+short_description: "Internal: make an environment's CA on the control node, and issue and revoke certificates with it"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: certificate_files
-short_description: Refuse a certificate that a host cannot use
+short_description: "Internal: refuse a certificate that a host cannot use"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)
@@ -140,7 +140,7 @@ def _openssl_errors(certificate: validate.PemFile, ca_file: validate.PemFile, us
         for usage in usages:
             purpose = {"serverAuth": "sslserver", "clientAuth": "sslclient"}[usage]
             command = [openssl, "verify", "-purpose", purpose, "-CAfile", paths[1], "-untrusted", paths[0], paths[0]]
-            process = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
+            process = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)  # noqa: S603
             reasons += re.findall(r"^error \d+ at \d+ depth lookup: ?(.+)$", process.stdout + process.stderr, re.MULTILINE)
     hint = " (its CA may certify only the names and addresses in its name constraints)"
     return [f"OpenSSL refuses {certificate.path}: {reason}{hint if 'subtree' in reason else ''}" for reason in dict.fromkeys(reasons)]

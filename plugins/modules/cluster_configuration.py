@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: cluster_configuration
-short_description: Add elements to the configuration of a Pacemaker cluster, or remove them
+short_description: "Internal: add elements to the configuration of a Pacemaker cluster, or remove them"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)
@@ -224,7 +224,7 @@ class Cluster:
             target = {"CIB_file": old_path} if self._module.check_mode else None
             code, out, err = self.run("cibadmin", "--patch", "--xml-pipe", data=patch, environment=target)
             if code == EXIT_INVALID_CONFIG:
-                unused, out, err = self.run("crm_verify", "--xml-file", new_path)
+                _code, out, err = self.run("crm_verify", "--xml-file", new_path)
                 raise CibError(_schema_errors(mask_secrets(out + err, cib, new)), "correct the template that it comes from. Nothing was changed")
         if code == EXIT_NO_QUORUM:
             raise CibError(["the cluster lost its quorum meanwhile"], "see `corosync-quorumtool`. Nothing was changed")
@@ -302,28 +302,38 @@ def plan_changes(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[Change]
     return plan_present(existing, desired, params["properties"]) + plan_absent(existing, obsolete)
 
 
+def check_options(params: t.Mapping[str, t.Any]) -> None:
+    parse_desired(params["xml"])
+    owned = parse_desired(params["owned"], "owned")
+    if params["state"] == "absent" and (params["properties"] or len(owned)):
+        raise CibError(["properties or owned are given with state=absent"], "give them with state=present; a property is never removed here")
+
+
+def removed_resources(params: t.Mapping[str, t.Any], changes: t.Sequence[Change]) -> list[str]:
+    """The ids of the removed primitives, which the cluster may still remember."""
+    removed = [change.before for change in changes if change.action == "remove" and change.section == "resources"]
+    if params["state"] == "absent" and not changes:
+        # An earlier run may have removed these resources. If it was interrupted or did not wait, the cluster still remembers them.
+        removed = parse_desired(params["xml"]).findall("resources/*")
+    return [part.get("id", "") for element in removed for part in element.iter("primitive")]
+
+
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     params = module.params
     cluster = Cluster(module)
     try:
-        for option in ("xml", "owned"):
-            parse_desired(params[option], option)
-        if params["state"] == "absent" and (params["properties"] or len(parse_desired(params["owned"], "owned"))):
-            raise CibError(["properties or owned are given with state=absent"], "give them with state=present; a property is never removed here")
+        check_options(params)
         changes = configure(cluster, lambda cib: plan_changes(cib, params))
-        if changes and params["wait"] and not module.check_mode:
+        should_wait = changes and params["wait"] and not module.check_mode
+        if should_wait:
             cluster.wait(params["wait"])
-        gone = [change.before for change in changes if change.action == "remove" and change.section == "resources"]
-        if params["state"] == "absent" and not changes:
-            # An earlier run may have removed these resources. If it was interrupted or did not wait, the cluster still remembers them.
-            gone = parse_desired(params["xml"]).findall("resources/*")
-        is_done = not changes or (params["wait"] and not module.check_mode)
-        forgot = bool(gone and is_done) and cluster.clean_up(part.get("id", "") for element in gone for part in element.iter("primitive"))
+        removed = removed_resources(params, changes) if should_wait or not changes else []
+        is_cleaned_up = bool(removed) and cluster.clean_up(removed)
     except CibError as refusal:
         module.fail_json(msg=f"{refusal}. Next: {refusal.next_step}.", faults=refusal.errors, next=refusal.next_step)
     result: dict[str, t.Any] = {
-        "changed": bool(changes) or forgot,
+        "changed": bool(changes) or is_cleaned_up,
         "changes": [{"action": change.action, "section": change.section, "id": change.id} for change in changes],
     }
     if module._diff:

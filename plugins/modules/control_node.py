@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: control_node
-short_description: Refuse a control node that lacks the files of an environment
+short_description: "Internal: refuse a control node that lacks the files of an environment"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -152,7 +152,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._values import values_body
+from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, values_body
 from ansible_collections.holdfast.sso.plugins.module_utils._views import mapping_view
 
 KEY_FIELDS = ("application", "principal")
@@ -239,12 +239,6 @@ def plan_absent(before: Fields) -> Plan:
     return Plan(before["state"] != "absent", {**pick(before, KEY_FIELDS), "state": "absent"})
 
 
-def marked(after: Fields, changes: t.Mapping[str, t.Sequence[str]]) -> Fields:
-    """A mapping for the diff. Changed credentials are marked, because their names alone would not show the change."""
-    marks = {field: kind for kind in ("added", "changed") for field in changes[kind]}
-    return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
-
-
 def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Write the mapping. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
     application, principal = before["application"], before["principal"]
@@ -263,7 +257,7 @@ def main() -> None:
             response = write_mapping(module, before, request_body(before, module.params, values))
             warn_about_unknown_principals(module, [before["principal"]])
             plan, changes = plan_present(before, response), response["changes"]
-            diff_after = marked(plan.predicted, changes)
+            diff_after = mark_changed_fields(plan.predicted, changes)
         else:
             plan = plan_absent(before)
             address = ("applications", before["application"], "mappings", before["principal"])

@@ -13,7 +13,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: database_settings
-short_description: Make PostgreSQL use the settings of the SSO database
+short_description: "Internal: make PostgreSQL use the settings of the SSO database"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)
@@ -192,9 +192,9 @@ class PostgreSQL:
             if self._module.run_command([os.path.join(self._binaries, "pg_isready"), "--quiet", *address])[0] == 0:
                 return True
             time.sleep(POLL_INTERVAL)  # between two checks
-        if not must_answer:
-            return False  # for example a standby that waits for its primary; its own role handles that
-        self._module.fail_json(msg=f"PostgreSQL runs, and took no connection for {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
+        if must_answer:
+            self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
+        return False  # for example a standby that waits for its primary; its own role handles that
 
     def query(self, sql: str, database: str = "postgres") -> str:
         """The answer in English, whatever the host's language is."""
@@ -262,12 +262,11 @@ def reload_settings(module: AnsibleModule, postgresql: PostgreSQL, before: Serve
     """Make PostgreSQL read its files, and wait until it has read them."""
     postgresql.query("SELECT pg_reload_conf()")
     deadline = time.monotonic() + TIMEOUT
-    while time.monotonic() < deadline:
-        state = read_state(postgresql, desired)[0]
-        if state.loaded_at != before.loaded_at:
-            return state
+    while (state := read_state(postgresql, desired)[0]).loaded_at == before.loaded_at:
+        if time.monotonic() >= deadline:
+            module.fail_json(msg=f"PostgreSQL did not read its files within {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
         time.sleep(POLL_INTERVAL)  # between two checks
-    module.fail_json(msg=f"PostgreSQL did not read its files within {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
+    return state
 
 
 def main() -> None:

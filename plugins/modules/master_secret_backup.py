@@ -143,7 +143,13 @@ import platform
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_SPEC, backup_credential
-from ansible_collections.holdfast.sso.plugins.module_utils._files import mode_error, read_bytes, set_permissions, sha256_hex, staged_file
+from ansible_collections.holdfast.sso.plugins.module_utils._files import (
+    mode_error,
+    read_bytes,
+    set_permissions,
+    sha256_hex,
+    staged_file,
+)
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, impersonate
 

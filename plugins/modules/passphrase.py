@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: passphrase
-short_description: Make the passphrase of backups on the control node
+short_description: "Internal: make the passphrase of backups on the control node"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)

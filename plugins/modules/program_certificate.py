@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: program_certificate
-short_description: Issue a certificate for a program on another host
+short_description: "Internal: issue a certificate for a program on another host"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)

@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: secret_copy
-short_description: Copy a secret file from the control node to a host
+short_description: "Internal: copy a secret file from the control node to a host"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)

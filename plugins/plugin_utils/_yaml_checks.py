@@ -19,11 +19,13 @@ import typing as t
 from ansible import context
 from ansible.errors import AnsibleError
 from ansible.plugins.action.normal import ActionModule as NormalAction
+from ansible.utils.display import Display
 from ansible_collections.holdfast.sso.plugins.module_utils._text import damage_to, has_curly_quotes, has_lost_backslash, has_unseen
 
+# No public API says where a value was written.
 try:
     from ansible._internal._datatag._tags import Origin
-except ImportError:  # this ansible-core stores the places of values elsewhere, so values are not checked
+except ImportError:  # _find_origin warns
     Origin = None
 
 _PLAIN_SCALAR = re.compile(r"[^\s,\[\]{}#]*")
@@ -101,7 +103,13 @@ def _flatten(name: str, value: t.Any) -> t.Iterator[tuple[str, t.Any]]:
 
 
 def _find_origin(value: t.Any) -> t.Any:
-    origin = Origin.get_tag(value) if Origin else None
+    if Origin is None:
+        Display().warning(  # Ansible prints each warning once
+            "holdfast.sso cannot detect values that YAML has changed, such as 0470 to 312, with this version of ansible-core."
+            " Put passwords and names in quotes, and upgrade the collection."
+        )
+        return None
+    origin = Origin.get_tag(value)
     return origin if origin and origin.line_num else None
 
 
@@ -125,6 +133,17 @@ def _source_texts(value: t.Any, read: FileReader) -> list[str]:
     return [line[origin.col_num - 1 :] for text in texts for line in text.splitlines()[origin.line_num - 1 :][:1]]
 
 
+def _ini_line(value: t.Any, read: FileReader) -> str | None:
+    """The line of an INI inventory in which the value was written. For such values, Ansible knows no column. None for all other values."""
+    origin = _find_origin(value)
+    if not origin or origin.col_num or not origin.path:
+        return None
+    try:
+        return read(origin.path).splitlines()[origin.line_num - 1]
+    except (AnsibleError, OSError, IndexError):
+        return None
+
+
 def _conversion_error(value: t.Any, read: FileReader) -> str | None:
     """Why a number or a date is not the text that was written."""
     if isinstance(value, (int, float)):
@@ -140,15 +159,9 @@ def _conversion_error(value: t.Any, read: FileReader) -> str | None:
 
 
 def _ini_conversion_error(value: float, read: FileReader) -> str | None:
-    """Like `_conversion_error`, for an INI inventory. There Ansible reads numbers as Python does, and knows only the line of a value."""
-    origin = _find_origin(value)
-    if not origin or origin.col_num or not origin.path:
-        return None
-    try:
-        line = read(origin.path).splitlines()[origin.line_num - 1]
-    except (AnsibleError, OSError, IndexError):
-        return None
-    if re.search(rf"(?<![\w.:+-]){re.escape(str(value))}(?![\w.:-])", line):
+    """Like `_conversion_error`, for an INI inventory. There Ansible reads numbers as Python does."""
+    line = _ini_line(value, read)
+    if line is None or re.search(rf"(?<![\w.:+-]){re.escape(str(value))}(?![\w.:-])", line):
         return None
     if _INI_VARIABLE.match(line):
         return "is a number to Ansible, which changes it"
@@ -176,14 +189,8 @@ def _curly_quotes_error(value: t.Any, read: FileReader) -> str | None:
 
 def _ini_comment_error(value: t.Any, read: FileReader) -> str | None:
     """Why a text includes the comment after it. In an INI inventory, Ansible recognizes such comments only in the lines of hosts."""
-    origin = _find_origin(value)
-    if not isinstance(value, str) or not _INI_COMMENT.search(value) or not origin or origin.col_num or not origin.path:
-        return None
-    try:
-        line = read(origin.path).splitlines()[origin.line_num - 1]
-    except (AnsibleError, OSError, IndexError):
-        return None
-    return "includes the comment after it: write the comment on a line of its own" if line.rstrip().endswith(value.rstrip()) else None
+    line = _ini_line(value, read) if isinstance(value, str) and _INI_COMMENT.search(value) else None
+    return "includes the comment after it: write the comment on a line of its own" if line and line.rstrip().endswith(value.rstrip()) else None
 
 
 class YamlCheckingAction(NormalAction):

@@ -91,6 +91,10 @@ def _format_errors(file: PemFile, kind: str) -> list[str]:
         return [f"{path} has a private key in it, and everybody may read it once it is installed: leave only certificates in it"]
     if f"{kind}-----".encode() in content:
         return _boundary_errors(path, content) or _label_errors(path, content, kind)
+    return _missing_block_errors(path, content, kind)
+
+
+def _missing_block_errors(path: str, content: bytes, kind: str) -> list[str]:
     if kind == "PRIVATE KEY" and b"-----BEGIN CERTIFICATE-----" in content:
         return [f"{path} has a certificate and no private key: name the key's file"]
     if not content.strip():

@@ -13,7 +13,7 @@ import os
 import tempfile
 import typing as t
 
-SHARED_MEMORY_DIR = "/dev/shm"
+SHARED_MEMORY_DIR = "/dev/shm"  # noqa: S108  only as the parent of a private temporary directory
 VAULT_HEADER = b"$ANSIBLE_VAULT;"
 
 

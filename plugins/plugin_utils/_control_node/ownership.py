@@ -38,7 +38,7 @@ def parse_host_files(output: str) -> dict[str, HostFile]:
     """Parse what _sso_look of the role pki has printed on a host, by path."""
     headers = list(_FILE_HEADER.finditer(output))
     ends = [*(header.start() for header in headers[1:]), len(output)]
-    return {header["path"]: HostFile(header["access"], output[header.end() : end].strip().encode()) for header, end in zip(headers, ends)}
+    return {header["path"]: HostFile(header["access"], output[header.end() : end].strip().encode()) for header, end in zip(headers, ends, strict=False)}
 
 
 def fingerprint(certificate: x509.Certificate) -> str:
@@ -90,7 +90,7 @@ def is_read_as_inventory(directory: str, sources: t.Iterable[str]) -> bool:
     """Whether Ansible reads the files in a directory as inventories. It reads everything in a source except hidden files."""
     for source in sources:
         inside = os.path.relpath(directory, source).split(os.sep)
-        if inside[0] != os.pardir and not any(part.startswith(".") and part != "." or part in ("group_vars", "host_vars") for part in inside):
+        if inside[0] != os.pardir and not any((part.startswith(".") and part != ".") or part in ("group_vars", "host_vars") for part in inside):
             return True
     return False
 

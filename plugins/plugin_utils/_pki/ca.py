@@ -13,14 +13,26 @@ import datetime
 import ipaddress
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, find_extension, is_issued_by, not_after, public_bytes
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
+    common_name,
+    find_extension,
+    is_issued_by,
+    not_after,
+    public_bytes,
+)
 
 try:
     from cryptography import x509
     from cryptography.exceptions import UnsupportedAlgorithm
     from cryptography.hazmat.primitives import hashes
     from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
-    from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, load_pem_private_key, load_pem_public_key
+    from cryptography.hazmat.primitives.serialization import (
+        Encoding,
+        NoEncryption,
+        PrivateFormat,
+        load_pem_private_key,
+        load_pem_public_key,
+    )
 except ImportError:  # LocalAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
@@ -161,10 +173,8 @@ def alternative_names(names: t.Iterable[str]) -> list[x509.GeneralName]:
         kind, separator, value = text.strip().partition(":")
         if not separator or kind.upper() not in _name_types():
             kind, value = "", text.strip()
-        if kind.upper() in ("", "DNS", "IP"):
-            name = _host_name(kind.upper(), value, keep_case=position == 0)
-        else:
-            name = _general_name(kind.upper(), value)
+        kind = kind.upper()
+        name = _host_name(kind, value, keep_case=position == 0) if kind in ("", "DNS", "IP") else _general_name(kind, value)
         if name not in result:
             result.append(name)
     return result

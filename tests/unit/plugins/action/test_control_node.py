@@ -14,7 +14,7 @@ from ansible_collections.holdfast.sso.plugins.action import control_node
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
-NOW = datetime.datetime(2026, 12, 1, tzinfo=datetime.timezone.utc)
+NOW = datetime.datetime(2026, 12, 1, tzinfo=datetime.UTC)
 
 
 class NoVault:

@@ -25,7 +25,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
-NOW = datetime.datetime.now(datetime.timezone.utc)
+NOW = datetime.datetime.now(datetime.UTC)
 HOSTS = {
     "m1": {"ansible_host": "192.0.2.1", "sso_address": "m1.example.com:7443"},
     "M2": {"ansible_host": "m2.example.com", "sso_certificate_names": "DNS:sso.example.com,192.0.2.2"},

@@ -35,7 +35,7 @@ def folder(tmp_path: pathlib.Path) -> pathlib.Path:
     key = ca.generate_key()
     (tmp_path / "pki").mkdir()
     (tmp_path / "pki/ca.key").write_bytes(key)
-    (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.timezone.utc)))
+    (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.UTC)))
     for name in ("dev", "prod"):
         (tmp_path / name).write_text(f"password of {name}")
     return tmp_path

@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 pytestmark = pytest.mark.needs("openssl")
 
-NOW = datetime.datetime.now(datetime.timezone.utc)
+NOW = datetime.datetime.now(datetime.UTC)
 DAY = datetime.timedelta(days=1)
 COMPANY = x509.NameConstraints([x509.DNSName("corp.example.com"), x509.IPAddress(ipaddress.ip_network("192.0.2.0/24"))], None)
 

@@ -56,7 +56,7 @@ def test_a_next_secret_is_prepared_once(rig: Rig, ssod: FakeSsod) -> None:
 def test_secret_younger_than_max_age_is_not_rotated(rig: Rig, ssod: FakeSsod) -> None:
     """The age is given in days. A rotation that has already begun continues at any age."""
     ssod.generate()
-    age = datetime.datetime.now(datetime.timezone.utc) - datetime.datetime(2026, 11, 23, 12, tzinfo=datetime.timezone.utc)
+    age = datetime.datetime.now(datetime.UTC) - datetime.datetime(2026, 11, 23, 12, tzinfo=datetime.UTC)
     assert not rig.run("master_secret", state="prepared", max_age=age.days + 1).changed
     assert rig.run("master_secret", state="prepared", max_age=age.days).changed
     ssod.state["held"].pop()

@@ -22,7 +22,12 @@ from ansible_collections.holdfast.sso.plugins.action.role_variables import (
     typo_warnings,
     unknown_key_errors,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import FileReader, check_number_variable, check_text_options, check_text_variable
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
+    FileReader,
+    check_number_variable,
+    check_text_options,
+    check_text_variable,
+)
 
 
 def option_errors(file: pathlib.Path, text: str) -> list[str]:
@@ -227,3 +232,34 @@ def test_names_that_yaml_changes_are_refused(tmp_path: pathlib.Path) -> None:
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     result = json.loads(done.stdout.partition("FAILED! => ")[2].partition("\n")[0])
     assert [condition.split()[0] for condition in result["conditions"]] == ["name", "contact", "fields[0].name", "fields[1].label"]
+
+
+# Runs Ansible as if a later version had moved its private code: the collection cannot import it, and Ansible itself can.
+ANSIBLE_WITHOUT_INTERNALS = """
+import builtins, runpy
+real_import = builtins.__import__
+def restricted_import(name, globals=None, *args, **kwargs):
+    if name.startswith("ansible._internal") and (globals or {}).get("__name__", "").startswith("ansible_collections.holdfast."):
+        raise ImportError(name)
+    return real_import(name, globals, *args, **kwargs)
+builtins.__import__ = restricted_import
+runpy.run_module("ansible", run_name="__main__")
+"""
+
+
+@pytest.mark.parametrize("has_internals", [True, False])
+@pytest.mark.parametrize(
+    "task",
+    [
+        "holdfast.sso.credential_mapping: {socket: none.sock, application: a, principal: 'user:b', credentials: {password: 0470}}",
+        "{holdfast.sso.role_variables: {hosts: []}, vars: {sso_environment: 0470}}",
+    ],
+    ids=["module", "role variable"],
+)
+def test_a_warning_says_if_ansible_does_not_allow_the_check(tmp_path: pathlib.Path, task: str, has_internals: bool) -> None:
+    (tmp_path / "play.yml").write_text(f"- hosts: localhost\n  connection: local\n  gather_facts: false\n  tasks:\n    - {task}\n")
+    program = ["-m", "ansible"] if has_internals else ["-c", ANSIBLE_WITHOUT_INTERNALS]
+    command = [sys.executable, *program, "playbook", "-i", "localhost,", "play.yml"]
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert ("is a number to YAML" in result.stdout) == has_internals, result.stdout
+    assert result.stderr.count("cannot detect values that YAML has changed") == (0 if has_internals else 1), result.stderr

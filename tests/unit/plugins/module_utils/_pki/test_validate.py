@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, NoEncryption, PrivateFormat, pkcs12
 
-NOW = datetime.datetime(2026, 11, 29, tzinfo=datetime.timezone.utc)
+NOW = datetime.datetime(2026, 11, 29, tzinfo=datetime.UTC)
 DAY = datetime.timedelta(days=1)
 OIDS = x509.ExtendedKeyUsageOID
 NAMES = [x509.DNSName("m1"), x509.DNSName("m1.example.com"), x509.IPAddress(ipaddress.ip_address("2001:db8::1"))]
@@ -126,7 +126,7 @@ def test_each_certificate_fault_has_its_own_message(case: str) -> None:
     changes, words = INVALID_CASES[case]
     errors = validate_files(**changes)
     assert len(errors) == len(words), errors
-    assert [word for word, error in zip(words, errors) if word not in error] == []
+    assert [word for word, error in zip(words, errors, strict=True) if word not in error] == []
 
 
 def test_server_only_certificate_is_refused_for_a_client() -> None:

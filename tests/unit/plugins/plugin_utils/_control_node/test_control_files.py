@@ -11,7 +11,11 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles, VaultPasswordError
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import (
+    ControlFileError,
+    ControlFiles,
+    VaultPasswordError,
+)
 
 SECRET = b"a canary of a key\n"
 

@@ -15,7 +15,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownersh
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 
-NOW = datetime.datetime(2026, 11, 29, tzinfo=datetime.timezone.utc)
+NOW = datetime.datetime(2026, 11, 29, tzinfo=datetime.UTC)
 SERVER_CA_FILE, DATABASE_CA_FILE, MONITORING_CA_FILE = "/etc/ssod/tls/ca.pem", "/etc/postgresql/tls/ca.pem", "/etc/prometheus/holdfast/tls/ca.pem"
 
 

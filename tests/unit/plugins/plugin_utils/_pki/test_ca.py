@@ -10,14 +10,20 @@ import datetime
 import ipaddress
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name, find_extension, is_issued_by, not_after, not_before
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
+    common_name,
+    find_extension,
+    is_issued_by,
+    not_after,
+    not_before,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding
 
-NOW = datetime.datetime(2026, 11, 29, 13, 0, tzinfo=datetime.timezone.utc)
+NOW = datetime.datetime(2026, 11, 29, 13, 0, tzinfo=datetime.UTC)
 DAY = datetime.timedelta(days=1)
 
 

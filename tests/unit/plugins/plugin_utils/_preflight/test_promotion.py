@@ -82,7 +82,7 @@ def test_promotion_is_refused_with_every_reason(name: str) -> None:
 def assert_messages(messages: t.Sequence[str], expected: t.Sequence[str]) -> None:
     """Check that each message contains the corresponding text in `expected`, and that there are no other messages."""
     assert len(messages) == len(expected), messages
-    for sentence, part in zip(messages, expected):
+    for sentence, part in zip(messages, expected, strict=True):
         assert part in sentence
 
 
