@@ -132,7 +132,7 @@ def _crl_errors(files: ControlFiles, path: str) -> list[str]:
         return [str(error)]
     except ValueError:
         return [
-            f"{path} is damaged. After a conflict in git, take one of both versions. If a server was revoked only in the other one, put it into the"
+            f"{path} is damaged. After a conflict in git, keep either version. If a server was revoked only in the other one, put it into the"
             " inventory again, and run remove_server.yml once more"
         ]
     return []

@@ -59,7 +59,7 @@ def as_list(value: t.Any) -> list[t.Any]:
     elif isinstance(value, (bool, int, float)):
         value = [value]
     elif isinstance(value, t.Mapping):
-        raise AnsibleFilterError(f"a list is wanted, and this is a dictionary: {', '.join(map(str, value))}")
+        raise AnsibleFilterError(f"expected a list, but got a dictionary: {', '.join(map(str, value))}")
     value = [str(each) if isinstance(each, (int, float)) and not isinstance(each, bool) else each for each in value]
     return [part for each in value for part in (principals_in(each) if isinstance(each, str) else [each])]
 
@@ -74,7 +74,7 @@ def _parse_list(text: str) -> list[t.Any]:
             return parse(text)
     if match := _UNQUOTED.fullmatch(text):
         return _split(match[1])
-    raise AnsibleFilterError(f"a list is wanted, but this text is not valid JSON: {text}")
+    raise AnsibleFilterError(f"expected a list, but this text is not valid JSON: {text}")
 
 
 class FilterModule:

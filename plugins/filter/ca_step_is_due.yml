@@ -1,7 +1,7 @@
 ---
 DOCUMENTATION:
   name: ca_step_is_due
-  short_description: "Internal: say whether the replacement of the CA moves to a step"
+  short_description: "Internal: say whether a step of the replacement of the CA is due"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)

@@ -65,7 +65,7 @@ def client_addresses(texts: t.Iterable[str]) -> list[str]:
         except ValueError:
             invalid.append(text)
     if invalid:
-        raise AnsibleFilterError(f"neither an address, a network nor a name: {', '.join(invalid)}. Right is 192.0.2.11, 192.0.2.0/24 or db1.example.com")
+        raise AnsibleFilterError(f"neither an address, a network nor a name: {', '.join(invalid)}. Examples are 192.0.2.11, 192.0.2.0/24 or db1.example.com")
     if not addresses:
         raise AnsibleFilterError("no address is given, so nobody would be let in (sso_database_allow_from)")
     return addresses

@@ -6,7 +6,7 @@ DOCUMENTATION:
   author:
     - Holdfast maintainers (!UNKNOWN)
   description:
-    - Checks whether the groups of the inventory fit together, and whether they fit the hosts and the SSO database. Each fault includes a
+    - Checks whether the groups of the inventory fit together, and whether they fit the hosts and the SSO database. Each error includes a
       solution.
   options:
     _input:
@@ -57,6 +57,6 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: One sentence for each fault.
+    description: One sentence for each error.
     type: list
     elements: str

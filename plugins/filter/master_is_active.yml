@@ -1,12 +1,12 @@
 ---
 DOCUMENTATION:
   name: master_is_active
-  short_description: "Internal: say whether the master of an environment acts"
+  short_description: "Internal: say whether the master of an environment is active"
   version_added: 0.1.0
   author:
     - Holdfast maintainers (!UNKNOWN)
   description:
-    - A master acts if it confirmed its role in the SSO database in the last 6 seconds.
+    - A master is active if it confirmed its role in the SSO database in the last 6 seconds.
   options:
     _input:
       description: The C(environment) that M(holdfast.sso.server_info) returned. It may be V(none).
@@ -14,7 +14,7 @@ DOCUMENTATION:
       required: true
 
 EXAMPLES: |
-  - name: Wait until a master acts
+  - name: Wait until a master is active
     holdfast.sso.server_info:
     register: result
     until: result.environment | default(none) | holdfast.sso.master_is_active
@@ -23,5 +23,5 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: Whether the master acts.
+    description: Whether the master is active.
     type: bool

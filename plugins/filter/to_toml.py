@@ -43,7 +43,7 @@ from ansible.errors import AnsibleFilterError
 
 def to_toml(value: t.Any) -> str:
     if value is None or isinstance(value, t.Mapping):
-        raise AnsibleFilterError(f"TOML has no such value in a line: {value}")
+        raise AnsibleFilterError(f"cannot be written as an inline TOML value: {value}")
     # JSON does not escape this control character, and TOML does not accept it.
     return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")
 

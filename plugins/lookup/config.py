@@ -82,7 +82,7 @@ class LookupModule(LookupBase):
     def _look_up(self, api: t.Any, term: str) -> t.Any:
         application, _unused, name = term.partition("/")
         if not application or not name:
-            raise SsodError("invalid-value", f"'{term}' names no configuration", "write APPLICATION/NAME")
+            raise SsodError("invalid-value", f"'{term}' is not the name of a configuration", "write APPLICATION/NAME")
         query = {"reveal": "true"} if self.get_option("reveal") else {}
         response = api.get("applications", application, "config", name, **query)
         field = self.get_option("field")

@@ -120,12 +120,12 @@ def read_credential(path: str) -> bytes:
     with os.fdopen(descriptor, "rb") as stream:
         status = os.fstat(descriptor)
         if not stat.S_ISREG(status.st_mode):
-            raise _credential_error(path, "it is not a regular file", "name a file that holds the credential alone")
+            raise _credential_error(path, "it is not a regular file", "name a file that contains only the credential")
         if status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
             mode = format(stat.S_IMODE(status.st_mode), "04o")
-            raise _credential_error(path, f"others than its owner can use it (mode {mode})", f"chmod 0600 {path}")
+            raise _credential_error(path, f"users other than its owner can access it (mode {mode})", f"chmod 0600 {path}")
         if status.st_size > MAX_CREDENTIAL_BYTES:
-            raise _credential_error(path, f"{status.st_size} bytes are too many for a credential", "check the path")
+            raise _credential_error(path, f"{status.st_size} bytes is too large for a credential", "check the path")
         return stream.read()
 
 

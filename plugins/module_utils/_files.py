@@ -35,7 +35,7 @@ def sha256_hex(content: bytes | None) -> str | None:
 
 
 class StagedFile:
-    """A temporary file beside its destination. It is private to its owner until it is published."""
+    """A temporary file beside its destination. It is private to its owner until it is committed."""
 
     def __init__(self, path: str, destination: str) -> None:
         self.path = path
@@ -63,8 +63,8 @@ class StagedFile:
 
 @contextlib.contextmanager
 def staged_file(destination: str) -> t.Iterator[StagedFile]:
-    """Create a draft in the directory of the destination, so that `commit` can replace the destination in one step. At the end, delete the
-    draft if it was not published.
+    """Create a staged file in the directory of the destination, so that `commit` can replace the destination in one step. At the end, delete the
+    staged file if it was not committed.
     """
     directory = os.path.dirname(destination)
     try:

@@ -19,7 +19,7 @@ def warn_about_unknown_principals(module: AnsibleModule, principals: t.Iterable[
     """Print one warning that lists all unknown users and groups."""
     unknown = [each for each in principals if not _is_known(each)]
     if unknown:
-        module.warn(f"this host does not know {', '.join(unknown)}, so nobody here gets access through that. Check with `getent group` or `getent passwd`.")
+        module.warn(f"this host does not know {', '.join(unknown)}, so that grants no access here. Check with `getent group` or `getent passwd`.")
 
 
 def _is_known(principal: str) -> bool:

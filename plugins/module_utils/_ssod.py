@@ -142,7 +142,7 @@ class SsodClient:
         try:
             path = "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
         except UnicodeEncodeError:
-            raise SsodError("invalid-value", "a name is not text: it has half of a character", "nothing was sent; fix it") from None
+            raise SsodError("invalid-value", "a name is not valid Unicode: it has half of a surrogate pair", "nothing was sent; fix it") from None
         target = f"{path}?{urlencode(sorted(query.items()))}" if query else path
         status, content = self._send(method, target, body, timeout)
         return _parse_response(status, content, f"{method} {target}")
@@ -208,7 +208,7 @@ def impersonate(user: str | None) -> t.Iterator[None]:
     if os.geteuid() != 0:
         raise SsodUnreachable(
             "caller-needs-root",
-            f"only root can speak to ssod as {user}, and this task runs as user id {os.geteuid()}",
+            f"only root can connect to ssod as {user}, and this task runs as user id {os.geteuid()}",
             "let the task become root (become: true, without become_user), or leave the option `caller` out",
         )
     own_group, own_groups = os.getegid(), os.getgroups()
@@ -238,7 +238,7 @@ def _parse_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
         # Leave out the content, because it comes from an unknown program.
         raise SsodUnexpectedResponse(
             "answer-unknown",
-            f"{call} was answered with status {status} and no document that this collection knows",
+            f"{call} returned status {status} and a body that this collection does not understand",
             "compare the versions of the collection and of ssod (`/opt/ssod/current/bin/ssod --version`), and the option `socket`",
         )
     return document
@@ -249,7 +249,7 @@ def _connection_error(path: str, error: OSError) -> SsodUnreachable:
     if isinstance(error, FileNotFoundError):
         return SsodUnreachable("ssod-unreachable", f"there is no socket {path}", running)
     if isinstance(error, ConnectionRefusedError):
-        return SsodUnreachable("ssod-unreachable", f"nobody listens on the socket {path}", running)
+        return SsodUnreachable("ssod-unreachable", f"nothing is listening on the socket {path}", running)
     if isinstance(error, PermissionError):
         return SsodUnreachable(
             "ssod-unreachable",

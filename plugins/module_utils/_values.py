@@ -44,5 +44,5 @@ def values_body(module: SsoModule, option: str) -> Fields:
         return {}
     values = to_strings(option, module.pop_secret_values(option))
     for name in sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
-        module.warn(f"{name} is an SSH key without its last line end, which OpenSSH cannot load: give the lookup file rstrip=false")
+        module.warn(f"{name} is an SSH key without its final newline, which OpenSSH cannot load: pass rstrip=false to the lookup file")
     return {option: values}

@@ -158,7 +158,7 @@ def plan_absent(before: Fields) -> Plan:
 def write_config(module: SsoModule, before: Fields, values: Fields, application_exists: bool) -> dict[str, t.Any]:
     """Write the configuration. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
     if module.check_mode and not application_exists:
-        module.warn(f"the application {before['application']} is absent: check mode expects an earlier task to make it")
+        module.warn(f"the application {before['application']} is absent: check mode expects an earlier task to create it")
         return predicted_response(field_names(values))
     # Send the version, so that a change by somebody else in the meantime is not overwritten.
     body = {**values, "if_version": before.get("version", 0)}

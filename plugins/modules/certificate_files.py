@@ -122,7 +122,7 @@ def check_files(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) 
         or _openssl_errors(files[0], files[2], requirements.usages)
     )
     if errors:
-        return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you brought does not fit", *errors])}
+        return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you provided cannot be used", *errors])}
     return {}
 
 

@@ -237,7 +237,7 @@ class Cluster:
         code, out, err = self.run("crm_resource", "--wait", f"--timeout={seconds}s")
         if code != 0:
             pending = [line.strip() for line in (out + "\n" + err).splitlines() if line.strip().startswith("Action")]
-            what = "the cluster has the new configuration, but is not done with it"
+            what = "the cluster has the new configuration, but has not finished applying it"
             why = f" after {seconds} s" if code == EXIT_TIMEOUT else f": {_last_line(err or out)}"
             raise CibError([what + why, *pending], "see `crm_mon -1rf`; run this again when the cause is removed")
 
@@ -283,7 +283,7 @@ def configure(cluster: Cluster, plan: t.Callable[[ET.Element], list[Change]]) ->
         changes = plan(cib)
         if not changes or cluster.push(cib, apply_changes(cib, changes)):
             return changes
-    raise CibError([f"the configuration changed under each of {MAX_ATTEMPTS} attempts"], "find out who changes it all the time, and run this again")
+    raise CibError([f"the configuration changed during each of {MAX_ATTEMPTS} attempts"], "find out what keeps changing it, and run this again")
 
 
 def plan_changes(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[Change]:

@@ -196,7 +196,7 @@ def request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], v
         raise SsodError(
             "invalid-value",
             f"{before['principal']} has no mapping in {before['application']} yet, and a new one needs external_id",
-            "say external_id",
+            "set external_id",
         )
     position = params["position"] if params["position"] is not None else before.get("position", 0)
     return {
@@ -243,7 +243,7 @@ def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]
     """Write the mapping. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
     application, principal = before["application"], before["principal"]
     if module.check_mode and before["state"] == "absent" and module.api.find("applications", application) is None:
-        module.warn(f"the application {application} is absent: check mode expects an earlier task to make it")
+        module.warn(f"the application {application} is absent: check mode expects an earlier task to create it")
         return predicted_response(before, body)
     return module.api.put("applications", application, "mappings", principal, body=body, dry_run=module.check_mode)
 

@@ -204,7 +204,7 @@ class PostgreSQL:
         code, out, err = self._module.run_command([*psql, "--command", sql], environ_update=environment)
         if code != 0:
             self._module.fail_json(
-                msg=f"PostgreSQL does not let its own administrator in: {err.strip()}. Let the Unix user postgres in by peer"
+                msg=f"PostgreSQL refuses its own administrator: {err.strip()}. Allow peer authentication for the Unix user postgres"
                 " (pg_hba.conf: local all postgres peer), as Debian does"
             )
         return out

@@ -195,11 +195,11 @@ def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str 
         "there is no file": sha256 is None,
         "no backup of the current secret is recorded": recorded.get("key_id") != secret["current_key_id"],
         "the file is not the recorded backup": sha256 is not None and sha256 != recorded.get("sha256"),
-        "the file about it is missing or does not belong to it": sha256 is not None and sha256 != metadata.get("sha256"),
-        "another secret is the current one in it": sha256 is not None and metadata.get("current_key_id") != secret["current_key_id"],
+        "its metadata file is missing or belongs to another backup": sha256 is not None and sha256 != metadata.get("sha256"),
+        "it has a different current secret": sha256 is not None and metadata.get("current_key_id") != secret["current_key_id"],
         "it does not hold every key": not _key_ids(secret) <= set(metadata.get("key_ids") or ()),
         "its reminder is different": (metadata.get("reminder") or "") != spec["reminder"],
-        "it has another protection": metadata.get("protection") != spec["protection"],
+        "its protection is different": metadata.get("protection") != spec["protection"],
         "it is for other recipients": (metadata.get("recipients") or []) != spec["recipients"],
     }
     return [reason for reason, applies in reasons.items() if applies]

@@ -123,7 +123,7 @@ def read_backup(path: str) -> str:
         raise SsodError(
             "file-unusable",
             f"there is no backup file {path} on this host",
-            "copy it here; where it is kept was recorded as its place (GET /v1/status: backup_place)",
+            "copy it here; its location was recorded (GET /v1/status: backup_place)",
         )
     return base64.b64encode(content).decode("ascii")
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: role_variables
-short_description: "Internal: refuse role variables that cannot be what was meant"
+short_description: "Internal: refuse role variables with invalid or misread values"
 version_added: 0.1.0
 author:
   - Holdfast maintainers (!UNKNOWN)

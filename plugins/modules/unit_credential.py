@@ -140,7 +140,7 @@ def validate_in_check_mode(module: SsoModule, plan: Plan) -> None:
     if not module.check_mode or not plan.changed or plan.predicted["state"] == "absent":
         return
     if module.api.find("applications", module.params["application"]) is None:
-        module.warn(f"the application {module.params['application']} is absent: check mode expects an earlier task to make it")
+        module.warn(f"the application {module.params['application']} is absent: check mode expects an earlier task to create it")
         return
     module.api.put(*api_path(module.params), body=pick(plan.predicted, ("config", "field")), dry_run=True)
 

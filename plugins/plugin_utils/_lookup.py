@@ -59,4 +59,4 @@ def get_field(values: t.Mapping[str, str], field: str, owner: str) -> str:
     if field in values:
         return values[field]
     fields = ", ".join(sorted(values)) or "none"
-    raise SsodError("field-not-found", f"{owner} has no field {field} to be given", f"name one of its fields: {fields}")
+    raise SsodError("field-not-found", f"{owner} has no readable field {field}", f"name one of its fields: {fields}")

@@ -50,10 +50,10 @@ def check_text_options(options: t.Mapping[str, t.Any], names: t.Iterable[str], r
     errors = []
     for name in names:
         for label, value in _flatten(name, options.get(name)):
-            reason = "is true or false to YAML" if isinstance(value, bool) else _conversion_error(value, read) or _truncation_error(value, read)
+            reason = "is read as a boolean by YAML" if isinstance(value, bool) else _conversion_error(value, read) or _truncation_error(value, read)
             reason = reason or _curly_quotes_error(value, read)
             if isinstance(value, str) and has_lost_backslash(value, is_line=name in _SINGLE_LINE_OPTIONS):
-                reason = r"has a control character, which YAML makes of a \ and a letter in double quotes: use single quotes"
+                reason = r"has a control character, because YAML reads a \ in double quotes as an escape: use single quotes"
             if isinstance(value, str) and not reason:
                 reason = damage_to(value)
             errors += [f"{label}{_format_location(value)} {reason}"] if reason else []
@@ -66,7 +66,7 @@ def check_text_variable(name: str, value: t.Any, read: FileReader) -> list[str]:
     for label, each in _flatten(name, value):
         # In a dictionary, such as a fence agent's parameters, a boolean may be intended.
         if isinstance(each, (bool, dict)) and not isinstance(value, dict):
-            reason = "is true or false to YAML" if isinstance(each, bool) else "is a dictionary to YAML, because of the space after its colon"
+            reason = "is read as a boolean by YAML" if isinstance(each, bool) else "is read as a dictionary by YAML, because of the space after its colon"
         else:
             reason = _conversion_error(each, read) or _curly_quotes_error(each, read) or _ini_comment_error(each, read)
         if isinstance(each, str) and has_unseen(each):
@@ -149,12 +149,12 @@ def _conversion_error(value: t.Any, read: FileReader) -> str | None:
     if isinstance(value, (int, float)):
         sources = [_PLAIN_SCALAR.match(each)[0] for each in _source_texts(value, read) if _NUMBER.match(each)]
         if sources and str(value) not in sources:
-            return "is a number to YAML, which changes it"
+            return "is read as a number by YAML, which changes it"
         return _ini_conversion_error(value, read)
     if isinstance(value, datetime.date):
         sources = _source_texts(value, read)
         if sources and not any(each.startswith(value.isoformat()) for each in sources):
-            return "is a date to YAML, which changes it"
+            return "is read as a date by YAML, which changes it"
     return None
 
 
@@ -164,8 +164,8 @@ def _ini_conversion_error(value: float, read: FileReader) -> str | None:
     if line is None or re.search(rf"(?<![\w.:+-]){re.escape(str(value))}(?![\w.:-])", line):
         return None
     if _INI_VARIABLE.match(line):
-        return "is a number to Ansible, which changes it"
-    return """is a number to Ansible, which changes it, and removes one pair of quotes in the line of a host: write '"VALUE"'"""
+        return "is read as a number by Ansible, which changes it"
+    return """is read as a number by Ansible, which changes it, and removes one pair of quotes in the line of a host: write '"VALUE"'"""
 
 
 def _truncation_error(value: t.Any, read: FileReader) -> str | None:
@@ -183,7 +183,7 @@ def _truncation_error(value: t.Any, read: FileReader) -> str | None:
 def _curly_quotes_error(value: t.Any, read: FileReader) -> str | None:
     """Why a text has curly quotes around it. Curly quotes inside plain quotes are accepted as intended."""
     if isinstance(value, str) and has_curly_quotes(value) and any(each.startswith(value) for each in _source_texts(value, read)):
-        return "is in curly quotes, which YAML takes for a part of it: type plain ones"
+        return "is in curly quotes, which YAML treats as part of the value: type plain ones"
     return None
 
 

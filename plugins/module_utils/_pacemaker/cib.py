@@ -57,7 +57,7 @@ class Change:
 
 
 def parse_desired(xml: str, option: str = "xml") -> ET.Element:
-    """Parse the configuration in an option. Raises CibError with every fault."""
+    """Parse the configuration in an option. Raises CibError with every error."""
     try:
         desired = ET.fromstring(xml)
     except ET.ParseError as error:
@@ -67,7 +67,7 @@ def parse_desired(xml: str, option: str = "xml") -> ET.Element:
         errors.append(f"{option} is a {desired.tag} element: give a configuration element")
     for section in desired:
         if section.tag in ("crm_config", "nodes"):
-            errors.append(f"section {section.tag} is kept by the cluster itself: use the option properties")
+            errors.append(f"section {section.tag} is managed by the cluster itself: use the option properties")
         errors += [f"a {element.tag} in section {section.tag} has no id" for element in section if not element.get("id")]
     if errors:
         raise CibError(errors, "correct the template that it comes from")
@@ -137,7 +137,7 @@ def plan_absent(configuration: ET.Element, desired: ET.Element) -> list[Change]:
         for incoming in desired_section:
             existing = _find_child(section, incoming.get("id", ""))
             if existing is not None and not is_same_kind(existing, incoming):
-                errors.append(f"{_describe(existing)} is not {_describe(incoming)}, and so not ours to remove")
+                errors.append(f"{_describe(existing)} is not {_describe(incoming)}, so this task must not remove it")
             elif existing is not None:
                 changes.append(Change(desired_section.tag, existing, None))
     removed_ids = {name for change in changes for name in owned_ids(change.before)}

@@ -92,7 +92,7 @@ def _replace_influence_with_critical(desired: ET.Element, schema: str) -> None:
         resource = next((each for each in desired.iterfind("resources/*") if each.get("id") == name), None)
         if resource is None or len(values) > 1:
             raise CibError(
-                [f"the colocations of {name} have an influence that the cluster's schema {schema} cannot say"],
+                [f"the colocations of {name} have an influence that the cluster's schema {schema} cannot express"],
                 "run `cibadmin --upgrade` on a member when all of them run the same Pacemaker",
             )
         meta = resource.find("meta_attributes")

@@ -136,7 +136,7 @@ def _check_key(certificate: PemFile, key: PemFile, chain: t.Sequence[t.Any]) -> 
     try:
         public_key = public_bytes(load_pem_private_key(key.content, None).public_key())
     except TypeError:
-        return b"", [f"{key.path} is protected with a passphrase, and nobody is there to type it: openssl pkey -in {key.path} removes it"]
+        return b"", [f"{key.path} is protected with a passphrase, which a service cannot type: openssl pkey -in {key.path} removes it"]
     except ValueError:
         return b"", [f"{key.path} has a private key that cannot be read"]
     keys = [public_bytes(each.public_key()) for each in chain]
@@ -144,7 +144,7 @@ def _check_key(certificate: PemFile, key: PemFile, chain: t.Sequence[t.Any]) -> 
         return public_key, []
     if public_key in keys:
         return public_key, [f"{certificate.path} does not begin with the host's certificate: put it first, and those of the CAs after it"]
-    return public_key, [f"{key.path} is not the key of {certificate.path}: bring the two that belong together"]
+    return public_key, [f"{key.path} is not the key of {certificate.path}: provide a matching key and certificate"]
 
 
 def _validity_errors(certificate: PemFile, chain: t.Sequence[t.Any], now: datetime.datetime) -> list[str]:
@@ -201,7 +201,7 @@ def _name_errors(certificate: PemFile, leaf: t.Any, requirements: Requirements) 
     if requirements.server_name and requirements.server_name.lower() not in [each.lower() for each in names]:
         errors.append(f"{path} is for {', '.join(names) or 'no DNS name'}, and the other servers know this host as {requirements.server_name}")
     if requirements.database_login and common != requirements.database_login:
-        errors.append(f"the common name in {path} is {common}, and PostgreSQL lets this host in as {requirements.database_login}")
+        errors.append(f"the common name in {path} is {common}, but this host logs in to PostgreSQL as {requirements.database_login}")
     for address in requirements.reached_at:
         if not _matches_host(address, names, addresses):
             errors.append(f"{path} is not for {address}, where others reach this host: it is for {', '.join([*names, *map(str, addresses)]) or 'nobody'}")

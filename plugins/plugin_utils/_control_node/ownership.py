@@ -133,8 +133,8 @@ def _foreign_ca_errors(node: ControlNode, foreign: t.Sequence[tuple[str, str, x5
     refusals = ["refused, and nothing was changed: a host belongs to an environment whose files this control node does not have"]
     for digest, authority in {fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
         names, paths = (sorted({each[part] for each in foreign if fingerprint(each[2]) == digest}) for part in (0, 1))
-        environment = _ca_environment(authority) or "that is not known here"
-        refusals.append(f"{', '.join(names)}: environment {environment}, by the CA {common_name(authority.subject)!r} in {', '.join(paths)}")
+        environment = _ca_environment(authority) or "unknown"
+        refusals.append(f"{', '.join(names)}: environment {environment}, according to the CA {common_name(authority.subject)!r} in {', '.join(paths)}")
         if digest in node.others:
             refusals.append(
                 f"that CA is in {node.others[digest]}. If this is the same environment, set sso_environment back, or set sso_control_dir to the folder above"

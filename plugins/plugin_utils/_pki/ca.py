@@ -129,7 +129,7 @@ def load(certificate: bytes, key: bytes) -> CertificateAuthority:
         # The message of cryptography quotes nothing from the key.
         raise CaError(f"the CA cannot be read: {error}") from None
     if public_bytes(authority.certificate.public_key()) != public_bytes(authority.key.public_key()):
-        raise CaError("the CA's key is not the key of its certificate: put back the two files that belong together")
+        raise CaError("the CA's key does not match its certificate: restore the matching files")
     return authority
 
 
@@ -186,7 +186,7 @@ def _host_name(kind: str, value: str, keep_case: bool) -> x509.GeneralName:
             return x509.IPAddress(ipaddress.ip_address(value.strip("[]").partition("%")[0]))  # a zone has a meaning only on one host
         except ValueError:
             if kind == "IP" or ":" in value:
-                raise CaError(f"{value} is no IP address: correct ansible_host or sso_certificate_names") from None
+                raise CaError(f"{value} is not an IP address: correct ansible_host or sso_certificate_names") from None
     return _general_name("DNS", value if keep_case else _to_idna(value.rstrip(".")).lower())
 
 
@@ -212,7 +212,7 @@ def issue(authority: CertificateAuthority, request: bytes, spec: CertificateSpec
     """
     csr = _load_csr(request)
     if not csr.is_signature_valid:
-        raise CaError(f"the signing request of {spec.name} is not signed with the key that it names: run this again")
+        raise CaError(f"the signing request of {spec.name} is not signed with its own key: run this again")
     if authority.expires_at <= now:
         raise CaError(f"the CA {authority.name} expired at {authority.expires_at:%Y-%m-%d %H:%M} UTC: replace it with -e sso_ca_rotate=now")
     key = csr.public_key()
@@ -294,7 +294,7 @@ def expiry_warning(authority: x509.Certificate, days: int, now: datetime.datetim
         )
     return (
         f"the CA {name} expires on {end:%Y-%m-%d}, in {days_left} days, and every certificate with it. "
-        "Replace it before: ansible-playbook holdfast.sso.rotate_ca -e sso_ca_rotate=now"
+        "Replace it before then: ansible-playbook holdfast.sso.rotate_ca -e sso_ca_rotate=now"
     )
 
 

@@ -48,7 +48,7 @@ def ca_step_errors(step: CaStep) -> list[str]:
     """Every reason against this step."""
     errors = []
     if step.source != "environment_ca":
-        errors.append("sso_certificate_source is files: the CA is yours; roll it over by the steps of docs/operations/certificates.md")
+        errors.append("sso_certificate_source is files: you manage the CA; to replace it, follow docs/operations/certificates.md")
     if step.engine == "external" and not step.database_trusts and step.to == "issue":
         errors.append(
             "the SSO database is run by others, and refuses servers whose CA it does not trust: ask them to trust"
@@ -77,5 +77,6 @@ def _server_errors(groups: Groups, infos: ServerInfos, expected: t.Mapping[str, 
             )
         else:
             certificate = infos[name]["server"]["certificate"]
-            errors += [f"{name} has not taken the step before ({field}): run this again" for field, value in expected.items() if certificate[field] != value]
+            outdated = [field for field, value in expected.items() if certificate[field] != value]
+            errors += [f"{name} has not completed the previous step ({field}): run this again" for field in outdated]
     return errors

@@ -120,10 +120,7 @@ def _check_topology(env: Environment) -> t.Iterator[str]:
     topology, members, databases = env.topology, env.hosts("sso_cluster"), env.hosts("sso_database")
     others = sorted(set((env.topologies or {}).values()) - {topology})
     if others:
-        yield (
-            f"sso_topology is {topology} on some hosts and {', '.join(others)} on others: an environment has one way to be available; set it "
-            "once, for all hosts"
-        )
+        yield (f"sso_topology is {topology} on some hosts and {', '.join(others)} on others: an environment has one topology; set it once, for all hosts")
     if topology == STANDBY:
         yield from _check_standby_topology(env)
         return
@@ -164,9 +161,7 @@ def _check_standby_topology(env: Environment) -> t.Iterator[str]:
             f"{', and take it out of group sso_standbys' if env.master in env.hosts('sso_standbys') else ''}"
         )
     else:
-        yield (
-            f"group sso_master has {len(masters)} hosts: name exactly one, the master of a new environment (the only host of sso_servers needs not be named)"
-        )
+        yield (f"group sso_master has {len(masters)} hosts: name exactly one, the master of a new environment (the only host of sso_servers need not be named)")
 
 
 def _check_membership(env: Environment) -> t.Iterator[str]:

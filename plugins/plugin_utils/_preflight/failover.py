@@ -40,13 +40,13 @@ def failover_plan(failover: Failover) -> dict[str, list[str]]:
     """`standbys` can replace the lost master, in this order. If there are any `refusals`, nothing is done."""
     info, refusals = failover.look, []
     if failover.mode not in ("ask", "promote"):
-        refusals.append(f"sso_event_mode is {failover.mode}: it is ask or promote")
+        refusals.append(f"sso_event_mode is {failover.mode}: use ask or promote")
     if failover.told and failover.told != failover.environment:
-        refusals.append(f"the alert is of environment {failover.told}, and this inventory of {failover.environment}")
+        refusals.append(f"the alert is for environment {failover.told}, but this inventory is for {failover.environment}")
     if failover.topology != STANDBY or (info.get("server") or {}).get("managed_by") == "cluster":
-        refusals.append("a cluster decides about the master here, and replaces a lost one by itself")
+        refusals.append("a cluster chooses the master here, and replaces a lost one by itself")
     if not info.get("environment"):
-        refusals.append("no server that answers reaches the SSO database: whether the master acts cannot be known. Bring it back first")
+        refusals.append("no server that answers reaches the SSO database: it is not known whether the master is active. Bring it back first")
         return {"refusals": refusals, "standbys": []}
     if info["environment"]["master"] is None and failover.mode != "ask" and not failover.is_asked_for:
         refusals.append("no server is the master, because somebody has stepped it down (see ssoctl audit). Promote one with promote_master.yml")

@@ -76,7 +76,7 @@ def _check_cluster(promotion: Promotion) -> t.Iterator[str]:
     if promotion.topology == STANDBY:
         return
     if host not in candidate_hosts(promotion.groups, promotion.topology):
-        yield f"{host} is not a member of the cluster, which decides about the master: choose one of {promotion.alternatives}"
+        yield f"{host} is not a member of the cluster, which chooses the master: choose one of {promotion.alternatives}"
     if promotion.topology == "database_cluster" and promotion.database == "external" and not promotion.is_already_master:
         yield (
             "the master follows a database cluster that others run: move its primary, and the master follows"

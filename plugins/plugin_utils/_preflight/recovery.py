@@ -56,9 +56,9 @@ def recovery_errors(recovery: Recovery) -> list[str]:
 
 def _check_files(recovery: Recovery) -> t.Iterator[str]:
     if not os.path.isfile(recovery.dump):
-        yield "sso_recover_dump names no file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database"
+        yield "sso_recover_dump is not a file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database"
     if not os.path.isfile(recovery.secret):
-        yield "sso_recover_secret names no file on this control node: -e sso_recover_secret=FILE, the backup of the master secret"
+        yield "sso_recover_secret is not a file on this control node: -e sso_recover_secret=FILE, the backup of the master secret"
     if recovery.opener_fault:
         yield (
             f"{recovery.opener_fault} (the passphrase in sso_backup_passphrase_file, an age identity in sso_backup_identity_file,"
@@ -87,7 +87,7 @@ def _check_dump(recovery: Recovery) -> t.Iterator[str]:
             yield f"{recovery.dump} is neither a dump of PostgreSQL (pg_dump --format=custom) nor an SQLite database"
     elif (recovery.dump_engine, recovery.engine) == ("postgresql", "sqlite"):
         yield (
-            "the dump is from PostgreSQL, and this inventory uses SQLite, which cannot take it: name a host for PostgreSQL in group sso_database."
+            "the dump is from PostgreSQL, and this inventory uses SQLite, which cannot restore it: name a host for PostgreSQL in group sso_database."
             " Only the other way is possible, from SQLite to PostgreSQL"
         )
     if recovery.version and recovery.dump_version > recovery.version:

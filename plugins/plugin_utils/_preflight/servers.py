@@ -93,7 +93,7 @@ def addition_errors(host: str, groups: Groups, looks: ServerInfos) -> list[str]:
     if summary["environment"] and not summary["environment"].get("master"):
         errors.append("no server is the master, so a new server would get no keyring: run promote_master.yml -e sso_new_master=HOST first")
     if host in groups.get("sso_cluster", ()):
-        errors.append(f"{host} is in group sso_cluster: a member is added with site.yml, which forms the cluster anew")
+        errors.append(f"{host} is in group sso_cluster: a member is added with site.yml, which forms the cluster again")
     info = looks.get(host, {})
     if info.get("unreachable"):
         errors.append(f"{host} cannot be reached: {info.get('msg') or 'no reason is known'}")

@@ -66,7 +66,7 @@ def test_host_that_refuses_pipelining_is_asked_again_without_it(refusal: t.Any) 
     assert action.asked == [True, False]
 
 
-def test_module_that_never_starts_fails_with_the_words_of_the_host() -> None:
+def test_module_that_never_starts_fails_with_the_output_of_the_host() -> None:
     """If the module cannot start at all, for example without Python, the host must not count as one that only refuses pipelining."""
     for action in (ScriptedAction(NOT_STARTED, NOT_STARTED), ScriptedAction(None, NOT_STARTED, pipelining=False)):
         assert action.run(task_vars={}) == {**NOT_STARTED, "msg": "MODULE FAILURE: sudo: Sie müssen ein TTY haben"}

@@ -46,7 +46,7 @@ def test_as_list_accepts_common_notations(written: t.Any, expected: list[t.Any])
 
 @pytest.mark.parametrize("written", ["['a'", {"a": 1}])
 def test_as_list_refuses_other_values(written: t.Any) -> None:
-    with pytest.raises(AnsibleFilterError, match="a list is wanted"):
+    with pytest.raises(AnsibleFilterError, match="expected a list"):
         as_list(written)
 
 

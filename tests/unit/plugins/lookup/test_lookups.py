@@ -109,12 +109,12 @@ def test_variable_with_the_socket_can_be_a_template(rig: Rig, tmp_path: pathlib.
 @pytest.mark.parametrize(
     ("expression", "words"),
     [
-        ("lookup('holdfast.sso.config', 'payroll')", "'payroll' names no configuration. Next: write APPLICATION/NAME"),
+        ("lookup('holdfast.sso.config', 'payroll')", "'payroll' is not the name of a configuration. Next: write APPLICATION/NAME"),
         ("lookup('holdfast.sso.credential', none)", "a term must be text, and one is empty"),
         ("lookup('holdfast.sso.config', 'payroll/gateway', field='prot')", "name one of its fields: host, password"),
         ("lookup('holdfast.sso.config', 'payroll/gateway', feild='host')", "the option feild does not exist: did you mean field?"),
         ("lookup('holdfast.sso.config', 'none/gateway')", "there is no application none"),
-        ("lookup('holdfast.sso.credential', 'payroll', field='pin')", "the mapping of user:alice in payroll has no field pin"),
+        ("lookup('holdfast.sso.credential', 'payroll', field='pin')", "the mapping of user:alice in payroll has no readable field pin"),
         ("lookup('holdfast.sso.config', 'a/b', socket='/none.sock')", "there is no socket /none.sock"),
     ],
 )

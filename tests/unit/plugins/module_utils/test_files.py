@@ -62,7 +62,7 @@ def test_unusable_credential_file_is_refused(tmp_path: pathlib.Path) -> None:
     files = {
         "No such file": str(tmp_path / "none"),
         "not a regular file": str(tmp_path / "pipe"),
-        "bytes are too many": private_file(tmp_path / "large", b"x" * (_credentials.MAX_CREDENTIAL_BYTES + 1)),
+        "bytes is too large": private_file(tmp_path / "large", b"x" * (_credentials.MAX_CREDENTIAL_BYTES + 1)),
     }
     for reason, path in files.items():
         with pytest.raises(SsodError, match=reason) as raised:
@@ -71,25 +71,25 @@ def test_unusable_credential_file_is_refused(tmp_path: pathlib.Path) -> None:
         assert raised.value.next_step
 
 
-def test_draft_is_private_and_replaces_the_file_in_one_step(tmp_path: pathlib.Path) -> None:
-    """The old content stays until the draft is published. Nothing else is left."""
+def test_staged_file_is_private_and_replaces_the_file_in_one_step(tmp_path: pathlib.Path) -> None:
+    """The old content stays until the staged file is published. Nothing else is left."""
     destination = tmp_path / "f"
     destination.write_text("old")
-    with _files.staged_file(str(destination)) as draft:
-        draft.write(b"new")
-        assert os.stat(draft.path).st_mode & 0o777 == 0o600
+    with _files.staged_file(str(destination)) as staged:
+        staged.write(b"new")
+        assert os.stat(staged.path).st_mode & 0o777 == 0o600
         assert destination.read_text() == "old"
-        draft.commit()
+        staged.commit()
     assert destination.read_text() == "new"
     assert os.listdir(tmp_path) == ["f"]
 
 
-def test_unpublished_draft_is_deleted(tmp_path: pathlib.Path) -> None:
+def test_uncommitted_staged_file_is_deleted(tmp_path: pathlib.Path) -> None:
     """After a failure between writing and publishing, only the old file is in the directory."""
     destination = tmp_path / "f"
     destination.write_text("old")
-    with pytest.raises(ZeroDivisionError), _files.staged_file(str(destination)) as draft:
-        draft.write(b"new")
+    with pytest.raises(ZeroDivisionError), _files.staged_file(str(destination)) as staged:
+        staged.write(b"new")
         raise ZeroDivisionError
     assert destination.read_text() == "old"
     assert os.listdir(tmp_path) == ["f"]

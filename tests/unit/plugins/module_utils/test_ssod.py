@@ -30,7 +30,7 @@ def test_get_returns_the_json_document(api: _ssod.SsodClient) -> None:
 
 def test_name_with_invalid_unicode_is_refused(api: _ssod.SsodClient, ssod: FakeSsod) -> None:
     """Ansible creates such a name from bytes that are not valid text, and YAML from an escape sequence."""
-    with pytest.raises(_ssod.SsodError, match="half of a character"):
+    with pytest.raises(_ssod.SsodError, match="half of a surrogate pair"):
         api.get("applications", "M\udcfcller")
     assert ssod.calls == []
 
@@ -101,7 +101,7 @@ def test_socket_without_a_listener_is_reported(rig: Rig) -> None:
     stopped = socket.socket(socket.AF_UNIX)
     stopped.bind(left)
     stopped.close()
-    with pytest.raises(_ssod.SsodUnreachable, match="nobody listens"):
+    with pytest.raises(_ssod.SsodUnreachable, match="nothing is listening"):
         _ssod.SsodClient(left).get("status")
 
 

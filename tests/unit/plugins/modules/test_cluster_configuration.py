@@ -218,7 +218,7 @@ def test_resource_with_references_is_not_removed(live_cib: ET.Element) -> None:
     text = error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(clone))
     assert text == "rsc_colocation vip-with-pgsqld in section constraints still refers to pgsqld-clone"
     group = '<configuration><resources><group id="vip"/></resources></configuration>'
-    assert "not ours to remove" in error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(group))
+    assert "must not remove it" in error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(group))
 
 
 @pytest.mark.parametrize(

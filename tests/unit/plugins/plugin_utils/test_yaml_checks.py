@@ -89,7 +89,7 @@ def test_account_with_a_single_backslash_in_quotes_is_refused(tmp_path: pathlib.
 
 
 def variable_errors(file: pathlib.Path, check: t.Callable[[str, t.Any, FileReader], list[str]], written: str) -> list[str]:
-    """The faults in a role's variable when Ansible loads it from a file."""
+    """The errors in a role's variable when Ansible loads it from a file."""
     file.write_text(f"sso_x: {written}\n")
     loader = DataLoader()
     return check("sso_x", loader.load_from_file(str(file))["sso_x"], loader.get_text_file_contents)
@@ -108,9 +108,9 @@ def variable_errors(file: pathlib.Path, check: t.Callable[[str, t.Any, FileReade
         ("12:30:45", "a number"),
         ("[group:a, 0470]", "a number"),
         ("{passwd: 0470}", "a number"),
-        ("on", "true or false"),
-        ("No", "true or false"),
-        ("[group:a, off]", "true or false"),
+        ("on", "a boolean"),
+        ("No", "a boolean"),
+        ("[group:a, off]", "a boolean"),
         ("2026-12-24 10:30:00", "a date"),
         ("[group: a]", "a dictionary"),
         ("[\u201cgroup:a\u201d]", "in curly quotes, which"),
@@ -119,7 +119,7 @@ def variable_errors(file: pathlib.Path, check: t.Callable[[str, t.Any, FileReade
 def test_text_that_yaml_changes_is_refused(tmp_path: pathlib.Path, written: str, error: str) -> None:
     (errors,) = variable_errors(tmp_path / "v.yml", check_text_variable, written)
     assert errors.startswith("sso_x")
-    assert f"is {error}" in errors
+    assert f"is read as {error}" in errors
     assert "YAML" in errors
 
 
@@ -188,7 +188,7 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
     assert "sso_backup_shares.treshold does not exist: did you mean threshold?; sso_event_port is 70000: use 1 to 65535" in result.stdout
 
 
-def test_variables_with_nearly_our_names_are_reported() -> None:
+def test_misspelt_variable_names_cause_a_warning() -> None:
     """People may have other variables that begin with sso_."""
     known = load_variable_specs().keys() | NON_ROLE_VARIABLES
     assert typo_warnings({"sso_databse_host", "sso_team", "sso_port", "sso_store_host", "port"}, known) == [
@@ -261,5 +261,5 @@ def test_a_warning_says_if_ansible_does_not_allow_the_check(tmp_path: pathlib.Pa
     program = ["-m", "ansible"] if has_internals else ["-c", ANSIBLE_WITHOUT_INTERNALS]
     command = [sys.executable, *program, "playbook", "-i", "localhost,", "play.yml"]
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert ("is a number to YAML" in result.stdout) == has_internals, result.stdout
+    assert ("is read as a number by YAML" in result.stdout) == has_internals, result.stdout
     assert result.stderr.count("cannot detect values that YAML has changed") == (0 if has_internals else 1), result.stderr

@@ -35,4 +35,4 @@ def test_the_ca_of_others_is_not_rotated(tmp_path: pathlib.Path, variables: dict
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": {}}}, "sso_master": {"hosts": {"m1": {}}}}))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert "the CA is yours; roll it over by the steps of docs/operations/certificates.md" in done.stdout, done.stdout
+    assert "you manage the CA; to replace it, follow docs/operations/certificates.md" in done.stdout, done.stdout

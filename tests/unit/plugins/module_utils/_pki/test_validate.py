@@ -122,7 +122,7 @@ INVALID_CASES = {
 
 
 @pytest.mark.parametrize("case", INVALID_CASES)
-def test_each_certificate_fault_has_its_own_message(case: str) -> None:
+def test_each_certificate_error_has_its_own_message(case: str) -> None:
     changes, words = INVALID_CASES[case]
     errors = validate_files(**changes)
     assert len(errors) == len(words), errors
@@ -135,7 +135,7 @@ def test_server_only_certificate_is_refused_for_a_client() -> None:
     assert validate_files(leaf.pem, leaf.key_as(), requirements=validate.Requirements(None, None, ["m1"], ["serverAuth"])) == []
 
 
-def test_a_signature_of_a_windows_ca_is_known_on_debian_12() -> None:
+def test_a_signature_of_a_windows_ca_is_verified_on_debian_12() -> None:
     """A Windows CA can sign with RSA-PSS. Debian 12's version of `cryptography` does not report the hash of such a signature."""
 
     class AsOnDebian12:
@@ -176,7 +176,7 @@ o7SjR5aKYBqw7LqKnbACIFVOEr572NhOoWf77qzeceiTnjDnEhtv270hsz2KOsvy
 """
 
 
-def test_what_openssl_finds_too_weak_is_refused() -> None:
+def test_weak_keys_and_signatures_are_refused() -> None:
     assert "the certificate m1 is signed with SHA-1" in " ".join(validate_files(SIGNED_WITH_SHA1, ca=SIGNED_WITH_SHA1))
     short = make_certificate("m1", ISSUING, names=NAMES, key=rsa.generate_private_key(65537, 1024))
     assert ["the RSA key of m1 has 1024 bits" in error for error in validate_files(short.pem + ISSUING.pem, short.key_as())] == [True]

@@ -178,5 +178,5 @@ def test_revocation_list_of_another_ca_is_ignored() -> None:
 
 def test_ca_certificate_with_the_wrong_key_is_refused() -> None:
     one, other = ca.generate_key(), ca.generate_key()
-    with pytest.raises(ca.CaError, match="belong together"):
+    with pytest.raises(ca.CaError, match="does not match its certificate"):
         ca.load(ca.create_ca_certificate(one, "prod", 10, NOW), other)

@@ -59,7 +59,7 @@ def test_step_may_begin_when_all_servers_have_taken_the_previous_one() -> None:
 
 def test_error_names_every_server_that_blocks_a_step() -> None:
     wanted = {"authorities": ["a1"]}
-    assert "s1 has not taken the step before (authorities)" in only_error(
+    assert "s1 has not completed the previous step (authorities)" in only_error(
         ca_step_errors("issue", GROUPS, SERVER_INFOS | {"s1": server_info("s1", {"authorities": ["b2"]})}, wanted)
     )
     assert "s1 does not answer" in only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS | {"s1": {"unreachable": True}}, wanted))
@@ -81,4 +81,4 @@ def test_external_database_must_trust_the_new_ca_first() -> None:
 
 
 def test_rollover_of_an_external_ca_is_refused() -> None:
-    assert "the CA is yours" in only_error(ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, source="files"))
+    assert "you manage the CA" in only_error(ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, source="files"))

@@ -156,7 +156,7 @@ def test_topology_that_contradicts_the_groups_or_hosts_is_refused() -> None:
     assert "Pacemaker still manages the master on m1" in only_error(check_environment(inventory(), hosts({}, managed=["m1"])))
     assert "group sso_cluster has 2 hosts" in only_error(check_environment(inventory({"sso_cluster": ["m1", "m2"]}), NEW_HOSTS))
     mixed = inventory() | {"topologies": {"m1": "cluster", "s1": "standby_promotion"}}
-    assert "one way to be available" in check_environment(mixed, NEW_HOSTS)[0]
+    assert "has one topology" in check_environment(mixed, NEW_HOSTS)[0]
     named = inventory({**CLUSTER, "sso_master": ["c1"]}, "cluster")
     assert "c1 is in group sso_master or sso_standbys" in only_error(check_environment(named, hosts({})))
     assert "name two members and a quorum device" in only_error(
@@ -172,6 +172,6 @@ def test_only_the_groups_are_checked_if_no_host_was_asked() -> None:
     assert "m2 is in group sso_standbys" in only_error(environment_errors({**GROUPS, "sso_servers": ["m1", "s1"]}))
 
 
-def test_unreachable_host_counts_as_silent() -> None:
+def test_unreachable_database_host_is_refused() -> None:
     infos = {"m1": server_info("m1"), "db1": {"unreachable": True}}
     assert "db1 does not answer" in only_error(environment_errors(GROUPS, looks=infos, topologies={"m1": "standby_promotion"}))

@@ -21,7 +21,7 @@ CheckRecovery = t.Callable[..., list[str]]
 
 @pytest.fixture
 def check_recovery(tmp_path: pathlib.Path) -> CheckRecovery:
-    """A function that returns the faults of a recovery. Its default arguments describe an allowed recovery, and each test changes some."""
+    """A function that returns the errors of a recovery. Its default arguments describe an allowed recovery, and each test changes some."""
     for name in ("dump", "secret"):
         (tmp_path / name).touch()
 

@@ -15,10 +15,10 @@ def bytes_read_from_disks() -> int:
     return int(counters["read_bytes"])
 
 
-def test_draft_is_read_back_from_the_disk() -> None:
+def test_staged_file_is_read_back_from_the_disk() -> None:
     # /tmp may be in memory.
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory, staged_file(f"{directory}/backup.age") as draft:
-        draft.write(CONTENT)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory, staged_file(f"{directory}/backup.age") as staged:
+        staged.write(CONTENT)
         before = bytes_read_from_disks()
-        assert read_bytes(draft.path) == CONTENT
+        assert read_bytes(staged.path) == CONTENT
         assert bytes_read_from_disks() - before >= len(CONTENT)
