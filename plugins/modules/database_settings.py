@@ -142,7 +142,7 @@ SPEC: dict[str, t.Any] = {
 }
 FILE_SETTINGS = ("config_file", "hba_file", "ident_file", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file")
 # The views pg_file_settings, pg_hba_file_rules and pg_ident_file_mappings read the files as they are now.
-# For a setting that needs a restart, "could not be applied" is not a fault.
+# For a setting that needs a restart, "could not be applied" is not an error.
 STATE_QUERY = """SELECT json_build_object(
   'settings', (SELECT json_agg(json_build_object('name', name, 'value', setting, 'context', context)) FROM pg_settings WHERE name IN (%s)),
   'lines', (SELECT json_agg(json_build_object('file', sourcefile, 'line', sourceline, 'name', name, 'value', setting) ORDER BY seqno)

@@ -72,7 +72,7 @@ def test_unusable_credential_file_is_refused(tmp_path: pathlib.Path) -> None:
 
 
 def test_staged_file_is_private_and_replaces_the_file_in_one_step(tmp_path: pathlib.Path) -> None:
-    """The old content stays until the staged file is published. Nothing else is left."""
+    """The old content stays until the staged file is committed. Nothing else is left."""
     destination = tmp_path / "f"
     destination.write_text("old")
     with _files.staged_file(str(destination)) as staged:
@@ -85,7 +85,7 @@ def test_staged_file_is_private_and_replaces_the_file_in_one_step(tmp_path: path
 
 
 def test_uncommitted_staged_file_is_deleted(tmp_path: pathlib.Path) -> None:
-    """After a failure between writing and publishing, only the old file is in the directory."""
+    """After a failure between writing and committing, only the old file is in the directory."""
     destination = tmp_path / "f"
     destination.write_text("old")
     with pytest.raises(ZeroDivisionError), _files.staged_file(str(destination)) as staged:

@@ -44,7 +44,7 @@ def test_a_backup_is_made_verified_and_recorded_once(rig: Rig, ssod: FakeSsod, o
 
 
 def test_backup_is_verified_before_it_replaces_the_old_file(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
-    """The module first verifies a draft, and records nothing. Then it verifies and records the file at its final path. It ignores the line
+    """The module first verifies a staged file, and records nothing. Then it verifies and records the file at its final path. It ignores the line
     end after the passphrase.
     """
     assert rig.run("master_secret_backup", **options).changed
@@ -54,7 +54,7 @@ def test_backup_is_verified_before_it_replaces_the_old_file(rig: Rig, ssod: Fake
 
 
 def test_backup_files_are_private_and_complete(rig: Rig, options: dict[str, t.Any]) -> None:
-    """The backup has mode 0600. Its description is in a file beside it, and no draft is left."""
+    """The backup has mode 0600. Its description is in a file beside it, and no staged file is left."""
     result = rig.run("master_secret_backup", **options)
     path = result["backup"]["path"]
     assert os.stat(path).st_mode & 0o777 == 0o600
@@ -173,7 +173,7 @@ def test_outdated_backup_is_replaced(rig: Rig, ssod: FakeSsod, options: dict[str
 
 
 def test_failed_backup_keeps_the_old_one(rig: Rig, ssod: FakeSsod, options: dict[str, t.Any]) -> None:
-    """If the draft cannot be opened, the old file is unchanged, and no other file is left."""
+    """If the staged file cannot be opened, the old file is unchanged, and no other file is left."""
     assert rig.run("master_secret_backup", **options).changed
     old = pathlib.Path(options["path"]).read_bytes()
     recorded = ssod.state["backup"]

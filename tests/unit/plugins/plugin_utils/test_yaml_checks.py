@@ -98,28 +98,28 @@ def variable_errors(file: pathlib.Path, check: t.Callable[[str, t.Any, FileReade
 @pytest.mark.parametrize(
     ("written", "error"),
     [
-        ("0470", "a number"),
-        ("00123", "a number"),
-        ("0x1F", "a number"),
-        ("0b11", "a number"),
-        ("1_000", "a number"),
-        ("+49301234", "a number"),
-        ("1.10", "a number"),
-        ("12:30:45", "a number"),
-        ("[group:a, 0470]", "a number"),
-        ("{passwd: 0470}", "a number"),
-        ("on", "a boolean"),
-        ("No", "a boolean"),
-        ("[group:a, off]", "a boolean"),
-        ("2026-12-24 10:30:00", "a date"),
-        ("[group: a]", "a dictionary"),
+        ("0470", "read as a number"),
+        ("00123", "read as a number"),
+        ("0x1F", "read as a number"),
+        ("0b11", "read as a number"),
+        ("1_000", "read as a number"),
+        ("+49301234", "read as a number"),
+        ("1.10", "read as a number"),
+        ("12:30:45", "read as a number"),
+        ("[group:a, 0470]", "read as a number"),
+        ("{passwd: 0470}", "read as a number"),
+        ("on", "read as a boolean"),
+        ("No", "read as a boolean"),
+        ("[group:a, off]", "read as a boolean"),
+        ("2026-12-24 10:30:00", "read as a date"),
+        ("[group: a]", "read as a dictionary"),
         ("[\u201cgroup:a\u201d]", "in curly quotes, which"),
     ],
 )
 def test_text_that_yaml_changes_is_refused(tmp_path: pathlib.Path, written: str, error: str) -> None:
     (errors,) = variable_errors(tmp_path / "v.yml", check_text_variable, written)
     assert errors.startswith("sso_x")
-    assert f"is read as {error}" in errors
+    assert f"is {error}" in errors
     assert "YAML" in errors
 
 
