@@ -65,9 +65,9 @@ class SsoModule(AnsibleModule):
             return plan.predicted
         return action()
 
-    def finish(self, plan: Plan, before: Fields, after: Fields, /, result: Fields | None = None, **extra: t.Any) -> None:
+    def finish(self, decision: Plan, before: Fields, after: Fields, /, result: Fields | None = None, **extra: t.Any) -> None:
         """End the module. `before` and `after` are public fields for the diff. The module returns `result`, or `after` if there is none."""
-        output: Fields = {"changed": plan.changed, self._returns: after if result is None else result, **extra}
+        output: Fields = {"changed": decision.changed, self._returns: after if result is None else result, **extra}
         if self._diff:
             output["diff"] = {"before": before, "after": after}
         self.exit_json(**output)

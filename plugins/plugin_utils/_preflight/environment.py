@@ -120,7 +120,7 @@ def _check_topology(env: Environment) -> t.Iterator[str]:
     topology, members, databases = env.topology, env.hosts("sso_cluster"), env.hosts("sso_database")
     others = sorted(set((env.topologies or {}).values()) - {topology})
     if others:
-        yield (f"sso_topology is {topology} on some hosts and {', '.join(others)} on others: an environment has one topology; set it once, for all hosts")
+        yield f"sso_topology is {topology} on some hosts and {', '.join(others)} on others: an environment has one topology; set it once, for all hosts"
     if topology == STANDBY:
         yield from _check_standby_topology(env)
         return
@@ -152,7 +152,7 @@ def _check_standby_topology(env: Environment) -> t.Iterator[str]:
             "(remove_cluster_master.yml, with the topology as it was), or set sso_topology back"
         )
     if members:
-        yield (f"group sso_cluster has {len(members)} hosts, and sso_topology is standby_promotion: set it to cluster or database_cluster, or empty the group")
+        yield f"group sso_cluster has {len(members)} hosts, and sso_topology is standby_promotion: set it to cluster or database_cluster, or empty the group"
     if len(masters) == 1 or (not masters and len(env.hosts("sso_servers")) == 1):
         return
     if env.master:
@@ -161,7 +161,7 @@ def _check_standby_topology(env: Environment) -> t.Iterator[str]:
             f"{', and take it out of group sso_standbys' if env.master in env.hosts('sso_standbys') else ''}"
         )
     else:
-        yield (f"group sso_master has {len(masters)} hosts: name exactly one, the master of a new environment (the only host of sso_servers need not be named)")
+        yield f"group sso_master has {len(masters)} hosts: name exactly one, the master of a new environment (the only host of sso_servers need not be named)"
 
 
 def _check_membership(env: Environment) -> t.Iterator[str]:
@@ -216,7 +216,7 @@ def _check_reachability(env: Environment) -> t.Iterator[str]:
     elif databases and env.engine == "postgresql":
         yield f"{_names_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first"
     if env.topology == STANDBY and env.first_master in env.unreachable and env.is_new:
-        yield (f"{env.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in group sso_master")
+        yield f"{env.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in group sso_master"
 
 
 def _abbreviate(names: t.Sequence[str], limit: int = 10) -> str:

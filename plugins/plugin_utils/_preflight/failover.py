@@ -13,7 +13,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups, ServerInfo, candidate_hosts
 
-# A master stops acting this many seconds after its last confirmation in the database. ssod has a constant with the same name and value.
+# A master stops acting this many seconds after its last confirmation in the database. ssod uses the same rule.
 CONFIRMATION_WINDOW = 6.0
 
 
