@@ -14,12 +14,12 @@ from pathlib import Path
 
 import msgspec
 
+from ssod.audit.journald import JournalCopy
+from ssod.audit.reserved_file import ReservedFile
+from ssod.audit.writer import FileAudit, no_copy
+from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.audit import AuditLine
-from ssod.runtime.audit import FileAudit, no_copy
-from ssod.runtime.journald import JournalCopy
-from ssod.runtime.reserved_file import ReservedFile
-from ssod.service.ports import Call
 
 CALL = Call(Caller("user:alice", frozenset()), "5f3a9c01-123456")
 KEY_ID = "a1" * 16

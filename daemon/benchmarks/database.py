@@ -29,7 +29,7 @@ from processes import LOAD_CPU, SERVER_CPU, cpu_seconds, pin
 from servers import FIELDS, Server, make_ready
 from waiting import wait_for
 
-from ssod.storage.migrations import migrate
+from ssod.db.migrations import migrate
 
 SCALE = 10
 CLIENTS = 4

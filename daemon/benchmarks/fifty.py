@@ -17,11 +17,11 @@ from pathlib import Path
 
 import uvloop
 
+from ssod.api.peer_client import HttpPeers
+from ssod.common.ports import Fetched, PeerFailed
 from ssod.config import TlsConfig
-from ssod.service.ports import Fetched, PeerFailed
-from ssod.storage.records import ServerRecord
-from ssod.transport import tls
-from ssod.transport.peers import HttpPeers
+from ssod.db.records import ServerRecord
+from ssod.system import tls
 
 REFRESH_SECONDS = 60.0
 # How many servers connect at the same time.

@@ -13,7 +13,7 @@ from pki import Authority
 from processes import running
 from servers import OWN_GROUP, Server, make_ready, wait_for
 
-from ssod.storage.migrations import migrate
+from ssod.db.migrations import migrate
 
 FIFTY = Path(__file__).with_name("fifty.py")
 APPLICATION = "billing"

@@ -20,7 +20,7 @@ from pathlib import Path
 
 HERE = Path(__file__).parent
 REPOSITORY = HERE.parents[1]
-sys.path[:0] = [str(HERE), str(HERE.parent / "tests")]
+sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
 import psycopg  # noqa: E402
@@ -29,11 +29,11 @@ from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import IDENTITY, OWN_GROUP, Server, make_ready  # noqa: E402
 
-from ssod.core.secretbytes import SecretBytes  # noqa: E402
-from ssod.seal.copy import SealedCopy  # noqa: E402
+from ssod.core.crypto.secretbytes import SecretBytes  # noqa: E402
+from ssod.db.migrations import migrate  # noqa: E402
+from ssod.mappings.service import place_of  # noqa: E402
 from ssod.seal.keys import FILE, KeyInMemory  # noqa: E402
-from ssod.service.mappings import place_of  # noqa: E402
-from ssod.storage.migrations import migrate  # noqa: E402
+from ssod.seal.sealed_file import SealedCopy  # noqa: E402
 
 MEMORY_MB = 150
 READ_EVERY = 0.005

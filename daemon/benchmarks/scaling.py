@@ -23,7 +23,7 @@ from pathlib import Path
 
 HERE = Path(__file__).parent
 REPOSITORY = HERE.parents[1]
-sys.path[:0] = [str(HERE), str(HERE.parent / "tests")]
+sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
 import promotion  # noqa: E402
@@ -37,9 +37,9 @@ from processes import cpu_seconds, resident_mb, running  # noqa: E402
 from servers import OWN_GROUP, Server, back_up  # noqa: E402
 from waiting import wait_for  # noqa: E402
 
-from ssod.core.envelope import from_text, key_id_of  # noqa: E402
-from ssod.storage.changes import CHANNEL  # noqa: E402
-from ssod.storage.migrations import migrate  # noqa: E402
+from ssod.core.crypto.envelope import from_text, key_id_of  # noqa: E402
+from ssod.db.changes import CHANNEL  # noqa: E402
+from ssod.db.migrations import migrate  # noqa: E402
 
 APPLICATION = "billing"
 ENCRYPT = json.dumps({"application": APPLICATION, "context": "c", "plaintext": base64.b64encode(b"value").decode()})

@@ -20,7 +20,7 @@ from pathlib import Path
 
 HERE = Path(__file__).parent
 REPOSITORY = HERE.parents[1]
-sys.path[:0] = [str(HERE), str(HERE.parent / "tests")]
+sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
 from figures import Figure, Limit, against, alone, say  # noqa: E402
@@ -28,10 +28,10 @@ from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
 
-from ssod.storage.engine import connect  # noqa: E402
-from ssod.storage.mappings import MappingRepository  # noqa: E402
-from ssod.storage.migrations import migrate  # noqa: E402
-from ssod.storage.repository import Database  # noqa: E402
+from ssod.db.engine import connect  # noqa: E402
+from ssod.db.environment import Database  # noqa: E402
+from ssod.db.migrations import migrate  # noqa: E402
+from ssod.mappings.repository import MappingRepository  # noqa: E402
 
 FIELDS = ("password", "pin")
 BLOCK = 200  # how many lookups one database gets before the other has its turn

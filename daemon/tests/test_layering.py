@@ -32,7 +32,7 @@ INWARDS = {
     "transport": {"core", "errors", "config", "names", "service", "storage", "wire"},
     "runtime": {"core", "errors", "audit_files", "re_encryption_process", "service", "storage"},
 }
-WIRING = {"runtime/main.py", "runtime/use_cases.py", "runtime/configured.py", "runtime/hook.py", "runtime/own_certificate.py"}
+WIRING = {"daemon/main.py", "daemon/wiring.py", "daemon/from_config.py", "alerts/monitor.py", "node/own_certificate.py"}
 
 
 @cache
@@ -88,7 +88,7 @@ def test_core_imports_no_module_for_io_time_or_threads() -> None:
 
 
 def test_only_one_file_imports_ciphers() -> None:
-    """Only core/aead.py imports ciphers."""
+    """Only core/crypto/aead.py imports ciphers."""
     touching = [path for path in SOURCE.rglob("*.py") if any("primitives.ciphers" in name for name in imports(path))]
     assert touching == [SOURCE / "core" / "aead.py"]
 
@@ -104,7 +104,7 @@ def test_only_one_file_imports_pkcs11() -> None:
 
 def test_only_seal_and_core_import_aead() -> None:
     """All other code encrypts through the keyring or the sealed copy."""
-    users = {part(path) for path in SOURCE.rglob("*.py") if "ssod.core.aead" in imports(path)}
+    users = {part(path) for path in SOURCE.rglob("*.py") if "ssod.core.crypto.aead" in imports(path)}
     assert users == {"core", "seal"}
 
 
@@ -119,4 +119,4 @@ def test_cli_imports_no_internals_of_the_daemon() -> None:
     """ssoctl is a client. It imports no services, transport, sealing or keyring of the daemon."""
     for path in (SOURCE / "cli").rglob("*.py"):
         assert ours(path) <= {"core", "errors", "config", "audit_files", "original", "storage", "wire"}, path
-        assert "ssod.core.keyring" not in imports(path)
+        assert "ssod.core.crypto.keyring" not in imports(path)

@@ -26,43 +26,45 @@ from hypothesis import strategies as st
 from keys import counting, keyring_of
 from mutations import mutated, mutated_json
 
-from ssod import audit_files, client, config
-from ssod.age_process import AgeRequest, _open
-from ssod.cli import audit as cli_audit
-from ssod.cli.errors import CliError
-from ssod.cli.json_input import read_object
-from ssod.cli.mapping_files import BadLine, Format, entries
-from ssod.cli.mapping_tables import rows
-from ssod.cli.store_entries import StoreEntries, opened
-from ssod.cli.store_parts import parts
+from ssod import client, config
+from ssod.api import requests as d
+from ssod.api.app import App, Request, Route
+from ssod.api.bodies import body_as
+from ssod.api.callers import Callers
+from ssod.api.peer_client import _problem, notice_answer
+from ssod.api.protocol import UnixPeer
+from ssod.api.response import answer
+from ssod.api.route_spec import ANYBODY, DRY_RUN, WAIT, Description
+from ssod.api.shapes import entity_tags
+from ssod.audit import files
+from ssod.audit.writer import FileAudit
+from ssod.cli.common.errors import CliError
+from ssod.cli.common.json_input import read_object
+from ssod.cli.formats.csv_reader import rows
+from ssod.cli.formats.export_reader import StoreEntries, opened
+from ssod.cli.formats.import_batches import parts
+from ssod.cli.formats.mapping_reader import BadLine, Format, entries
+from ssod.cli.server import audit as cli_audit
 from ssod.client.exchange import Response, decrypt, get_config, get_credentials, issue_ticket
-from ssod.core import envelope, tickets
+from ssod.common.change_feed import Feed
+from ssod.common.ports import Call
+from ssod.core import tickets
 from ssod.core.access import Caller
 from ssod.core.audit import BEGINNING, AuditLine, Checker, read_line, write_line
-from ssod.core.cached import Vouched
-from ssod.core.envelope import Place
-from ssod.core.keyring import BadKeyring, Keyring
-from ssod.core.secretbytes import SecretBytes
+from ssod.core.crypto import envelope
+from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.crypto.secretbytes import SecretBytes
+from ssod.core.ha.cache_expiry import Vouched
+from ssod.db.changes import Change, from_payloads, payload
 from ssod.errors import UNREADABLE, CiphertextRejected, ConfigurationRefused, Malformed, NoSuchPath, TicketRejected, UnknownKeyId
-from ssod.runtime.audit import FileAudit
-from ssod.runtime.clock import SystemClock
-from ssod.seal.copy import MAGIC, MAGIC_CACHE, SealBroken, SealedCopy
+from ssod.export.document import Store
+from ssod.schemas.status import Status
 from ssod.seal.keys import CREDENTIAL, KeyInMemory
-from ssod.service.feed import Feed
-from ssod.service.ports import Call
-from ssod.service.store_document import Store
-from ssod.storage.changes import Change, from_payloads, payload
-from ssod.transport import documents as d
-from ssod.transport.app import App, Request, Route
-from ssod.transport.bodies import body_as
-from ssod.transport.callers import Callers
-from ssod.transport.description import ANYBODY, DRY_RUN, WAIT, Description
-from ssod.transport.peers import _problem, notice_answer
-from ssod.transport.protocol import UnixPeer
-from ssod.transport.response import answer
-from ssod.transport.routes.shapes import entity_tags
-from ssod.transport.unit_peer import asked_in, unit_in
-from ssod.wire.status import Status
+from ssod.seal.sealed_file import MAGIC, MAGIC_CACHE, SealBroken, SealedCopy
+from ssod.secret.age_process import AgeRequest, _open
+from ssod.system.clock import SystemClock
+from ssod.unit_credentials.unit_peer import asked_in, unit_in
 
 EXAMPLES = int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200"))
 
@@ -344,7 +346,7 @@ PARSERS = [
     Parser("audit log, checked", checked_audit_log, mutated(audit_file())),
     Parser(
         "audit log, compressed",
-        in_a_file(audit_files.last_of, "audit.log.1.gz"),
+        in_a_file(files.last_of, "audit.log.1.gz"),
         mutated(gzip.compress(audit_file())),
         OSError,
         EOFError,

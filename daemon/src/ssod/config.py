@@ -13,9 +13,9 @@ from urllib.parse import urlsplit
 import msgspec
 
 from ssod.core.access import Grants, check_principal, refuse_joined
-from ssod.core.decoding import PORT, in_words, odd_character
-from ssod.core.states import CONFIRMATION_WINDOW
+from ssod.core.ha.state import CONFIRMATION_WINDOW
 from ssod.core.text import NotText, text_of
+from ssod.core.validation_messages import PORT, in_words, odd_character
 from ssod.errors import UNREADABLE, ConfigurationRefused, InvalidValue
 
 # Patterns end with \Z, not with `$`, which would allow a line end after the text.
@@ -86,7 +86,7 @@ class EventsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Where to send messages about events. If neither `webhook` nor `program` is set, none are sent.
 
     A lost master is reported after `master_lost_after` seconds. This is at least 6, because a master may act for 6 s after its last
-    confirmation (core/states.py).
+    confirmation (core/ha/state.py).
     """
 
     webhook: str | None = None

@@ -13,7 +13,7 @@ import pytest
 from fake_ssod import FakeSsod, problem
 from ssoctl_harness import KEY, OLD_KEY, Ssoctl, server_document, status_document
 
-from ssod.cli.plugin import as_plugin
+from ssod.cli.fast.nagios import as_plugin
 
 # Counts as the current time during a complete test run.
 NOW = (datetime.now(UTC) + timedelta(hours=1)).strftime("%Y-%m-%dT%H:%M:%SZ")

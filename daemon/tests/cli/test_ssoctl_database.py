@@ -9,7 +9,7 @@ import pytest
 from ssoctl_harness import Ssoctl
 from test_ssoctl_check import GOOD
 
-from ssod.storage.engine import connect
+from ssod.db.engine import connect
 
 
 @pytest.fixture

@@ -14,7 +14,7 @@ from fake_ssod import FakeSsod, problem
 from ssoctl_harness import Ssoctl
 from waiting import LIMIT
 
-from ssod.cli.private_files import make_directory
+from ssod.cli.data.ramfs import make_directory
 
 VALUES = {"db-host": "db1", "password": "canary-7f3a91 ü\n"}
 CONFIG = {"application": "billing", "name": "prod", "version": 3, "properties": VALUES, "masked": ["password"]}

@@ -18,7 +18,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from waiting import LIMIT
 
-from ssod.cli.lean import COMMANDS, DEFAULT_SOCKET, Command, asked
+from ssod.cli.fast.fastpath import COMMANDS, DEFAULT_SOCKET, Command, asked
 
 FIT = {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}
 TAKEN = {"changed": True, "epoch": 3, "master": "m2", "servers": []}

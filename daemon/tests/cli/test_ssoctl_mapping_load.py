@@ -20,9 +20,10 @@ from ssoctl_harness import Ssoctl
 from test_ssoctl_mappings import MAPPING
 from test_ssoctl_terminal import at_a_terminal
 
-from ssod.cli import mapping_files, mapping_load
-from ssod.cli.mapping_files import Format, entries
-from ssod.cli.mapping_tables import BadLine
+from ssod.cli.data import mapping_load
+from ssod.cli.formats import mapping_reader
+from ssod.cli.formats.csv_reader import BadLine
+from ssod.cli.formats.mapping_reader import Format, entries
 from ssod.core.limits import FIELD_CHARACTERS
 
 CANARY = "canary-c0de-secret"
@@ -139,7 +140,7 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
     """This also works if a chunk of the text ends inside an escape sequence."""
     wanted = [{"principal": "user:a", "external_id": "\U00020bb7 \U0001f40e \\ud83d\\udc0e \\ é\n"}]
     text = io.StringIO(json.dumps(wanted))
-    source = mapping_files.JsonAsYaml(text)
+    source = mapping_reader.JsonAsYaml(text)
     parts = iter(lambda: source.read(size), "")
     assert yaml.safe_load("".join(parts)) == wanted
     assert [mapping for _, mapping in read(json.dumps(wanted), Format.JSON)] == wanted

@@ -11,9 +11,9 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 
-from ssod.cli.original_accounts import read_accounts
-from ssod.cli.original_verbs import VERBS
-from ssod.original.names import name_of
+from ssod.cli.entsso.accounts import read_accounts
+from ssod.cli.entsso.hints import VERBS
+from ssod.entsso.names import name_of
 
 CANARY = "canary-3fd1-secret"
 STORE = (

@@ -9,7 +9,7 @@ import pytest
 from fake_ssod import FakeSsod, HangUp, Reply, Request, problem
 from ssoctl_harness import Ssoctl, master_document
 
-from ssod.cli.exit_codes import MEANINGS
+from ssod.cli.common.exit_codes import MEANINGS
 
 DOCUMENTATION = Path(__file__).parents[3] / "docs" / "ssoctl.md"
 

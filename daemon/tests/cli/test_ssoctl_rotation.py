@@ -11,7 +11,7 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import ENVIRONMENT, KEY, OLD_KEY, Ssoctl, master_document
 
-from ssod.cli.rotation import BATCH
+from ssod.cli.secret.rotation import BATCH
 
 BACKUP = b"age-encryption.org/v1\n\x00\xff"
 DIGEST = hashlib.sha256(BACKUP).hexdigest()

@@ -16,7 +16,7 @@ from fake_ssod import FakeSsod, problem
 from needs import require
 from ssoctl_harness import ENVIRONMENT, KEY, Ssoctl
 
-from ssod.core.shares import join
+from ssod.core.crypto.shares import join
 
 COMPARE = "POST /v1/secret/backup/compare"
 FITS = {

@@ -16,9 +16,9 @@ import yaml
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import ENVIRONMENT, Ssoctl
 
-from ssod.cli.store_entries import StoreEntries, opened
-from ssod.cli.store_file import lines
-from ssod.cli.store_parts import parts
+from ssod.cli.formats.export_reader import StoreEntries, opened
+from ssod.cli.formats.export_writer import lines
+from ssod.cli.formats.import_batches import parts
 
 SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
 SFTP = {"name": "sftp", "type": "individual", "enabled": True, "fields": [{"name": "password", "masked": True, "label": "Paßwort"}]}

@@ -131,4 +131,4 @@ def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
     probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
     finished = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
     commands = {f"ssod.cli.{module}" for module, _attribute in COMMANDS.values()}
-    assert commands & set(finished.stdout.split()) == {"ssod.cli.status"}
+    assert commands & set(finished.stdout.split()) == {"ssod.cli.server.status"}

@@ -9,7 +9,7 @@ from typing import Any
 from uuid import UUID
 
 import pytest
-from described import description
+from openapi_spec import description
 
 from ssod.core.limits import TABLE, size_text
 

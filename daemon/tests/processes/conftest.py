@@ -7,8 +7,8 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
+from databases import create_schema
 from pki import Authority
-from prepared import create_schema
 from servers import Fleet, Server
 
 Make = Callable[..., Fleet]

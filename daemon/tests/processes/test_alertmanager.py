@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 import yaml
-from hooked import Listener, listening
 from postgres import free_port
 from waiting import LIMIT, wait_for
+from webhook_server import Listener, listening
 
-from ssod.core.alertmanager import Occurrence, Origin, message
+from ssod.core.alerts.alertmanager import Occurrence, Origin, message
 
 pytestmark = pytest.mark.needs("prometheus-alertmanager")
 

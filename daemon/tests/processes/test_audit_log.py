@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 import forked
 import pytest
-from edge import acting_as
+from api_requests import acting_as
 from servers import Fleet, Server
 from waiting import wait_for
 

@@ -16,14 +16,14 @@ from typing import Any
 import pyrage
 import pytest
 from cheap_age import ITS_PASSPHRASE, SEALED
+from databases import create_schema
 from keys import secret
 from pki import Authority
-from prepared import create_schema
 from servers import IDENTITY, OWN_GROUP, Fleet, Server, back_up
 
-from ssod.core.keyring import Keyring
-from ssod.core.shares import split
-from ssod.service import backup as backups
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.crypto.shares import split
+from ssod.secret import backup as backups
 
 PASSPHRASE = "correct horse battery staple"
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}

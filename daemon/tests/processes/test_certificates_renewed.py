@@ -9,9 +9,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from databases import create_schema
 from pki import Authority
 from postgres import Postgres
-from prepared import create_schema
 from servers import Fleet, Server
 from waiting import wait_for
 

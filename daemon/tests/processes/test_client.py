@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from edge import CANARY
+from api_requests import CANARY
 from servers import FIELDS, Fleet, Server, client_context
 
 from ssod.client import (

@@ -72,7 +72,7 @@ def story(fleet: Callable[..., Fleet], tmp_path: Path, monkeypatch: pytest.Monke
     monkeypatch.setenv("FUSE", str(directory))
     story = Story(fleet("m1", "m2", "s1"), Fuse(directory))
     story.master.stop()
-    story.master.program = (str(Path(__file__).parents[1] / "crashing.py"),)
+    story.master.program = (str(Path(__file__).parents[1] / "support" / "crashing.py"),)
     story.master.start()
     story.keeps_its_promises()
     return story

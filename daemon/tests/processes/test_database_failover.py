@@ -16,8 +16,8 @@ from servers import Fleet
 from sqlalchemy import select
 from waiting import LIMIT, report_seconds, wait_for
 
-from ssod.storage.database import Database
-from ssod.storage.engine import connect
+from ssod.db.database import Database
+from ssod.db.engine import connect
 
 pytestmark = pytest.mark.needs("postgres")
 

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from hooked import Listener, listening
 from postgres import Postgres
 from servers import Fleet, Server
 from waiting import report_seconds, wait_for
+from webhook_server import Listener, listening
 
 pytestmark = pytest.mark.slow
 

@@ -17,7 +17,7 @@ from servers import Fleet, Server, back_up
 from waiting import wait_for
 
 from ssod import __version__
-from ssod.runtime.loops import SEAL_PAUSE
+from ssod.daemon.loops import SEAL_PAUSE
 
 DOCUMENT = Path(__file__).parents[3] / "docs/monitoring.md"
 # The Prometheus client adds this to every counter.

@@ -69,7 +69,7 @@ def test_promoted_standby_replaces_a_killed_master(fleet: Callable[..., Fleet]) 
     assert (answer["changed"], answer["master"], answer["epoch"]) == (True, "m2", 2)
     assert [each["name"] for each in answer["servers"]] == ["m2", "s1"]
     for each in answer["servers"]:
-        # The new master waits only a second for the others. tests/service/test_mastership.py checks that it does wait.
+        # The new master waits only a second for the others. tests/failover/test_mastership.py checks that it does wait.
         assert each["attached"] or each["detail"].startswith("no answer within")
     for server in (m2, s1):
         wait_for(lambda server=server: server.status()["can_encrypt"], f"{server.name} can encrypt", target=1)

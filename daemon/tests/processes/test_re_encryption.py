@@ -9,8 +9,8 @@ from collections.abc import Callable
 from servers import Fleet, Server
 from waiting import wait_for
 
-from ssod.re_encryption_process import NICENESS
-from ssod.runtime.re_encryption import IDLE_SECONDS
+from ssod.rotation.worker import NICENESS
+from ssod.rotation.worker_client import IDLE_SECONDS
 
 
 def re_encrypts(server: Server) -> list[int]:

@@ -22,8 +22,8 @@ from servers import IDENTITY, OWN_GROUP, Fleet, Server, back_up
 from sqlalchemy import create_engine, text
 from waiting import wait_for
 
-from ssod.core.shares import split
-from ssod.storage.recovery import EPOCHS_APART
+from ssod.core.crypto.shares import split
+from ssod.recovery.repository import EPOCHS_APART
 
 CONFIGS = 5
 PASSWORD = "the password that nobody prints"

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from databases import create_schema
 from pki import Authority
 from postgres import Postgres
-from prepared import create_schema
 from servers import Fleet, Server
 from waiting import NOTIFIED, wait_for
 

@@ -16,8 +16,8 @@ from postgres import Postgres
 from servers import IDENTITY, Fleet, Server, back_up
 from waiting import LIMIT, wait_for
 
-from ssod.storage.engine import connect
-from ssod.storage.migrations import migrate, upgrade
+from ssod.db.engine import connect
+from ssod.db.migrations import migrate, upgrade
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 

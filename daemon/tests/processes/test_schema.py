@@ -17,9 +17,9 @@ from sqlalchemy import text
 from waiting import LIMIT, wait_for
 
 from ssod import __version__
-from ssod.storage.engine import connect
-from ssod.storage.migrations import upgrade
-from ssod.storage.schema import REVISION
+from ssod.db.engine import connect
+from ssod.db.migrations import upgrade
+from ssod.db.schema import REVISION
 
 Make = Callable[..., Fleet]
 

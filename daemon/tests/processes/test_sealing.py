@@ -97,7 +97,7 @@ def test_interrupted_change_of_the_sealing_completes_at_the_next_start(fleet: Ca
     give(m1, sealing_key_tpm2=b"t" * 32)
     fuse = Fuse(tmp_path)
     m1.environment["FUSE"] = str(tmp_path)
-    m1.program = (str(Path(__file__).parents[1] / "crashing.py"),)
+    m1.program = (str(Path(__file__).parents[1] / "support" / "crashing.py"),)
     file, tpm2 = 'provider = "file"', "sealing-key-tpm2"
     for new, moment, next_start, key in (
         (TPM, "before", TPM, tpm2),

@@ -13,8 +13,8 @@ from postgres import free_port
 from servers import Fleet, Server
 from waiting import wait_for
 
-from ssod.core.states import CONFIRMATION_WINDOW
-from ssod.service.takeovers import FITNESS_PAUSE
+from ssod.core.ha.state import CONFIRMATION_WINDOW
+from ssod.failover.auto_takeover import FITNESS_PAUSE
 
 # A standby would have taken over after this time (seconds).
 DUE = 2 * FITNESS_PAUSE + CONFIRMATION_WINDOW + 3

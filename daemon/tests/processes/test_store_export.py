@@ -12,9 +12,9 @@ from typing import Any
 from urllib.parse import urlencode
 
 import pytest
+from databases import create_schema
 from pki import Authority
 from postgres import Postgres
-from prepared import create_schema
 from servers import Fleet, Server
 
 CANARY = "canary-value-3d70"

@@ -15,8 +15,8 @@ from postgres import Postgres
 from servers import Fleet, Server
 from waiting import report_seconds, wait_for
 
-from ssod.core.states import CONFIRMATION_WINDOW
-from ssod.core.takeover import STEP
+from ssod.core.ha.state import CONFIRMATION_WINDOW
+from ssod.core.ha.takeover import STEP
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 AFTER = CONFIRMATION_WINDOW

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from edge import CANARY
+from api_requests import CANARY
 from postgres import Postgres
 from servers import Fleet, Server
 from units import ask

@@ -10,8 +10,8 @@ import pytest
 from servers import OWN_GROUP, Fleet, Server
 from waiting import timed
 
-from ssod.runtime.main import STOP_GRACE
-from ssod.transport.unread import PATIENCE
+from ssod.api.response_stream import PATIENCE
+from ssod.daemon.main import STOP_GRACE
 
 pytestmark = pytest.mark.slow
 

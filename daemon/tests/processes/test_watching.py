@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from edge import CANARY
+from api_requests import CANARY
 from postgres import Postgres
 from servers import FIELDS, OWN_GROUP, Fleet, Server
 from waiting import LIMIT, report_seconds, wait_for

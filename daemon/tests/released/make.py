@@ -2,8 +2,8 @@
     python daemon/tests/released/make.py TAG        in a clone, as root, after `scripts/test`
 
 writes the directory TAG beside this file. `ssod.json` and `collection.json` list the release's interfaces. The other files are the
-data of its ssod (`leave.py`). Run this once for each release, and commit the directory. Never change it afterwards: if a test fails
-because of it, users would have the same problem. TAG may also be a commit.
+data of its ssod (`record_data.py`). Run this once for each release, and commit the directory. Never change it afterwards: if a test
+fails because of it, users would have the same problem. TAG may also be a commit.
 
 The tests of the new data pass only after one minute, when the recorded ticket has expired.
 """
@@ -61,7 +61,7 @@ def interpreter(tree: Path) -> Path:
     link.parent.mkdir(parents=True)
     link.symlink_to(tree)
     venv.create(home, symlinks=True)
-    paths = [tree / "daemon/src", tree / "daemon/tests", collections, sysconfig.get_path("purelib")]
+    paths = [tree / "daemon/src", tree / "daemon/tests/support", collections, sysconfig.get_path("purelib")]
     (packages,) = home.glob("lib/*/site-packages")
     (packages / "release.pth").write_text("".join(f"{path}\n" for path in paths))
     python = home / "bin/python"
@@ -80,7 +80,7 @@ def main(release: str) -> None:
         for name, tool in SURFACES.items():
             with (made / name).open("wb") as file:
                 subprocess.run([python, tree / tool.relative_to(PROJECT)], env=environment, stdout=file, check=True)
-        subprocess.run([python, tree / HERE.relative_to(PROJECT) / "leave.py", made], env=environment, check=True)
+        subprocess.run([python, tree / HERE.relative_to(PROJECT) / "record_data.py", made], env=environment, check=True)
         shutil.copytree(made, HERE / release)
 
 

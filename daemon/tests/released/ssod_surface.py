@@ -22,7 +22,7 @@ from unittest.mock import patch
 import msgspec
 import typer
 from comparison import Surface, needs, written
-from described import description
+from openapi_spec import description
 from schemas import Schemas
 
 import ssod.client

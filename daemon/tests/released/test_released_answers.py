@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from comparison import RELEASES
-from described import described_routes
+from openapi_spec import described_routes
 from schemas import Schemas
 
 ALWAYS = " is always there"
@@ -22,7 +22,7 @@ def test_a_field_that_a_release_does_not_send_has_a_default(release: Path) -> No
     for route in described_routes():
         kind = route.description.answer
         sent = recorded.get(f"{route.method} {re.sub('{[^}]*}', '{}', route.path)}")
-        if sent is None or not getattr(kind, "__module__", "").startswith("ssod.wire."):
+        if sent is None or not getattr(kind, "__module__", "").startswith("ssod.schemas."):
             continue
         (schema,), named = msgspec.json.schema_components([kind], ref_template="{name}")
         required = {line for line in Schemas(named, taken=False).lines(schema, "answer 200") if line.endswith(ALWAYS)}

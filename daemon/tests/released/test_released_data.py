@@ -17,13 +17,13 @@ import forked
 import pytest
 import yaml
 from comparison import RELEASES
-from labels import labels
-from places import with_places
+from host_paths import with_places
+from metric_labels import labels
 from servers import Server
 from sqlalchemy import NullPool, create_engine, text
 from waiting import wait_for
 
-from ssod.storage.takeovers import read_said
+from ssod.failover.repository import read_said
 
 ENVIRONMENTS = [left for release in RELEASES for left in sorted(release.glob("*/"))]
 # The first release was recorded with one server only.

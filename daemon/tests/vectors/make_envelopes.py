@@ -23,7 +23,7 @@ from pathlib import Path
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
-from ssod.core.aead import Xaes256Gcm
+from ssod.core.crypto.aead import Xaes256Gcm
 
 KEY = bytes(range(32))
 OTHER_KEY = bytes(range(32, 64))

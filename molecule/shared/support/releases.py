@@ -36,7 +36,7 @@ class Release:
         self.collection = collection
         self._source = collection / "daemon" / "src" / "ssod"
         self.number = self._constant("__init__.py", "__version__")
-        self.revision = self._constant("storage/schema.py", "REVISION")
+        self.revision = self._constant("db/schema.py", "REVISION")
 
     @property
     def collections(self) -> Path:

@@ -10,8 +10,8 @@ from contextlib import suppress
 from io import TextIOWrapper
 from typing import NoReturn, TextIO
 
-from ssod.cli import lean, plugin
-from ssod.cli.exit_codes import ExitCode
+from ssod.cli.common.exit_codes import ExitCode
+from ssod.cli.fast import fastpath, nagios
 
 DISK_FULL = (errno.ENOSPC, errno.EDQUOT)
 
@@ -43,10 +43,10 @@ def _open_missing_streams() -> None:
 
 
 def _code(arguments: list[str]) -> int:
-    asked = lean.asked(arguments)
+    asked = fastpath.asked(arguments)
     if asked is not None:
-        return lean.run(*asked)
-    return plugin.as_plugin(_run) if plugin.is_asked_for(arguments) else _run()
+        return fastpath.run(*asked)
+    return nagios.as_plugin(_run) if nagios.is_asked_for(arguments) else _run()
 
 
 def _flush(stream: TextIO) -> None:

@@ -13,45 +13,46 @@ import typer
 from typer.core import TyperGroup
 
 from ssod import __version__
-from ssod.cli import lean, original_verbs
-from ssod.cli.errors import CliError
-from ssod.cli.exit_codes import MEANINGS, ExitCode
-from ssod.cli.journal import Journal
-from ssod.cli.output import explain, one_line, say
-from ssod.cli.plugin import as_plugin, is_asked_for
-from ssod.cli.session import DEFAULT_SOCKET, Session
+from ssod.cli.common.errors import CliError
+from ssod.cli.common.exit_codes import MEANINGS, ExitCode
+from ssod.cli.common.output import explain, one_line, say
+from ssod.cli.common.session import DEFAULT_SOCKET, Session
+from ssod.cli.common.steps import Journal
+from ssod.cli.entsso import hints
+from ssod.cli.fast import fastpath
+from ssod.cli.fast.nagios import as_plugin, is_asked_for
 
 EPILOGUE = "\n".join(["Exit codes:", *(f"{code.value:>3}  {meaning}" for code, meaning in MEANINGS.items())])
 
 # Each command with its module in this package, and the name of its function or group there. `ssoctl` loads only the command that
 # it runs, because loading all of them takes longer than most commands.
 COMMANDS = {
-    "status": ("status", "status"),
-    "secret": ("secret", "app"),
-    "backup": ("backup", "app"),
-    "master": ("master", "app"),
-    "servers": ("servers", "app"),
-    "role": ("roles", "app"),
-    "sso": ("sso", "app"),
-    "application": ("applications", "app"),
-    "config": ("config", "app"),
-    "mapping": ("mappings", "app"),
-    "credentials": ("credentials", "credentials_app"),
-    "ticket": ("credentials", "ticket_app"),
-    "unit-credential": ("units", "app"),
-    "export": ("store", "export"),
-    "import": ("store", "take"),
-    "original": ("original", "app"),
-    "encrypt": ("cipher", "encrypt"),
-    "decrypt": ("cipher", "decrypt"),
-    "exec": ("execute", "execute"),
-    "selftest": ("status", "selftest"),
-    "check-health": ("health", "check_health"),
-    "check": ("check", "check"),
-    "openapi": ("openapi", "openapi"),
-    "audit": ("audit", "app"),
-    "sealing": ("sealing", "app"),
-    "database": ("database", "app"),
+    "status": ("server.status", "status"),
+    "secret": ("secret.secret", "app"),
+    "backup": ("secret.backup", "app"),
+    "master": ("server.master", "app"),
+    "servers": ("server.servers", "app"),
+    "role": ("server.roles", "app"),
+    "sso": ("server.sso", "app"),
+    "application": ("data.applications", "app"),
+    "config": ("data.config", "app"),
+    "mapping": ("data.mappings", "app"),
+    "credentials": ("data.credentials", "credentials_app"),
+    "ticket": ("data.credentials", "ticket_app"),
+    "unit-credential": ("data.units", "app"),
+    "export": ("data.export", "export"),
+    "import": ("data.export", "take"),
+    "original": ("entsso.command", "app"),
+    "encrypt": ("data.cipher", "encrypt"),
+    "decrypt": ("data.cipher", "decrypt"),
+    "exec": ("data.execute", "execute"),
+    "selftest": ("server.status", "selftest"),
+    "check-health": ("server.health", "check_health"),
+    "check": ("server.check", "check"),
+    "openapi": ("server.openapi", "openapi"),
+    "audit": ("server.audit", "app"),
+    "sealing": ("server.sealing", "app"),
+    "database": ("secret.database", "app"),
 }
 
 
@@ -100,12 +101,12 @@ def run(arguments: Sequence[str] | None = None) -> int:
     """Run one command, and return the exit code."""
     journal = Journal()
     given = sys.argv[1:] if arguments is None else list(arguments)
-    _socket, words = lean.socket_and_words(given)
+    _socket, words = fastpath.socket_and_words(given)
     needed = words[:1] if words and words[0] in COMMANDS else COMMANDS
     if is_asked_for(given):
         return as_plugin(lambda: _with_commands(*needed).main(args=given, prog_name="ssoctl", standalone_mode=False, obj=journal))
     try:
-        if hint := original_verbs.answer(words, COMMANDS):
+        if hint := hints.answer(words, COMMANDS):
             raise hint
         _with_commands(*needed).main(args=given, prog_name="ssoctl", obj=journal)
     except CliError as error:

@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from ssod.core.access import Caller
-from ssod.core.envelope import Place
+from ssod.core.crypto.envelope import Place
 from ssod.errors import UNREADABLE, TicketRejected
 
 TEXT_PREFIX: Final = "hft1."

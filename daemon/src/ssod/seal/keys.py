@@ -10,9 +10,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final, Protocol
 
-from ssod.core.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
-from ssod.core.keyring import Random
-from ssod.core.secretbytes import SecretBytes
+from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
+from ssod.core.crypto.keyring import Random
+from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.errors import ConfigurationRefused
 from ssod.seal.files import write_atomically
 

@@ -16,9 +16,9 @@ import msgspec
 import pkcs11
 from pkcs11 import Attribute, GCMParams, KeyType, Mechanism, ObjectClass, TokenFlag
 
-from ssod.core.aead import KEY_BYTES, TAG_BYTES, DoesNotOpen
-from ssod.core.keyring import Random
-from ssod.core.secretbytes import SecretBytes
+from ssod.core.crypto.aead import KEY_BYTES, TAG_BYTES, DoesNotOpen
+from ssod.core.crypto.keyring import Random
+from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.seal.keys import TOKEN, SealUnavailable, opened_with, sealed_under
 
 IV_BYTES = 12

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.core.decoding import in_words
-from ssod.core.keyring import Random
-from ssod.core.secretbytes import SecretBytes
+from ssod.core.crypto.keyring import Random
+from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.core.text import NotText, line_of, text_of
+from ssod.core.validation_messages import in_words
 from ssod.errors import UNREADABLE, ConfigurationRefused
 from ssod.seal.keys import FILE, PIN_CREDENTIAL, TOKEN, SealingKey, key_from_file, keys_from_credentials
 

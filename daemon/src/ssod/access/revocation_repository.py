@@ -1,0 +1,97 @@
+"""Records in the SSO database which certificates the enrolled servers have, and which certificates are revoked.
+
+A revocation is for a public key. So it also applies to other certificates with this key, even to unknown ones. Expired certificates
+are deleted from the table, because TLS refuses them anyway.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from sqlalchemy import Connection, func, insert, select, update
+
+from ssod.core.ha.ledger import LedgerRecord
+from ssod.db import schema as t
+from ssod.db.changes import Change, announce
+from ssod.db.environment import Database, aware
+from ssod.db.ledger import put_records
+from ssod.db.records import Certificate, Revocation
+from ssod.db.revocations import forget_expired
+from ssod.errors import LastCertificate
+
+_COLUMNS = t.certificate.c
+
+
+def read_revoked(connection: Connection) -> tuple[Revocation, ...]:
+    statement = select(t.certificate).where(_COLUMNS.revoked_at.is_not(None)).order_by(_COLUMNS.name, _COLUMNS.key, _COLUMNS.serial)
+    return tuple(
+        Revocation(row.name, row.key, row.serial, aware(row.expires_at), aware(row.revoked_at))
+        for row in connection.execute(statement)
+    )
+
+
+class CertificateRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def note(self, certificate: Certificate, now: datetime) -> bool:
+        """Record the certificate of an enrolled server. If the server is not enrolled, do nothing. Returns whether the certificate
+        is in the database now.
+        """
+        with self._database.reads() as connection:
+            if _is_known(connection, certificate):
+                return True
+        with self._database.transaction() as connection:
+            # Lock the server's row. So two requests at the same time do not record the certificate twice, and nothing is recorded
+            # while the server is being removed.
+            server = select(t.server.c.name).where(t.server.c.name == certificate.name).with_for_update()
+            enrolled = connection.execute(server).one_or_none()
+            if enrolled is None or _is_known(connection, certificate):
+                return enrolled is not None
+            forget_expired(connection, now)
+            # If the key is already revoked, this certificate is revoked too.
+            refused = select(func.min(_COLUMNS.revoked_at)).where(_COLUMNS.key == certificate.key)
+            revoked_at = connection.execute(refused).scalar_one()
+            connection.execute(insert(t.certificate).values(**certificate._asdict(), revoked_at=revoked_at))
+            return True
+
+    def revoke(self, certificate: Certificate, now: datetime) -> None:
+        """Revoke this certificate, and all others with the same key. Raises LastCertificate if an enrolled server would have no
+        other certificate.
+        """
+        with self._database.transaction() as connection:
+            holders = select(_COLUMNS.name).where(_COLUMNS.key == certificate.key, _COLUMNS.revoked_at.is_(None))
+            for name in sorted({certificate.name, *connection.execute(holders).scalars()}):
+                _refuse_last(connection, name, certificate.key)
+            if not _is_known(connection, certificate):
+                connection.execute(insert(t.certificate).values(certificate._asdict()))
+            forget_expired(connection, now)
+            connection.execute(
+                update(t.certificate).where(_COLUMNS.key == certificate.key, _COLUMNS.revoked_at.is_(None)).values(revoked_at=now)
+            )
+            announce(connection, Change("certificate", name=certificate.name))
+
+    def restore(self, name: str, key: str, cancellations: Mapping[LedgerRecord, bytes]) -> None:
+        """Cancel the revocation of a key, and store the records of that with their tags."""
+        with self._database.transaction() as connection:
+            connection.execute(update(t.certificate).where(_COLUMNS.key == key).values(revoked_at=None))
+            put_records(connection, cancellations)
+            announce(connection, Change("certificate", name=name))
+
+
+def _is_known(connection: Connection, certificate: Certificate) -> bool:
+    same = select(_COLUMNS.key).where(_COLUMNS.key == certificate.key, _COLUMNS.serial == certificate.serial)
+    return connection.execute(same).one_or_none() is not None
+
+
+def _refuse_last(connection: Connection, name: str, key: str) -> None:
+    if connection.execute(select(t.server.c.name).where(t.server.c.name == name)).one_or_none() is None:
+        return
+    others = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key != key, _COLUMNS.revoked_at.is_(None))
+    shown = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key == key)
+    if connection.execute(shown).scalar_one() and not connection.execute(others).scalar_one():
+        raise LastCertificate(
+            f"{name} is an enrolled server, and this is the only certificate that is known of it",
+            next_step=f"remove the server (remove_server.yml, or `ssoctl servers remove {name}`), which revokes it too",
+        )

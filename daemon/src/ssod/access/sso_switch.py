@@ -1,0 +1,34 @@
+"""Disables or enables SSO in the whole environment. While SSO is disabled, no server returns a value to anybody, but administration
+still works.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from ssod.access.authorizer import Authority
+from ssod.access.repository import StandingRepository
+from ssod.common.executor import Offload
+from ssod.common.ports import Audit, Call, Clock
+
+
+class Sso:
+    def __init__(self, repository: StandingRepository, authority: Authority, audit: Audit, offload: Offload, clock: Clock) -> None:
+        self._repository = repository
+        self._authority = authority
+        self._audit = audit
+        self._offload = offload
+        self._clock = clock
+
+    async def disabled_at(self) -> datetime | None:
+        """When SSO was disabled, or None. Every caller may see this, because it explains why requests are refused."""
+        await self._authority.reload([])
+        return self._authority.disabled_at
+
+    async def put(self, call: Call, *, enabled: bool) -> datetime | None:
+        """Enable or disable SSO. Returns when it was disabled, or None if it is enabled."""
+        self._authority.everywhere(call.caller, "enable SSO")
+        self._audit.record(call, "enable SSO" if enabled else "disable SSO", "")
+        moment = await self._offload(self._repository.put_disabled, None if enabled else self._clock.now().utc)
+        await self._authority.reload([])
+        return moment

@@ -1,0 +1,1 @@
+"""Finds problems, and reports each one once to a webhook or a program."""

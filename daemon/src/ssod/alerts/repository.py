@@ -1,0 +1,91 @@
+"""Records in the SSO database which events were sent to people. Several servers may see the same event, but only the one that
+records it first may send it.
+
+Times are by the database's clock.
+"""
+
+from __future__ import annotations
+
+from sqlalchemy import delete, insert, select, update
+
+from ssod.core.alerts.conditions import Reported, Seen
+from ssod.core.alerts.kinds import HOLD_OFF, SentEvent
+from ssod.db import schema as t
+from ssod.db.clock import clock
+from ssod.db.environment import Database, read_environment, read_servers
+from ssod.errors import VersionConflict
+from ssod.failover.repository import read_said
+
+# Delete an event this long after its end (seconds). This must be longer than HOLD_OFF.
+KEPT = 86_400.0
+
+
+class EventRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def look(self, servers: bool) -> Seen:
+        """Read what is needed to check the events. `servers` says whether to read the enrolled servers too."""
+        with self._database.reads() as connection:
+            environment = read_environment(connection)
+            reported = None
+            if servers:
+                reported = tuple(
+                    Reported(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen, each.epoch)
+                    for each in read_servers(connection)
+                )
+            said = read_said(connection) if servers else ()
+            sent = tuple(
+                SentEvent(row.event, row.subject, row.value, row.began_at, row.ended_at)
+                for row in connection.execute(select(t.told_event))
+            )
+            now = clock(connection)  # read the clock last, so that nothing in the rows above has happened after `now`
+        current = next((key for key in environment.keys if key.key_id == environment.current_key_id), None)
+        return Seen(
+            now,
+            environment.master,
+            environment.epoch,
+            environment.confirmation,
+            current.key_id.hex() if current is not None else None,
+            current.created_at if current is not None else None,
+            environment.backup is not None,
+            reported,
+            sent,
+            said,
+        )
+
+    def begin(self, event: str, subject: str, value: str) -> SentEvent | None:
+        """Record the beginning of an event. If this returns an event, the caller must send it. If this returns None, another server
+        sends it, or the same event ended less than HOLD_OFF ago.
+        """
+        same = (t.told_event.c.event == event, t.told_event.c.subject == subject)
+        try:
+            with self._database.transaction() as connection:
+                now = clock(connection)
+                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < now - KEPT))
+                again = (
+                    update(t.told_event)
+                    .where(*same, t.told_event.c.ended_at <= now - HOLD_OFF)
+                    .values(value=value, began_at=now, ended_at=None)
+                )
+                sent = SentEvent(event, subject, value, now, None)
+                if connection.execute(again).rowcount == 1:
+                    return sent
+                if connection.execute(select(t.told_event.c.event).where(*same)).first():
+                    return None
+                connection.execute(insert(t.told_event).values(sent._asdict()))
+                return sent
+        except VersionConflict:  # another server has recorded the event at the same moment
+            return None
+
+    def end(self, sent: SentEvent) -> SentEvent | None:
+        """Record the end of an event. If this returns an event, the caller must send its end. If this returns None, another server
+        does so.
+        """
+        mine = (t.told_event.c.event == sent.event, t.told_event.c.subject == sent.subject)
+        # Compare the time of the beginning, because the same event may have ended and begun again in the meantime.
+        this = (*mine, t.told_event.c.began_at == sent.began_at, t.told_event.c.ended_at.is_(None))
+        with self._database.transaction() as connection:
+            now = clock(connection)
+            ended = connection.execute(update(t.told_event).where(*this).values(ended_at=now)).rowcount
+        return sent._replace(ended_at=now) if ended == 1 else None

@@ -1,0 +1,380 @@
+"""The ASGI application: finds the route, reads the body, and converts every error to a problem document."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from contextlib import suppress
+from typing import Any, NamedTuple, cast
+from urllib.parse import parse_qs, unquote
+
+from httptools import HttpParserInvalidURLError, parse_url
+
+from ssod.api.callers import Callers, NotAtHand
+from ssod.api.protocol import Peer, Send, TlsPeer
+from ssod.api.request_body import Admit, Upload, Uploads, require_json
+from ssod.api.response import Response, as_http, headers_of, problem
+from ssod.api.response_stream import PART, unread
+from ssod.api.route_spec import Description
+from ssod.common.denial_log import Denials
+from ssod.common.ports import Call
+from ssod.core.access import Caller
+from ssod.errors import (
+    AuditUnavailable,
+    CertificateRevoked,
+    Forbidden,
+    Malformed,
+    MethodNotAllowed,
+    NoSuchPath,
+    PreconditionNotTaken,
+    SsodError,
+    UnknownCaller,
+)
+from ssod.system import audit_barrier
+from ssod.system.audit_barrier import Batch
+
+# Marks a part of a route's path that matches any one segment.
+ANY = "{}"
+# How many URLs are cached, and up to which length. Clients request the same ones again and again.
+KNOWN_URLS = 4096
+KNOWN_URL_BYTES = 512
+
+_PRECONDITIONS = frozenset({b"if-match", b"if-none-match"})
+
+
+class Request(NamedTuple):
+    call: Call
+    peer: Peer
+    path: tuple[str, ...]
+    query: Mapping[str, str]
+    headers: list[tuple[bytes, bytes]]
+    body: bytes
+    callers: Callers
+
+    async def identified_again(self) -> Request:
+        """The same request with the present identity of the peer. During a long wait, a user's groups may change, or a certificate
+        may be revoked.
+
+        Raises UnknownCaller, CertificateRevoked.
+        """
+        return self._replace(call=Call(await identify(self.callers, self.peer), self.call.tracking_id))
+
+    def flag(self, name: str) -> bool:
+        """A query parameter that is `true` or `false`. Without it, false."""
+        value = self.query.get(name, "false")
+        if value not in {"true", "false"}:
+            raise Malformed(f"{name} is true or false")
+        return value == "true"
+
+    def seconds(self, name: str, longest: float) -> float:
+        """A query parameter with the time to wait, at most `longest`. Without it, 0."""
+        try:
+            value = float(self.query.get(name, "0"))
+        except ValueError:
+            value = -1.0
+        if not value >= 0:  # this also refuses NaN
+            raise Malformed(f"{name} is a number of seconds")
+        return min(value, longest)
+
+    def header(self, name: bytes) -> bytes | None:
+        """The values of all headers with this name, as one list (RFC 9110, 5.3). None if there is none."""
+        values = [value for key, value in self.headers if key == name]
+        return b", ".join(values) if values else None
+
+
+async def identify(callers: Callers, peer: Peer) -> Caller:
+    """Identify the peer. If a user must be looked up, this waits for the host's name service. Raises UnknownCaller,
+    CertificateRevoked.
+    """
+    try:
+        return callers.of(peer)
+    except NotAtHand:
+        return await callers.ask(peer)
+
+
+Handler = Callable[[Request], Awaitable[Response] | Response]
+
+
+class Prompt(NamedTuple):
+    """A method and URL that `route` can usually answer without waiting. `asked` is the path in the URL. `path` has the values for
+    the parts `{name}` of the route's path.
+    """
+
+    app: App
+    route: Route
+    asked: str
+    path: tuple[str, ...]
+    query: Mapping[str, str]
+
+
+class Route(NamedTuple):
+    """In `path`, `{name}` matches any one part between slashes. `alone`: the handler is cancelled when the client disconnects.
+
+    `prompt`: a GET or POST whose handler usually answers without waiting. It then runs without its own task (protocol.py).
+    """
+
+    method: str
+    path: str
+    handler: Handler
+    description: Description
+    alone: bool = False
+    prompt: bool = False
+
+    @property
+    def is_change(self) -> bool:
+        """Whether the request may change stored data. Then a precondition such as If-Match is refused."""
+        return self.method != "GET" and not self.prompt
+
+
+class App:
+    """An ASGI 3 application that supports only HTTP."""
+
+    # Shared by every App of this process, so that no two requests have the same tracking id.
+    _numbers = itertools.count(1)
+    # Subclasses replace these: the check of a body's headers, and the form of a refusal.
+    require_type = staticmethod(require_json)
+    refusal = staticmethod(problem)
+
+    def __init__(
+        self,
+        routes: list[Route],
+        callers: Callers,
+        tracking_prefix: str,
+        denials: Denials,
+        observe: Callable[[str, SsodError | None], None],
+        defect: Callable[[str, BaseException], None],
+        admit: Admit,
+    ) -> None:
+        """`admit` decides whether the caller may send a large body, before it is read."""
+        self._callers = callers
+        self._uploads = Uploads(admit)
+        self._tops = {_top(route.path) for route in routes}
+        self._exact: dict[str, dict[str, Route]] = {}
+        self._patterns: list[tuple[tuple[str, ...], dict[str, Route]]] = []
+        for route in routes:
+            if "{" not in route.path:
+                self._exact.setdefault(route.path, {})[route.method] = route
+                continue
+            parts = tuple(ANY if part.startswith("{") else part for part in route.path.split("/"))
+            methods = next((known for pattern, known in self._patterns if pattern == parts), None)
+            if methods is None:
+                methods = {}
+                self._patterns.append((parts, methods))
+            methods[route.method] = route
+        # If two paths differ in one segment, try the path with a fixed name there before the path with `{name}`.
+        self._patterns.sort(key=lambda known: [part == ANY for part in known[0]])
+        # The route of each cached URL. None if that route cannot answer promptly.
+        self._urls: dict[tuple[bytes, bytes], Prompt | None] = {}
+        self._prefix = tracking_prefix
+        self._denials = denials
+        self._observe = observe
+        self._defect = defect
+
+    async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
+        tracking_id = f"{self._prefix}-{next(self._numbers)}"
+        upload = Upload(scope["headers"], receive, self.require_type)
+        audit_barrier.begin()
+        try:
+            try:
+                response = await self._respond(scope, upload, tracking_id)
+            finally:
+                await audit_barrier.written()
+            self._observe(scope["path"], None)
+        except Exception as error:
+            response = self._failed(scope["method"], scope["path"], scope["peer"], tracking_id, error)
+            with suppress(AuditUnavailable):  # send the refusal even if it cannot be logged
+                await audit_barrier.written()
+        headers, is_early = headers_of(response), upload.is_coming
+        if is_early:
+            headers.append((b"connection", b"close"))
+        await send({"type": "http.response.start", "status": response.status, "headers": headers})
+        body = response.body
+        if len(body) > PART:
+
+            async def write(part: bytes) -> None:
+                await send({"type": "http.response.body", "body": part, "more_body": True})
+
+            await unread.send(body, write, scope["abort"])
+            body = b""
+        await send({"type": "http.response.body", "body": body, "more_body": is_early})
+        if is_early:
+            await upload.discard()
+            await send({"type": "http.response.body"})
+
+    def _failed(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
+        if isinstance(error, SsodError):
+            self._observe(path, error)
+            if isinstance(error, Forbidden):
+                self._denials.note(Call(self._named(peer), tracking_id), error, f"{method} {path}")
+            return self.refusal(error, tracking_id)
+        # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in
+        # the journal.
+        self._defect(tracking_id, error)
+        hidden = SsodError("ssod made a mistake", next_step=f"look in the journal for {tracking_id}")
+        return self.refusal(hidden, tracking_id)
+
+    def _named(self, peer: Peer) -> Caller:
+        """The caller for the audit log. If the caller is unknown, use the uid or the name in the certificate."""
+        try:
+            return self._callers.of(peer)
+        except (UnknownCaller, CertificateRevoked, NotAtHand):
+            name = f"certificate:{peer.name or ''}" if isinstance(peer, TlsPeer) else f"uid:{peer.uid}"
+            return Caller(name, frozenset())
+
+    def has(self, path: str) -> bool:
+        """Whether a route has exactly this path, without a pattern."""
+        return path in self._exact
+
+    def has_below(self, path: str) -> bool:
+        """Whether the first two parts of `path`, such as `/v1/applications`, are also those of a route."""
+        return _top(path) in self._tops
+
+    def find_prompt(self, method: bytes, url: bytes) -> Prompt | None:
+        """The route that may answer this request without waiting. None if uvicorn must handle the request."""
+        try:
+            return self._urls[method, url]
+        except KeyError:
+            pass
+        if len(self._urls) >= KNOWN_URLS:
+            self._urls.clear()
+        found = self._resolve(method, url)
+        if len(url) <= KNOWN_URL_BYTES:
+            self._urls[method, url] = found
+        return found
+
+    def _resolve(self, method: bytes, url: bytes) -> Prompt | None:
+        try:
+            parsed = parse_url(url)
+            asked = unquote((parsed.path or b"").decode("ascii"))
+            route, path = self._route(method.decode("ascii"), asked, parsed.path)
+            query = self._query(parsed.query, route) if parsed.query else {}
+        except (SsodError, HttpParserInvalidURLError, UnicodeDecodeError):
+            return None  # uvicorn then calls this app, which reports what is wrong
+        # Leave HEAD to uvicorn, which omits the body of the answer.
+        return Prompt(self, route, asked, path, query) if route.prompt and method != b"HEAD" else None
+
+    def answer_promptly(self, prompt: Prompt, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: Send) -> bool:
+        """Send the whole HTTP answer to a request: now, or when its audit line has been written.
+
+        Returns False if the handler must wait for something else. In this case, nothing has been done yet.
+        """
+        tracking_id = f"{self._prefix}-{next(self._numbers)}"
+        lines, stands = audit_barrier.begin(), False
+        try:
+            caller = self._callers.of(peer)
+            if body:
+                self.require_type(headers)
+            call = Call(caller, tracking_id)
+            response = prompt.route.handler(Request(call, peer, prompt.path, prompt.query, headers, body, self._callers))
+            if not isinstance(response, Response):
+                cast("Coroutine[Any, Any, Response]", response).close()  # the coroutine has not started, so nothing was done
+                return False
+            self._observe(prompt.asked, None)
+        except NotAtHand:
+            return False
+        except Exception as error:
+            stands = not lines  # nothing was done, so send this refusal even if it cannot be logged
+            response = self._failed(prompt.route.method, prompt.asked, peer, tracking_id, error)
+        if not lines:
+            send(as_http(response))
+            return True
+
+        def answer(batch: Batch) -> None:
+            unavailable = batch.result()
+            if unavailable is None or stands:
+                send(as_http(response))
+            else:
+                send(as_http(self._failed(prompt.route.method, prompt.asked, peer, tracking_id, unavailable)))
+
+        lines[0].add_done_callback(answer)  # one is enough, because all lines of this request are written together
+        return True
+
+    def refuse(self, peer: Peer, error: SsodError) -> bytes:
+        """The whole HTTP answer to data that is not a valid request. The connection must be closed afterwards."""
+        tracking_id = f"{self._prefix}-{next(self._numbers)}"
+        refusal = self._failed("", "", peer, tracking_id, error)
+        return as_http(refusal._replace(headers=((b"connection", b"close"),)))
+
+    async def _respond(self, scope: dict[str, Any], upload: Upload, tracking_id: str) -> Response:
+        await upload.read_small()
+        caller = await identify(self._callers, scope["peer"])
+        if scope["method"] == "OPTIONS" and scope["path"] == "*":
+            return Response(b"", 204)  # some proxies send `OPTIONS *` to check a server (RFC 9110, 9.3.7)
+        route, path = self._route(scope["method"], scope["path"], scope["raw_path"])
+        headers = scope["headers"]
+        if route.is_change:
+            _refuse_preconditions(headers)
+        query = self._query(scope["query_string"], route) if scope["query_string"] else {}
+        room = await self._uploads.read(upload, caller, route.description)
+        try:
+            request = Request(Call(caller, tracking_id), scope["peer"], path, query, headers, upload.take(), self._callers)
+            outcome = route.handler(request)
+            if isinstance(outcome, Response):
+                return outcome
+            if route.alone:
+                return await _unless_disconnected(outcome, upload.receive)
+            return await outcome
+        finally:
+            self._uploads.free(room)
+
+    def _route(self, method: str, path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
+        methods = self._exact.get(path)
+        found: tuple[str, ...] = ()
+        if methods is None:
+            methods, found = self._match(raw_path)
+        route = methods.get("GET" if method == "HEAD" else method)
+        if route is None:
+            raise MethodNotAllowed(path, [*methods, *(["HEAD"] if "GET" in methods else [])])
+        return route, found
+
+    def _match(self, raw_path: bytes) -> tuple[dict[str, Route], tuple[str, ...]]:
+        # Split the raw path before unquoting it, because a name may contain an escaped slash.
+        try:
+            parts = [unquote(part, errors="strict") for part in raw_path.decode("ascii").split("/")]
+        except UnicodeDecodeError:
+            raise Malformed("the path is not UTF-8") from None
+        if any("\0" in part for part in parts):
+            raise Malformed("a NUL is in no name")  # PostgreSQL cannot even search for it
+        for pattern, methods in self._patterns:
+            if len(pattern) == len(parts) and all(p in (ANY, part) for p, part in zip(pattern, parts, strict=True)):
+                return methods, tuple(part for p, part in zip(pattern, parts, strict=True) if p == ANY)
+        raise NoSuchPath("there is nothing at this path")
+
+    @staticmethod
+    def _query(text: bytes, route: Route) -> dict[str, str]:
+        try:
+            parsed = parse_qs(text.decode("ascii"), keep_blank_values=True, strict_parsing=True, errors="strict")
+        except ValueError:
+            raise Malformed("the query cannot be read") from None
+        # Refuse unknown and repeated parameters. Otherwise, a request with a misspelled dry_run would carry out the change.
+        known = {query.name for query in route.description.query}
+        if not parsed.keys() <= known:
+            raise Malformed(f"this path takes {', '.join(sorted(known)) or 'nothing'} in its query, and something else was given")
+        if any(len(values) > 1 for values in parsed.values()):
+            raise Malformed("a query parameter is given twice")
+        return {name: value for name, (value,) in parsed.items()}
+
+
+def _top(path: str) -> str:
+    return "/".join(path.split("/", 3)[:3])
+
+
+def _refuse_preconditions(headers: list[tuple[bytes, bytes]]) -> None:
+    """Raises PreconditionNotTaken for If-Match and similar headers. A change that ignored them could overwrite somebody's work."""
+    if any(name in _PRECONDITIONS for name, _ in headers):
+        raise PreconditionNotTaken("a change takes no If-Match and no If-None-Match", next_step="give `if_version` in the body")
+
+
+async def _unless_disconnected(outcome: Awaitable[Response], receive: Any) -> Response:
+    """Cancel a handler that only waits, if its client has disconnected."""
+    work = asyncio.ensure_future(outcome)
+    gone = asyncio.ensure_future(receive())
+    try:
+        await asyncio.wait({work, gone}, return_when=asyncio.FIRST_COMPLETED)
+        if not work.done():
+            raise Malformed("the client went away")
+        return work.result()
+    finally:
+        for task in (work, gone):
+            task.cancel()

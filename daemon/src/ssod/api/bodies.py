@@ -1,0 +1,37 @@
+"""Decodes the bodies of requests, and refuses those that do not fit their route. An error message never quotes the body."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import suppress
+from typing import TypeVar
+
+import msgspec
+
+from ssod.core.validation_messages import in_words
+from ssod.errors import UNREADABLE, Malformed
+
+T = TypeVar("T")
+
+
+def _decoded(body: bytes) -> object:
+    """The decoded body, to find the name of a wrong member for an error message. None if a later part of the body is not JSON."""
+    with suppress(*UNREADABLE):
+        return msgspec.json.decode(body)
+    return None
+
+
+def body_as(kind: type[T]) -> Callable[[bytes], T]:
+    """Return a strict decoder for a body. Its errors never quote the body."""
+    decoder = msgspec.json.Decoder(kind)
+
+    def decode(body: bytes) -> T:
+        try:
+            return decoder.decode(body)
+        except msgspec.ValidationError as error:
+            why = in_words(str(error), _decoded(body) if "[...]" in str(error) else None, kind)
+            raise Malformed(f"the body is not what this path takes: {why}", next_step="see docs/api.md") from None
+        except UNREADABLE:
+            raise Malformed("the body is not JSON") from None
+
+    return decode

@@ -1,0 +1,197 @@
+"""The two listeners: the unix socket and the mutual-TLS port. They start, change certificates, and stop without interrupting a
+request.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import errno
+import os
+import socket
+import ssl
+from collections.abc import Callable, Container
+from functools import partial
+from typing import Any
+
+from uvicorn.config import Config
+from uvicorn.server import ServerState
+
+from ssod.api.protocol import PeerProtocol, TlsPeer
+from ssod.api.response_stream import PATIENCE, unread
+from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
+from ssod.errors import ConfigurationRefused
+from ssod.system.tls import HANDSHAKE_SECONDS
+
+# uvicorn closes an idle connection after 5 s by default. That is too short for probes and clients that poll.
+KEEP_ALIVE_SECONDS = 75
+
+
+# How long a TLS client may take to read its last answer after this server has begun to close the connection. asyncio's default of
+# 30 s would cut off large answers. A slow client has as much time to read the largest answer as to send the largest request.
+CLOSING_SECONDS = SEALED_BODY_BYTES // STALL_BYTES * STALL_SECONDS
+
+
+# How many connections may wait until ssod accepts them. The kernel may set a lower limit. After a restart of the master, all
+# servers connect at once. If the queue is full, a server tries again seconds later.
+QUEUE = 4096
+
+
+def listen_at(address: str, make: Callable[[int, int], socket.socket] = socket.socket) -> socket.socket:
+    """Create a listening socket. `[::]` means every address of this host, including IPv4. It means only IPv4 if the kernel has no
+    IPv6.
+    """
+    host, _, port = address.rpartition(":")
+    host = host.strip("[]")
+    try:
+        listener = make(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
+    except OSError as error:
+        if host != "::" or error.errno != errno.EAFNOSUPPORT:
+            raise
+        host = "0.0.0.0"  # noqa: S104
+        listener = make(socket.AF_INET, socket.SOCK_STREAM)
+    try:
+        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        if host == "::":
+            listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+        listener.bind((host, int(port)))
+        listener.listen(QUEUE)
+        listener.setblocking(False)
+    except BaseException:
+        listener.close()
+        raise
+    return listener
+
+
+def is_deleted(path: str) -> bool:
+    """Whether the file of a socket is gone. Nobody can connect then."""
+    return not os.path.exists(path)
+
+
+def listen_at_path(path: str, mode: int) -> socket.socket:
+    """Create a listening unix socket. It replaces one that an earlier ssod has left there."""
+    listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+    try:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(path)
+        listener.bind(path)
+        os.chmod(path, mode)
+        listener.listen(QUEUE)
+        listener.setblocking(False)
+    except BaseException:
+        listener.close()
+        raise
+    return listener
+
+
+def speaking(app: Any, protocol: type[PeerProtocol]) -> Config:
+    """The uvicorn configuration of a listener."""
+    config = Config(
+        app,
+        interface="asgi3",
+        http=protocol,
+        ws="none",
+        lifespan="off",
+        log_config=None,
+        access_log=False,
+        proxy_headers=False,
+        server_header=False,
+        date_header=False,
+        reset_contextvars=True,
+        timeout_keep_alive=KEEP_ALIVE_SECONDS,
+    )
+    config.load()
+    return config
+
+
+class Faces:
+    def __init__(self, app: Any) -> None:
+        self._state = ServerState()
+        self._factory = partial(PeerProtocol, config=speaking(app, PeerProtocol), server_state=self._state, app_state={})
+        self._local: asyncio.Server | None = None
+        self._remote: asyncio.Server | None = None
+        self._tcp: socket.socket | None = None
+        self._socket_path: str | None = None
+
+    @property
+    def connections(self) -> int:
+        return len(self._state.connections)
+
+    async def start(self, socket_path: str, address: str, context: ssl.SSLContext) -> None:
+        # Open the port first: if a second ssod is started by mistake, it fails here and does not take the socket of the first one.
+        try:
+            self._tcp = listen_at(address)
+        except OSError as error:
+            raise ConfigurationRefused(
+                f"server.listen: cannot listen at {address}: {error.strerror}",
+                next_step=f"see which program has the port: `ss -ltnp 'sport = :{address.rpartition(':')[2]}'`"
+                if error.errno == errno.EADDRINUSE
+                else "name an address of this host",
+            ) from None
+        await self._open_socket(socket_path)
+        await self.reload(context)
+
+    async def _open_socket(self, path: str) -> None:
+        # Everybody may connect. The kernel identifies the user, and that decides what they may do.
+        listener = listen_at_path(path, 0o666)
+        self._socket_path = path
+        self._local = await asyncio.get_running_loop().create_unix_server(self._factory, sock=listener, backlog=QUEUE)
+
+    async def reopen_socket(self) -> bool:
+        """Open the unix socket again if somebody has deleted its file. Returns whether that was necessary. Raises OSError."""
+        if self._socket_path is None or not is_deleted(self._socket_path):
+            return False
+        old = self._local
+        await self._open_socket(self._socket_path)
+        if old is not None:
+            old.close()
+        return True
+
+    async def reload(self, context: ssl.SSLContext) -> None:
+        """Use new certificates for new connections. Both listeners share the kernel's queue, so no connection is refused."""
+        assert self._tcp is not None  # noqa: S101
+        loop, old = asyncio.get_running_loop(), self._remote
+        self._remote = await loop.create_server(
+            self._factory,
+            sock=self._tcp.dup(),
+            backlog=QUEUE,
+            ssl=context,
+            ssl_handshake_timeout=HANDSHAKE_SECONDS,
+            ssl_shutdown_timeout=CLOSING_SECONDS,
+        )
+        if old is not None:
+            old.close()
+            # Close the connections that were verified with the old CA, after their present request. The clients then reconnect.
+            for connection in list(self._state.connections):
+                if isinstance(connection, PeerProtocol) and connection.scheme == "https":
+                    connection.shutdown()
+
+    def cut(self, keys: Container[str]) -> None:
+        """End the connections of certificates with these public keys. A request that is being handled is still answered, with a
+        refusal.
+        """
+        for connection in list(self._state.connections):
+            if isinstance(connection, PeerProtocol) and isinstance(connection.peer, TlsPeer) and connection.peer.key in keys:
+                connection.shutdown()
+
+    async def stop(self, grace: float) -> None:
+        """Accept no more connections, and let running requests finish within `grace` seconds."""
+        for server in (self._local, self._remote):
+            if server is not None:
+                server.close()
+        if self._tcp is not None:
+            self._tcp.close()
+        for connection in list(self._state.connections):
+            connection.shutdown()
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + grace
+        while self._state.tasks and loop.time() < deadline:
+            await asyncio.wait(set(self._state.tasks), timeout=min(PATIENCE, deadline - loop.time()))
+            unread.disconnect_stalled()
+        for task in list(self._state.tasks):
+            task.cancel()
+        for connection in list(self._state.connections):
+            connection.transport.abort()
+        if self._socket_path is not None:
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(self._socket_path)

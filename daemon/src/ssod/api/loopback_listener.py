@@ -1,0 +1,117 @@
+"""A listener on a loopback address over plain HTTP, for browsers and other programs that cannot use a unix socket.
+
+loopback.py identifies the caller. A request is refused if its Host header is not `localhost` or a loopback address, because a web
+site could have sent it (DNS rebinding).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import socket
+from concurrent.futures import Executor, ThreadPoolExecutor
+from functools import partial
+from typing import Any
+
+from uvicorn.server import ServerState
+
+from ssod.api.app import App, Prompt
+from ssod.api.listeners import listen_at, speaking
+from ssod.api.loopback_peer import Ends, ends_of, peer_at
+from ssod.api.protocol import LoopbackPeer, Peer, PeerProtocol, Send
+from ssod.api.request_body import Headers, Upload
+from ssod.api.response import Response
+from ssod.errors import SsodError, WrongHost
+
+_LOOPBACK = re.compile(rb"(localhost|127(\.[0-9]{1,3}){3}|\[::1\])(:[0-9]{1,5})?")
+# The first byte of TCP_INFO is the connection's state.
+_ESTABLISHED = b"\x01"
+
+
+class LocalApp(App):
+    """An App that answers only requests for loopback names. It waits until the caller is identified."""
+
+    wrong_host = "the status page is served to localhost alone"
+    right_host = "open it as http://localhost:PORT/, also through `ssh -L`"
+
+    async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
+        scope["peer"] = await asyncio.shield(scope["identified"])  # later requests on this connection use the same result
+        await super().__call__(scope, receive, send)
+
+    async def _respond(self, scope: dict[str, Any], upload: Upload, tracking_id: str) -> Response:
+        self.refuse_strangers(scope["path"], scope["headers"], scope["peer"])
+        return await super()._respond(scope, upload, tracking_id)
+
+    def answer_promptly(self, prompt: Prompt, headers: Headers, body: bytes, peer: Peer, send: Send) -> bool:
+        try:
+            self.refuse_strangers(prompt.asked, headers, peer)
+        except SsodError:
+            return False  # `_respond` then refuses the request, and gives the reason
+        return super().answer_promptly(prompt, headers, body, peer, send)
+
+    def refuse_strangers(self, _path: str, headers: Headers, _peer: Peer) -> None:
+        """Raises WrongHost if the Host header is not `localhost` or a loopback address. Its port may be that of a tunnel."""
+        hosts = [value for name, value in headers if name == b"host"]
+        if len(hosts) != 1 or _LOOPBACK.fullmatch(hosts[0].lower()) is None:
+            raise WrongHost(self.wrong_host, next_step=self.right_host)
+
+
+class LoopbackProtocol(PeerProtocol):
+    """`reader` is a thread that finds the user of each new connection in the kernel's table of sockets. Many connections at once
+    can keep this thread busy, but not the event loop.
+    """
+
+    _found: asyncio.Future[LoopbackPeer]
+
+    def __init__(self, reader: Executor, **options: Any) -> None:
+        super().__init__(**options)
+        self._reader = reader
+
+    def peer_of(self, transport: asyncio.Transport) -> LoopbackPeer:
+        connection = transport.get_extra_info("socket")
+        self._found = asyncio.ensure_future(self._find(transport, connection, ends_of(connection)))
+        return LoopbackPeer(None)
+
+    async def _find(self, transport: asyncio.Transport, connection: socket.socket, ends: Ends | None) -> LoopbackPeer:
+        peer = await self.loop.run_in_executor(self._reader, peer_at, ends)
+        # If this connection has ended, the table may have shown a later connection with the same ports, of another user.
+        if transport.is_closing() or connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) != _ESTABLISHED:
+            return LoopbackPeer(None)
+        self.peer = peer
+        return peer
+
+    def _find_prompt(self) -> Any:
+        """Before the caller is identified, no request can be answered at once."""
+        return super()._find_prompt() if self._found.done() else None
+
+    def on_message_begin(self) -> None:
+        super().on_message_begin()
+        self.scope["identified"] = self._found  # type: ignore[typeddict-unknown-key]
+
+
+class LoopbackFace:
+    def __init__(self, app: LocalApp) -> None:
+        self._state = ServerState()
+        self._reader = ThreadPoolExecutor(1, "loopback")
+        self._factory = partial(
+            LoopbackProtocol,
+            self._reader,
+            config=speaking(app, LoopbackProtocol),
+            server_state=self._state,
+            app_state={},
+        )
+        self._server: asyncio.Server | None = None
+
+    async def start(self, address: str) -> None:
+        """Listen on this address. Raises OSError."""
+        self._server = await asyncio.get_running_loop().create_server(self._factory, sock=listen_at(address))
+
+    def stop(self) -> None:
+        """Stop at once, also while requests are running. Their clients repeat them."""
+        if self._server is not None:
+            self._server.close()
+        for task in list(self._state.tasks):
+            task.cancel()
+        for connection in list(self._state.connections):
+            connection.transport.abort()
+        self._reader.shutdown(wait=False, cancel_futures=True)

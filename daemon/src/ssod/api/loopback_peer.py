@@ -1,0 +1,64 @@
+"""Identifies the user at the other end of a TCP connection from this host, through the kernel's table of sockets.
+
+For a unix socket, the kernel names the user at the other end. For TCP it does not, but a table in /proc names the user of each
+socket in this network namespace. This identifies the user of a browser, and the person behind `ssh -L`, because sshd connects as
+that user.
+"""
+
+from __future__ import annotations
+
+import socket
+import struct
+from contextlib import suppress
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from pathlib import Path
+
+from ssod.api.protocol import LoopbackPeer
+
+# Do not use /proc/net: ssod's unit sets ProcSubset=pid, and then /proc contains only processes.
+TABLES = (Path("/proc/self/net/tcp"), Path("/proc/self/net/tcp6"))
+ESTABLISHED = "01"
+
+
+Ends = tuple[tuple[str, int], tuple[str, int]]
+
+
+def ends_of(connection: socket.socket) -> Ends | None:
+    """The remote and the local end, each as address and port. None if the connection has ended."""
+    try:
+        return connection.getpeername()[:2], connection.getsockname()[:2]
+    except OSError:
+        return None
+
+
+def peer_at(ends: Ends | None) -> LoopbackPeer:
+    """The user at the other end. None if the kernel names no user, or several. Blocks for 0.1 s if there are 20,000 sockets."""
+    found: set[int] = set()
+    with suppress(OSError):  # on an error, no user is named
+        found = {uid for table in TABLES for uid in uids_in(table.read_bytes(), *ends)} if ends is not None else found
+    return LoopbackPeer(found.pop() if len(found) == 1 else None)
+
+
+def uids_in(table: bytes, local: tuple[str, int], remote: tuple[str, int]) -> list[int]:
+    """The users of the sockets with this connection, from the text of such a table."""
+    uids = []
+    for here, there in zip(_written(*local), _written(*remote), strict=True):
+        # Search the text as a whole and not line by line, because a busy host has tens of thousands of lines.
+        _, _, rest = table.partition(f" {here} {there} {ESTABLISHED} ".encode())
+        uid, inode = rest.split(maxsplit=6)[3:6:2] if rest else ("0", "0")
+        # A closed socket can still be listed, with uid 0 and inode 0. It does not belong to root.
+        if int(inode) != 0:
+            uids.append(int(uid))
+    return uids
+
+
+def _written(host: str, port: int) -> list[str]:
+    """The address and port as in the tables. An IPv4 address has two forms, because IPv6 sockets can have IPv4 connections too."""
+    address = ip_address(host)
+    both = [address.packed, IPv6Address(f"::ffff:{address}").packed] if isinstance(address, IPv4Address) else [address.packed]
+    return [f"{_words(packed)}:{port:04X}" for packed in both]
+
+
+def _words(packed: bytes) -> str:
+    """The address as 32-bit words in the byte order of this machine."""
+    return "".join(f"{word:08X}" for word in struct.unpack(f"={len(packed) // 4}I", packed))

@@ -1,0 +1,222 @@
+"""The client for requests to other servers: mutual TLS with the enrolled name, and short time limits."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import time
+from collections.abc import Awaitable, Callable
+
+import httpcore
+import msgspec
+
+from ssod.api.peer_pools import CONNECT_SECONDS, PeerPools
+from ssod.common.ports import (
+    Fetched,
+    LedgerRequest,
+    Looked,
+    Noticed,
+    PeerFailed,
+    PeerNotMaster,
+    PeerRefused,
+    PeerRenewed,
+    PeerTooOld,
+)
+from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.ha.ledger import Ledger
+from ssod.db.records import ServerRecord
+from ssod.errors import UNREADABLE, CertificateRevoked, NoSuchPath, NotMaster
+from ssod.system.tls import HANDSHAKE_SECONDS, key_of_peer
+
+# The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
+ANSWER_SECONDS = 5.0
+# Ask this many servers at a time. With hundreds at once, the handshakes alone would take longer than a server has for its answer.
+AT_ONCE = 100
+
+# The exception for each problem that another server may answer with. All other problems are a PeerFailed.
+_RAISED = {
+    CertificateRevoked.problem: PeerRefused,
+    NotMaster.problem: PeerNotMaster,
+    NoSuchPath.problem: PeerTooOld,
+}
+
+
+class NoticeAnswer(msgspec.Struct):
+    name: str
+    attached: bool
+    key_id: str | None
+    epoch: int
+    version: str
+    held_key_ids: list[str] = []
+    sealed_key_id: str | None = None
+
+
+class LookAnswer(msgspec.Struct):
+    state: str
+    mastership: str
+    epoch: int
+    key_id: str | None
+    version: str
+    sentence: str
+    proved: bool | None
+    problem: str
+
+
+class LedgerAnswer(msgspec.Struct):
+    ledger: Ledger
+    keyring: msgspec.Raw
+
+
+class _ProblemDocument(msgspec.Struct):
+    type: str = ""
+    detail: str = "no reason given"
+
+
+async def _no_problem() -> None:
+    pass
+
+
+class HttpPeers:
+    """Sends requests to other servers. Call `replace_connections` after the certificates have changed.
+
+    `own_problem` returns why other servers would refuse this server's certificate. In TLS 1.3 they close the connection without
+    giving a reason.
+    """
+
+    def __init__(
+        self,
+        context: Callable[[], ssl.SSLContext],
+        refuse_revoked: Callable[[str], None] = lambda _: None,
+        own_problem: Callable[[], Awaitable[str | None]] = _no_problem,
+    ) -> None:
+        self._context = context
+        self._refuse_revoked = refuse_revoked
+        self._own_problem = own_problem
+        self._pools = PeerPools(context())
+        self._asking = asyncio.Semaphore(AT_ONCE)
+
+    async def replace_connections(self) -> None:
+        old, self._pools = self._pools, PeerPools(self._context())
+        await old.close()
+
+    async def close(self) -> None:
+        await self._pools.close()
+
+    async def _ask(
+        self,
+        server: ServerRecord,
+        method: str,
+        path: str,
+        seconds: float,
+        *,
+        handshake: float | None = None,
+        body: bytes | None = None,
+        etag: str | None = None,
+    ) -> httpcore.Response:
+        headers: dict[bytes | str, bytes | str] = {"content-type": "application/json"} if body is not None else {}
+        if etag is not None:
+            headers["if-none-match"] = etag
+        pools = self._pools
+        try:
+            response = await pools.request(
+                server,
+                method,
+                f"https://{server.address}{path}",
+                content=body,
+                headers=headers,
+                extensions={
+                    "timeout": {
+                        "connect": handshake or min(CONNECT_SECONDS, seconds),
+                        "read": seconds,
+                        "write": seconds,
+                        "pool": seconds,
+                    },
+                    # The certificate must contain the enrolled name, whatever the address is.
+                    "sni_hostname": server.name,
+                },
+            )
+        except httpcore.TimeoutException:
+            raise PeerFailed(f"no answer from {server.name} ({server.address})") from None
+        except (httpcore.NetworkError, httpcore.ProtocolError, OSError, RuntimeError, ValueError, OverflowError) as error:
+            if pools is not self._pools:  # `replace_connections` closed it during this request
+                raise PeerRenewed from None
+            why = await self._own_problem() or _short(error)
+            raise PeerFailed(f"{server.name} ({server.address}) cannot be reached: {why}") from None
+        try:
+            self._refuse_revoked(key_of_peer(response.extensions["network_stream"].get_extra_info("ssl_object")))
+        except CertificateRevoked as error:  # its answer must not be trusted
+            raise PeerFailed(f"{server.name} ({server.address}) is not believed: {error.detail}") from None
+        if response.status in (200, 304):
+            return response
+        problem = _problem(response.content)
+        raised = _RAISED.get(problem.type.rpartition(":")[2], PeerFailed)
+        raise raised(f"{server.name} answered {response.status}: {problem.detail}")
+
+    async def fetch(self, master: ServerRecord, etag: str | None, wait: float) -> Fetched:
+        response = await self._ask(
+            master,
+            "GET",
+            f"/v1/peer/keyring?wait={wait:.0f}",
+            wait + ANSWER_SECONDS,
+            handshake=HANDSHAKE_SECONDS,
+            etag=etag if etag else '"none"',
+        )
+        headers = dict(response.headers)  # ssod writes its headers in lower case
+        try:
+            epoch = int(headers[b"holdfast-epoch"])
+            keyring = Keyring.from_document(response.content) if response.status == 200 else None
+        except (KeyError, ValueError, BadKeyring) as error:
+            raise PeerFailed(f"{master.name} answered with no keyring: {error}") from None
+        return Fetched(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
+
+    async def _question(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
+        async with self._asking:
+            return (await self._ask(server, "POST", path, seconds, body=msgspec.json.encode(body))).content
+
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:
+        started = time.monotonic()
+        try:
+            reply = notice_answer(await self._question(server, "/v1/peer/notice", timeout, {"master": master, "epoch": epoch}))
+        except (PeerFailed, PeerRenewed, *UNREADABLE) as error:
+            return Noticed(server.name, False, False, None, None, time.monotonic() - started, str(error))
+        took = time.monotonic() - started
+        detail = None if reply.attached else f"{server.name} was told, and is not attached"
+        return Noticed(
+            server.name, True, reply.attached, reply.key_id, reply.epoch, took, detail, reply.held_key_ids, reply.sealed_key_id
+        )
+
+    async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
+        """Raises PeerFailed."""
+        try:
+            answer = await self._question(server, "/v1/peer/look", timeout, {"selftest": selftest})
+            reply = msgspec.json.decode(answer, type=LookAnswer)
+        except PeerRenewed:
+            raise PeerFailed(f"the certificates of this server were renewed while {server.name} was asked") from None
+        except UNREADABLE as error:
+            raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
+        return Looked(server.name, True, **msgspec.structs.asdict(reply))
+
+    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+        try:
+            answer = await self._question(server, "/v1/peer/ledger", timeout, request._asdict())
+            reply = msgspec.json.decode(answer, type=LedgerAnswer)
+            return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
+        except (BadKeyring, *UNREADABLE):
+            # The decoder's message can quote secrets from the answer, so drop it.
+            raise PeerFailed(f"{server.name} gave no ledger that can be read") from None
+
+
+def notice_answer(content: bytes) -> NoticeAnswer:
+    """Raises an exception in UNREADABLE."""
+    return msgspec.json.decode(content, type=NoticeAnswer)
+
+
+def _short(error: Exception) -> str:
+    return str(error) or type(error).__name__
+
+
+def _problem(content: bytes) -> _ProblemDocument:
+    try:
+        return msgspec.json.decode(content, type=_ProblemDocument)
+    except UNREADABLE:
+        return _ProblemDocument()

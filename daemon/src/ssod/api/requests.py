@@ -1,0 +1,268 @@
+"""The bodies of the API's requests and some answers, as in docs/api.md. Unknown members are refused."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from typing import Annotated, Literal
+
+import msgspec
+
+from ssod.core import limits
+from ssod.core.validation_messages import PORT
+from ssod.db.records import ApplicationType, Field, TicketTimeout
+
+Context = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.CONTEXT_CHARACTERS)]
+# This is also the type of principals. Names have a lower limit, which is checked where something gets its name.
+Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
+Short = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
+
+BATCH = limits.BATCH
+_BASE64 = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$"
+Bytes = Annotated[bytes, msgspec.Meta(extra_json_schema={"pattern": _BASE64})]
+FieldValue = Annotated[str, msgspec.Meta(max_length=limits.FIELD_CHARACTERS)]
+
+
+class Strict(msgspec.Struct, forbid_unknown_fields=True):
+    pass
+
+
+class Empty(Strict):
+    pass
+
+
+class EncryptBody(Strict):
+    application: Name
+    context: Context
+    plaintext: Bytes
+
+
+class DecryptBody(Strict):
+    application: Name
+    context: Context
+    ciphertext: str
+
+
+class EncryptBatchBody(Strict):
+    application: Name
+    context: Context
+    plaintexts: Annotated[list[Bytes], msgspec.Meta(min_length=1, max_length=BATCH)]
+
+
+class DecryptBatchBody(Strict):
+    application: Name
+    context: Context
+    ciphertexts: Annotated[list[str], msgspec.Meta(min_length=1, max_length=BATCH)]
+
+
+class Ciphertext(msgspec.Struct):
+    ciphertext: str
+
+
+class Plaintext(msgspec.Struct):
+    plaintext: Bytes
+
+
+class Ciphertexts(msgspec.Struct):
+    ciphertexts: list[str]
+
+
+class Plaintexts(msgspec.Struct):
+    plaintexts: list[Bytes]
+
+
+class FlagsBody(Strict):
+    """Flags that are missing keep their value."""
+
+    tickets_allowed: bool | None = None
+    tickets_validated: bool | None = None
+    tickets_single_use: bool | None = None
+    ticket_timeout: TicketTimeout | None = None
+    credential_cache: bool | None = None
+
+
+class ApplicationBody(Strict):
+    """If `enabled`, `type` or `flags` are missing, they keep their value."""
+
+    description: Short = ""
+    contact: Short = ""
+    enabled: bool | None = None
+    administrators: list[Name] = []
+    users: list[Name] = []
+    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.FIELDS)] = []
+    type: ApplicationType | None = None
+    flags: FlagsBody = msgspec.field(default_factory=FlagsBody)
+    data_loss: Literal["refuse", "accept"] = "refuse"
+    if_version: int | None = None
+
+
+class RoleBody(Strict):
+    members: Annotated[list[Name], msgspec.Meta(max_length=limits.MEMBERS)]
+
+
+class SsoBody(Strict):
+    enabled: bool
+
+
+class ConfigBody(Strict):
+    """Instead of `properties`, the body can have `ciphertexts` from an export."""
+
+    properties: dict[str, FieldValue] | None = None
+    ciphertexts: dict[str, str] | None = None
+    if_version: int | None = None
+
+
+class UnitCredentialBody(Strict):
+    config: Name
+    field: Name
+
+
+Principal = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.PRINCIPAL_CHARACTERS)]
+Account = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.ACCOUNT_CHARACTERS)]
+Position = Annotated[int, msgspec.Meta(ge=0, le=limits.POSITION)]
+CredentialValues = dict[str, FieldValue]
+
+
+class MappingBody(Strict):
+    """Instead of `credentials`, the body can have `ciphertexts` from an export."""
+
+    external_id: Account
+    position: Position = 0
+    disabled_by_administrator: bool | None = None
+    credentials: CredentialValues | None = None
+    ciphertexts: dict[str, str] | None = None
+    if_version: int | None = None
+
+
+class LoadedMapping(Strict):
+    principal: Principal
+    external_id: Account
+    position: Position = 0
+    credentials: CredentialValues | None = None
+
+
+class LoadBody(Strict):
+    mappings: Annotated[list[LoadedMapping], msgspec.Meta(min_length=1, max_length=BATCH)]
+
+
+class OwnMappingBody(Strict):
+    external_id: Account | None = None
+    credentials: CredentialValues | None = None
+    enabled: bool | None = None
+
+
+class RedeemBody(Strict):
+    ticket: str
+    sender: Principal | None = None
+
+
+class BackupBody(Strict):
+    passphrase: str | None = None
+    recipients: Annotated[list[str], msgspec.Meta(max_length=limits.RECIPIENTS)] = []
+    reminder: Short | None = None
+
+
+class CompareBody(Strict, kw_only=True):
+    """A backup, and one of the three means to open it."""
+
+    backup: Bytes
+    passphrase: str | None = None
+    identity: str | None = None
+    shares: Annotated[list[Short], msgspec.Meta(max_length=limits.SHARES)] = []
+
+
+class VerifyBody(CompareBody, kw_only=True):
+    place: Short
+    record: bool = True
+
+
+class RestoreBody(CompareBody, kw_only=True):
+    dry_run: bool = False
+
+
+class DistributeBody(Strict):
+    servers: list[Name] | None = None
+    timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
+
+
+class ValuePlace(Strict):
+    """`owner` is the name of a configuration, or the principal of a mapping."""
+
+    kind: Literal["config", "mapping"]
+    application: Name
+    owner: Principal
+    field: Name
+
+
+class SwitchBody(Strict):
+    without: list[Name] = []
+    timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
+    dry_run: bool = False
+
+
+class RenewBody(Strict):
+    after: ValuePlace | None = None
+    limit: Annotated[int, msgspec.Meta(ge=1, le=BATCH)] = BATCH
+
+
+class PruneBody(Strict):
+    days: Annotated[int, msgspec.Meta(ge=0, le=limits.PRUNE_DAYS)]
+    count: Annotated[int, msgspec.Meta(ge=0, le=limits.PRUNE_COUNT)]
+    dry_run: bool = False
+
+
+class ActivateBody(Strict):
+    expected_epoch: int | None = None
+    dry_run: bool = False
+    after_restore: bool = False
+
+
+class DeactivateBody(Strict):
+    dry_run: bool = False
+
+
+class RepairBody(Strict):
+    dry_run: bool = False
+
+
+class PauseBody(Strict):
+    """Without `seconds`, the pause does not end by itself. A new pause replaces one with the same reason."""
+
+    reason: Annotated[str, msgspec.Meta(max_length=limits.REASON_CHARACTERS)] = ""
+    seconds: Annotated[float, msgspec.Meta(gt=0, le=limits.PAUSE_SECONDS)] | None = None
+
+
+class ResumeBody(Strict):
+    """Without a `reason`, all pauses end."""
+
+    reason: Annotated[str, msgspec.Meta(max_length=limits.REASON_CHARACTERS)] | None = None
+
+
+# This pattern means the same in Python and in JSON Schema, which treat `$` and `\s` differently.
+_ADDRESS = rf"^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):{PORT}$(?!\n)"
+
+
+class ServerBody(Strict):
+    address: Annotated[str, msgspec.Meta(pattern=_ADDRESS, max_length=limits.ADDRESS_CHARACTERS)]
+    may_become_master: bool = False
+
+
+class RevocationBody(Strict):
+    name: Name
+    serial: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{1,40}$(?!\n)")]
+    expires_at: Annotated[datetime, msgspec.Meta(tz=True)]
+
+
+class LookBody(Strict):
+    selftest: bool = False
+
+
+class LedgerBody(Strict):
+    digest: str
+    held_key_ids: list[str]
+    wants_secrets: bool
+    call_back: bool
+
+
+class NoticeBody(Strict):
+    master: str
+    epoch: int

@@ -1,0 +1,1 @@
+"""Applications and their configurations, and the encryption of single values."""

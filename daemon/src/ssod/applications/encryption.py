@@ -1,0 +1,120 @@
+"""Encrypts and decrypts values that a program stores itself: one value, or a batch of up to 1,000."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from typing import TypeVar
+
+from ssod.access.authorizer import Authority
+from ssod.applications.repository import StaleKey
+from ssod.common.ports import Audit, Call
+from ssod.core.crypto import envelope
+from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.keyring import Keyring, Random
+from ssod.db.records import Application
+from ssod.errors import MasterLost, SsodError
+from ssod.node.state import Node
+from ssod.node.sync import Membership
+
+# If the master seems lost, a request to encrypt first tries to reach it, for up to PROBE_LIMIT seconds. If this fails, other
+# requests are refused at once during the next PROBE_PAUSE seconds.
+PROBE_LIMIT = 1.5
+PROBE_PAUSE = 0.25
+
+# If the master secret changes before a value is stored, encrypt the value again. Try this many times in total.
+TRIES = 4
+
+T = TypeVar("T")
+
+
+def place_of(application: str, context: str) -> Place:
+    return Place(application, "value", context, "")
+
+
+class Encryption:
+    def __init__(
+        self,
+        node: Node,
+        authority: Authority,
+        membership: Membership,
+        audit: Audit,
+        random: Random,
+        count: Callable[[str, int], None],
+    ) -> None:
+        self._node = node
+        self._authority = authority
+        self._membership = membership
+        self._audit = audit
+        self._random = random
+        self._count = count
+        self._probed = 0.0
+
+    def encrypt(self, call: Call, application: Application, context: str, plaintexts: Sequence[bytes]) -> list[str]:
+        """Return the ciphertexts as text. Raises Unavailable if this server must not encrypt now."""
+        self._authority.within(call.caller, "encrypt", application)
+        self._authority.enabled(application)
+        keyring = self._node.for_encryption()
+        self._audit.record(call, "encrypt", application.name, keyring.current.id.hex())
+        self._count("encrypt", len(plaintexts))
+        sealed = keyring.seal_many(place_of(application.name, context), plaintexts, self._random)
+        return list(map(envelope.to_text, sealed))
+
+    def decrypt(self, call: Call, application: Application, context: str, ciphertexts: Sequence[str]) -> list[bytes]:
+        """Return all plaintexts. If one ciphertext cannot be decrypted, raise an error."""
+        self._authority.within(call.caller, "decrypt", application)
+        self._authority.enabled(application)
+        keyring = self._node.for_decryption()
+        envelopes = list(map(envelope.from_text, ciphertexts))
+        self._audit.record(call, "decrypt", application.name, envelope.key_id_of(envelopes[0]).hex())
+        self._count("decrypt", len(ciphertexts))
+        try:
+            return keyring.open_many(place_of(application.name, context), envelopes)
+        except SsodError as error:
+            self._audit.record(call, "decrypt", application.name, outcome=error.problem)
+            raise
+
+    async def keyring_for_encryption(self) -> Keyring:
+        """Like Node.for_encryption, but if the master seems lost, first try to reach it.
+
+        So encryption works again as soon as the master is back.
+        """
+        try:
+            return self._node.for_encryption()
+        except MasterLost:
+            if self._node.clock.monotonic() - self._probed < PROBE_PAUSE:
+                raise
+        # Wait until the master answers, or until another change attaches this server.
+        probe = asyncio.create_task(self._membership.refresh(join=True))
+        attached = asyncio.create_task(self._node.wait_for_change(PROBE_LIMIT))
+        try:
+            await asyncio.wait({probe, attached}, return_when=asyncio.FIRST_COMPLETED)
+            if probe.done():
+                probe.result()  # if the probe failed with an unexpected exception, raise it here
+        finally:
+            probe.cancel()
+            attached.cancel()
+        self._probed = self._node.clock.monotonic()
+        return self._node.for_encryption()
+
+    async def under_current(self, write: Callable[[Keyring], Awaitable[T]]) -> T:
+        """Call `write` with the keyring that may encrypt now. If a rotation changes the current secret before the value is stored,
+        call `write` again with the new keyring. Raises StaleKey if this server does not get the new keyring in time.
+        """
+        for _ in range(TRIES - 1):
+            with suppress(StaleKey):
+                return await write(await self.keyring_for_encryption())
+            await self._membership.refresh()
+        return await write(await self.keyring_for_encryption())
+
+    async def selftest(self, call: Call) -> tuple[str, float]:
+        """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
+        keyring = await self.keyring_for_encryption()
+        await self._authority.ensure_revocations()  # until it has read the database once, this server refuses every program
+        self._audit.record(call, "selftest", "", keyring.current.id.hex())
+        started = self._node.clock.monotonic()
+        place, value = Place("", "selftest", "", ""), self._random(32)
+        if keyring.open(place, keyring.seal(place, value, self._random)) != value:
+            raise AssertionError("a value does not survive encryption and decryption")
+        return keyring.current.id.hex(), self._node.clock.monotonic() - started

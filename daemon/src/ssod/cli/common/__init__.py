@@ -1,0 +1,1 @@
+"""What all commands use: the connection, output, prompts and errors."""

@@ -1,0 +1,193 @@
+"""Sends HTTP requests to ssod's unix socket, and converts every problem document to an exception."""
+
+from __future__ import annotations
+
+import http.client
+import socket
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Generic, TypeVar
+from urllib.parse import quote, urlencode
+
+import msgspec
+
+from ssod.cli.common.errors import CliError, NotAllowed, NotUnderstood, ProblemAnswer, Unreachable, UsageRefused
+from ssod.cli.common.responses import Problem
+from ssod.cli.common.steps import Act, Journal
+from ssod.errors import UNREADABLE
+
+# The time limit for reading (seconds). It is longer than ssod's time limit for a lost database, and shorter than the time that
+# monitoring systems give ssoctl.
+READ_SECONDS = 15.0
+# The time limit for a change (seconds). Even the slowest changes take much less: activating a master, which waits for other
+# servers, and encrypting a backup with a passphrase.
+ACT_SECONDS = 180.0
+# A whole batch of the largest values is smaller than this. A larger answer cannot come from ssod.
+LARGEST_ANSWER_BYTES = 256 * 1024 * 1024
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class Answer(Generic[T]):
+    """A document in two forms: exactly as ssod sent it (`raw`, for `--json`), and as a struct."""
+
+    raw: bytes
+    document: T
+
+
+def path_of(*segments: str, query: Mapping[str, object] | None = None) -> str:
+    """Build `/v1/...` from names, which may contain any character."""
+    try:
+        path = "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
+        return f"{path}?{urlencode(query)}" if query else path
+    except UnicodeEncodeError:
+        raise _no_text() from None
+
+
+class UnixConnection(http.client.HTTPConnection):
+    """An HTTP connection to a unix socket."""
+
+    def __init__(self, path: Path, timeout: float) -> None:
+        super().__init__("localhost", timeout=timeout)
+        self._path = path
+
+    def connect(self) -> None:
+        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        self.sock.settimeout(self.timeout)
+        self.sock.connect(str(self._path))
+
+
+class Client:
+    """Opens one connection for each request, because commands are short, and ssod may restart between two requests."""
+
+    def __init__(self, path: Path, journal: Journal) -> None:
+        self._path = path
+        self._journal = journal
+
+    def read(self, path: str, shape: type[T]) -> Answer[T]:
+        """Send a GET. Raises ProblemAnswer, Unreachable or NotAllowed."""
+        return self._request("GET", path, None, shape, seconds=READ_SECONDS)
+
+    def compute(self, path: str, body: Mapping[str, object] | None, shape: type[T], *, method: str = "POST") -> Answer[T]:
+        """Send a request that changes nothing, such as a decryption or a dry run."""
+        return self._request(method, path, body, shape, seconds=ACT_SECONDS)
+
+    def act(self, method: str, path: str, body: Mapping[str, object] | None, shape: type[T], act: Act) -> Answer[T]:
+        """Send a request that changes something. The journal records it as `act`."""
+        with self._journal.step(act):
+            return self._request(method, path, body, shape, seconds=ACT_SECONDS, act=act)
+
+    def _request(
+        self,
+        method: str,
+        path: str,
+        body: Mapping[str, object] | None,
+        shape: type[T],
+        *,
+        seconds: float,
+        act: Act | None = None,
+    ) -> Answer[T]:
+        connection = UnixConnection(self._path, seconds)
+        try:
+            self._connect(connection)
+            status, raw = self._exchange(connection, method, path, body, act)
+        finally:
+            connection.close()
+        if status >= 400:
+            raise problem_in(status, raw)
+        if status != http.HTTPStatus.OK:
+            raise _not_understood(f"an answer with HTTP status {status}", act)
+        try:
+            return Answer(raw, msgspec.json.decode(raw, type=shape))
+        except UNREADABLE as error:
+            raise _not_understood(f"a document of another shape ({error})", act) from None
+
+    def _connect(self, connection: UnixConnection) -> None:
+        try:
+            connection.connect()
+        except (FileNotFoundError, ConnectionRefusedError, NotADirectoryError):
+            raise Unreachable(
+                f"ssod cannot be reached: nothing listens on {self._path}",
+                next_step="see `systemctl status ssod`, or name its socket with --socket or SSOD_SOCKET",
+            ) from None
+        except PermissionError:
+            raise NotAllowed(
+                f"your user may not open ssod's socket {self._path}",
+                next_step="ask an SSO administrator for membership in a group that may",
+            ) from None
+        except OSError as error:
+            if not isinstance(error, TimeoutError) and error.errno is None:
+                raise UsageRefused(f"{self._path} cannot be a socket: {error}", next_step="give --socket a shorter path") from None
+            raise Unreachable(
+                f"ssod cannot be reached on {self._path}: {error.strerror or error}",
+                next_step="see `systemctl status ssod`",
+            ) from None
+
+    def _exchange(
+        self,
+        connection: UnixConnection,
+        method: str,
+        path: str,
+        body: Mapping[str, object] | None,
+        act: Act | None,
+    ) -> tuple[int, bytes]:
+        try:
+            payload = None if body is None else msgspec.json.encode(body)
+        except UnicodeEncodeError:
+            raise _no_text() from None
+        headers = {"Accept": "application/json"}
+        if payload is not None:
+            headers["Content-Type"] = "application/json"
+        try:
+            # If a body is too large, ssod answers before it has read all of it, and then closes the connection. Read that answer.
+            with suppress(BrokenPipeError, ConnectionResetError):
+                connection.request(method, path, payload, headers)
+            response = connection.getresponse()
+            raw = response.read(LARGEST_ANSWER_BYTES + 1)
+        except TimeoutError:
+            raise _lost(f"ssod on {self._path} did not answer within {connection.timeout:.0f} s", act) from None
+        except (OSError, http.client.HTTPException) as error:
+            raise _lost(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", act) from None
+        if len(raw) > LARGEST_ANSWER_BYTES:
+            raise _not_understood("an answer without an end", act)
+        return response.status, raw
+
+
+def problem_in(status: int, raw: bytes) -> CliError:
+    try:
+        problem = msgspec.json.decode(raw, type=Problem)
+    except UNREADABLE:
+        return _not_understood(f"HTTP status {status} without a problem document", None)
+    return ProblemAnswer(
+        f"{problem.title}: {problem.detail}" if problem.detail and problem.detail != problem.title else problem.title,
+        name=problem.type.rpartition(":")[2],
+        status=status,
+        next_step=problem.next or "",
+        conditions=problem.conditions or (),
+        tracking_id=problem.tracking_id or "",
+    )
+
+
+def _no_text() -> UsageRefused:
+    """The error for bytes on the command line that are not UTF-8. Python turns them into lone surrogates, which JSON refuses."""
+    return UsageRefused(
+        "a name or a value is not text in UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8"
+    )
+
+
+def _lost(what: str, act: Act | None) -> Unreachable:
+    """The error for a missing answer. ssod may have made the change, so the error names the command that shows whether it did."""
+    if act is None:
+        return Unreachable(what, next_step="see `systemctl status ssod`, then try again")
+    return Unreachable(f"{what}; perhaps done: {act.what}", next_step=f"look with: {act.look}")
+
+
+def _not_understood(what: str, act: Act | None) -> NotUnderstood:
+    done = f"; perhaps done: {act.what}, look with: {act.look}" if act else ""
+    return NotUnderstood(
+        f"what listens there gave {what}, which this ssoctl does not understand{done}",
+        next_step="see that ssoctl and ssod are of one version: /opt/ssod/current",
+    )

@@ -1,0 +1,74 @@
+"""All errors that end a command, as one exception tree.
+
+CliError                what is wrong, and what to do next; has the exit code
+├── ProblemAnswer       ssod answered with a problem document
+├── Unreachable         no answer from ssod
+│   └── NotUnderstood   an answer that is not from ssod, or from another version
+├── Refused             you answered no, or ssod would refuse the request
+├── UsageRefused        the command line, a configuration or a local file must change first
+├── NotAllowed          this user may not do this; ssod was not asked
+└── Temporary           something else that the command needs is not available at the moment
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ssod.cli.common.exit_codes import ExitCode, exit_code_of
+
+
+class CliError(Exception):
+    """An expected error. It is printed as a few lines, without a traceback."""
+
+    exit_code = ExitCode.REFUSED
+    tracking_id = ""
+
+    def __init__(self, what: str, *, next_step: str = "", conditions: Sequence[str] = ()) -> None:
+        super().__init__(what)
+        self.what = what
+        self.next_step = next_step
+        self.conditions = tuple(conditions)
+
+
+class ProblemAnswer(CliError):
+    """A refusal by ssod. `name` is the last word of the problem's type, such as `stale-epoch`."""
+
+    def __init__(
+        self,
+        what: str,
+        *,
+        name: str,
+        status: int,
+        next_step: str = "",
+        conditions: Sequence[str] = (),
+        tracking_id: str = "",
+    ) -> None:
+        super().__init__(what, next_step=next_step, conditions=conditions)
+        self.tracking_id = tracking_id
+        self.name = name
+        self.status = status
+        self.exit_code = exit_code_of(status, name)
+
+
+class Unreachable(CliError):
+    exit_code = ExitCode.UNREACHABLE
+
+
+class NotUnderstood(Unreachable):
+    pass
+
+
+class Refused(CliError):
+    exit_code = ExitCode.REFUSED
+
+
+class UsageRefused(CliError):
+    exit_code = ExitCode.USAGE
+
+
+class NotAllowed(CliError):
+    exit_code = ExitCode.NOT_ALLOWED
+
+
+class Temporary(CliError):
+    exit_code = ExitCode.TEMPORARY

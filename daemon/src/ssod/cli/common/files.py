@@ -1,0 +1,117 @@
+"""Reads input files, and writes private files that are either complete and on the disk, or do not exist."""
+
+from __future__ import annotations
+
+import os
+import secrets
+import stat
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, nullcontext
+from pathlib import Path
+from typing import IO
+
+from ssod.cli.common.errors import UsageRefused
+from ssod.core.limits import SEALED_BODY_BYTES, size_text
+from ssod.core.text import NotText, line_of, text_of
+
+STANDARD_INPUT = Path("-")
+
+
+def read_input(path: Path, what: str, limit: int = SEALED_BODY_BYTES) -> bytes:
+    """Read a file, or standard input for `-`. Refuses more than `limit` bytes, by default the limit of a request.
+
+    `what` names the file in error messages.
+    """
+    try:
+        with nullcontext(sys.stdin.buffer) if path == STANDARD_INPUT else path.open("rb") as file:
+            size = size_of(file) or 0
+            content = b"" if size > limit else file.read(limit + 1)
+    except OSError as error:
+        raise UsageRefused(f"cannot read {what} {path}: {error.strerror}", next_step="name a file that you may read") from None
+    if max(size, len(content)) > limit:
+        raise UsageRefused(f"{what} {path} has more than {size_text(limit)}, which is the limit", next_step="nothing was sent")
+    return content
+
+
+def size_of(stream: IO[bytes]) -> int | None:
+    """The size of a stream, or None if it is not known yet, as for a pipe."""
+    try:
+        return os.fstat(stream.fileno()).st_size or None
+    except OSError:
+        return None
+
+
+def read_line_file(path: Path, what: str) -> str:
+    """Read one line of text, such as a passphrase, and remove what an editor added around it."""
+    return line_in(read_input(path, what), f"{what} {path}")
+
+
+def line_in(content: bytes, what: str) -> str:
+    """Like `read_line_file`, for bytes that were read already."""
+    try:
+        return line_of(text_of(content))
+    except NotText as error:
+        raise UsageRefused(f"{what} cannot be used: {error}", next_step="write it with: printf '%s\\n' ...") from None
+
+
+def is_readable_by_others(path: Path) -> bool:
+    """Whether other users can read a regular file. Always false for a pipe such as `<(pass show backup)`."""
+    status = path.stat()
+    return stat.S_ISREG(status.st_mode) and bool(status.st_mode & (stat.S_IRGRP | stat.S_IROTH))
+
+
+def refuse_bad_target(path: Path) -> None:
+    """Check the target directory before anything is asked or created: it may be missing, or not writable."""
+    if path.is_dir():
+        raise UsageRefused(f"{path} is a directory", next_step="name a file")
+    if not os.access(path.parent, os.W_OK | os.X_OK):
+        raise UsageRefused(f"cannot write into {path.parent}", next_step="name a directory that exists and that you may write to")
+
+
+@contextmanager
+def prepared(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
+    """A private file (0600) beside `target`, written to the disk. It is deleted at the end, unless it was published."""
+    path = temporary_name(target)
+    try:
+        _write(path, data)
+        yield path
+    except OSError as error:
+        raise UsageRefused(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is as it was") from None
+    finally:
+        path.unlink(missing_ok=True)
+
+
+def temporary_name(target: Path) -> Path:
+    return target.with_name(f".{target.name}.{secrets.token_hex(4)}.new")
+
+
+def publish(path: Path, target: Path) -> None:
+    """Give a prepared file its final name in one step, and write the new name to the disk."""
+    os.replace(path, target)
+    sync(target.parent)
+
+
+def sync(path: Path) -> None:
+    descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def read_back(path: Path) -> bytes:
+    """Read the file from the disk: the pages that were just written are dropped from memory first."""
+    descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+    with open(descriptor, "rb") as file:
+        os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
+        return file.read()
+
+
+def _write(path: Path, data: bytes | Iterable[bytes]) -> None:
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
+    with open(descriptor, "wb") as file:
+        os.fchmod(descriptor, 0o600)
+        file.writelines([data] if isinstance(data, bytes) else data)
+        file.flush()
+        os.fsync(descriptor)

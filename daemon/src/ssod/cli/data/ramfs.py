@@ -1,0 +1,101 @@
+"""Creates files that exist only in memory, for the program that `ssoctl exec` starts. The program inherits them, and other programs
+cannot find them by a path.
+
+The files are in a ramfs, a file system that is never swapped to a disk. It is not mounted anywhere, and exists only while a process
+has it open. Root may create a ramfs directly. Other users may do this only in a new user namespace, which a helper process enters
+for them.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import socket
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import NoReturn
+
+from ssod.cli.common.errors import UsageRefused
+
+_libc = ctypes.CDLL(None, use_errno=True)
+
+_CLONE_NEWNS = 0x00020000
+_CLONE_NEWUSER = 0x10000000
+# The numbers of three system calls. They are the same on every architecture of Debian.
+_FSOPEN, _FSCONFIG, _FSMOUNT = 430, 431, 432
+_CLOSE_ON_EXEC = 1
+_SET_STRING, _CREATE = 1, 6
+_NOSUID_NODEV_NOEXEC = 0x2 | 0x4 | 0x8
+
+
+def make_directory(files: Mapping[str, bytes]) -> int:
+    """Return a descriptor of a directory with these files. An executed program inherits it. Raises UsageRefused."""
+    try:
+        directory = _empty_directory()
+        for name, content in files.items():
+            with open(os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o400, dir_fd=directory), "wb") as file:
+                file.write(content)
+        os.chmod(f"/proc/self/fd/{directory}", 0o500)
+    except OSError as error:
+        raise UsageRefused(
+            f"this host does not let you create files in memory: {error.strerror}",
+            next_step="leave out --files, to get the values as variables",
+        ) from None
+    os.set_inheritable(directory, True)
+    return directory
+
+
+def _empty_directory() -> int:
+    """A helper process creates the directory, because a process cannot leave a user namespace."""
+    ours, theirs = socket.socketpair()
+    with ours, theirs:
+        helper = os.fork()
+        if helper == 0:
+            _help(theirs)
+        theirs.close()
+        try:
+            message, descriptors, _, _ = socket.recv_fds(ours, 16, 1)
+        finally:
+            os.waitpid(helper, 0)
+    if not descriptors:
+        number = int(message or b"0")
+        raise OSError(number, os.strerror(number) if number else "the helper ended")
+    return descriptors[0]
+
+
+def _help(answer: socket.socket) -> NoReturn:
+    try:
+        try:
+            directory = _mount()
+        except PermissionError:
+            _enter_namespaces()
+            directory = _mount()
+        socket.send_fds(answer, [b"0"], [directory])
+    except OSError as error:
+        with suppress(OSError):
+            answer.send(b"%d" % (error.errno or 0))
+    finally:
+        os._exit(0)
+
+
+def _enter_namespaces() -> None:
+    """Enter new namespaces, in which this user keeps its uid and may mount."""
+    user, group = os.geteuid(), os.getegid()
+    _checked(_libc.unshare(_CLONE_NEWUSER | _CLONE_NEWNS))
+    for name, text in (("setgroups", "deny"), ("uid_map", f"{user} {user} 1"), ("gid_map", f"{group} {group} 1")):
+        with open(f"/proc/self/{name}", "w") as file:
+            file.write(text)
+
+
+def _mount() -> int:
+    system = _checked(_libc.syscall(_FSOPEN, b"ramfs", _CLOSE_ON_EXEC))
+    _checked(_libc.syscall(_FSCONFIG, system, _SET_STRING, b"mode", b"0700", 0))
+    _checked(_libc.syscall(_FSCONFIG, system, _CREATE, None, None, 0))
+    return _checked(_libc.syscall(_FSMOUNT, system, _CLOSE_ON_EXEC, _NOSUID_NODEV_NOEXEC))
+
+
+def _checked(result: int) -> int:
+    if result < 0:
+        number = ctypes.get_errno()
+        raise OSError(number, os.strerror(number))
+    return result

@@ -1,0 +1,1 @@
+"""`ssoctl original`, which imports from Enterprise Single Sign-On."""

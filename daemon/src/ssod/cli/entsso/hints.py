@@ -1,0 +1,74 @@
+"""If somebody enters a command of Microsoft's Enterprise Single Sign-On, `ssoctl` names its own command for the same purpose.
+docs/coming-from-entsso.md has the same table.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Sequence
+
+from ssod.cli.common.errors import UsageRefused
+
+_NO_SYNCHRONISATION = "`ssoctl mapping put APP PRINCIPAL --ask` for each new password: Holdfast does not synchronise them"
+_NO_FEATURES = "`ssoctl application enable APP` or `disable`: there is no host-initiated SSO, and no password synchronisation"
+_OWN_SERVER = "`ssoctl status`: a program asks the ssod of its own host"
+# Recognize these commands of ssops only with their dash, such as `-list`. The word `list` alone could mean something else.
+_OF_SSOPS = ("list", "display", "create", "update", "delete", "reset")
+# In lower case, as in ssomanage, ssoclient, ssoconfig and ssops.
+VERBS = {
+    "server": _OWN_SERVER,
+    "serverall": _OWN_SERVER,
+    "showserver": _OWN_SERVER,
+    "displaydb": "`ssoctl status`",
+    "showdb": "`ssoctl status`",
+    "updatedb": "`ssoctl original import FILE --accounts accounts.yml`",
+    "enablesso": "`ssoctl sso enable`",
+    "disablesso": "`ssoctl sso disable`",
+    "enable": _NO_FEATURES,
+    "disable": _NO_FEATURES,
+    "tickets": "`ssoctl application put APP FILE`, with tickets_allowed and tickets_validated in its flags",
+    "createapps": "`ssoctl original import FILE --accounts accounts.yml`",
+    "updateapps": "`ssoctl original import FILE --accounts accounts.yml --replace`",
+    "deleteapp": "`ssoctl application delete APP`",
+    "enableapp": "`ssoctl application enable APP`",
+    "disableapp": "`ssoctl application disable APP`",
+    "purgecache": "nothing: every server notices a change by itself, within a second",
+    "listapps": "`ssoctl application list`",
+    "displayapp": "`ssoctl application show APP`",
+    "createmappings": "`ssoctl original import FILE --accounts accounts.yml`",
+    "deletemappings": "`ssoctl mapping delete APP PRINCIPAL` for each",
+    "deletemapping": "`ssoctl mapping delete APP PRINCIPAL`",
+    "listmappings": "`ssoctl mapping list APP`",
+    "enablemapping": "`ssoctl mapping enable APP PRINCIPAL`",
+    "disablemapping": "`ssoctl mapping disable APP PRINCIPAL`",
+    "setcredentials": "`ssoctl mapping put APP PRINCIPAL --ask`",
+    "generatesecret": "`ssoctl secret generate`, then `ssoctl secret backup --output FILE`; to replace one: `ssoctl secret rotate`",
+    "backupsecret": "`ssoctl secret backup --output FILE`",
+    "restoresecret": "`ssoctl secret restore FILE`",
+    "auditlevel": "`ssoctl audit show`: every act is recorded, and there are no levels",
+    "setssl": "nothing: servers always use TLS. For the database, see sslmode in the URL in ssod.toml",
+    "setdb": "the variables of the playbook site.yml, which say where the SSO database is",
+    "createdb": "the playbook site.yml",
+    "upgradedb": "the playbook site.yml",
+    "discover": "`ssoctl servers list`",
+    "status": "`ssoctl status`",
+    "remotelookup": "a certificate for each program on another host",
+    "allowps": _NO_SYNCHRONISATION,
+    "replayfiles": _NO_SYNCHRONISATION,
+    "syncage": _NO_SYNCHRONISATION,
+    "addapp": _NO_SYNCHRONISATION,
+    "addtogroup": _NO_SYNCHRONISATION,
+    "deletefromgroup": _NO_SYNCHRONISATION,
+    "setprops": _NO_SYNCHRONISATION,
+    **dict.fromkeys(_OF_SSOPS, _NO_SYNCHRONISATION),
+}
+
+
+def answer(words: Sequence[str], commands: Container[str]) -> UsageRefused | None:
+    """A hint if the first word is a command of the original, with or without its dash, but not one of `commands`."""
+    if not words or words[0] in commands or words[0].startswith("--"):
+        return None
+    word = words[0].lstrip("-/\u2010\u2011\u2012\u2013\u2014")
+    hint = VERBS.get(word.lower())
+    if hint is None or words[0].lower() in _OF_SSOPS:
+        return None
+    return UsageRefused(f"{word} is a command of Enterprise Single Sign-On", next_step=f"use {hint}")

@@ -1,0 +1,51 @@
+"""Writes the file of `ssoctl export`: YAML with one line for each entry, so that two exports can be compared."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Iterator
+from itertools import chain, groupby
+from typing import Any
+
+from ssod.cli.formats.yaml_stream import SECTIONS
+
+_HEAD = """\
+# A store of Holdfast. Its values are encrypted. Only the environment's master secret decrypts them, and only under the same names.
+# `ssoctl import` reads this file. The modules application, sso_role, application_config and credential_mapping take its entries.
+"""
+# Characters that JSON does not escape, but that YAML does not accept, or that change the direction of text.
+_UNPRINTABLE = re.compile("[\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff\ufffe\uffff]")
+
+Page = dict[str, Any]
+
+
+def lines(pages: Iterator[Page]) -> Iterator[str]:
+    """Yield the lines of the file while the pages of the export arrive."""
+    first = next(pages)
+    yield _HEAD
+    yield f"format: {_yaml(first['format'])}\n"
+    yield f"environment_id: {_yaml(first['environment_id'])}\n"
+    left = list(SECTIONS)
+    for name, entries in groupby(_entries(chain([first], pages)), key=lambda named: named[0]):
+        while left[0] != name:
+            yield f"{left.pop(0)}: []\n"
+        yield f"{left.pop(0)}:\n"
+        yield from (f"  - {_yaml(entry)}\n" for _, entry in entries)
+    yield from (f"{name}: []\n" for name in left)
+
+
+def _entries(pages: Iterable[Page]) -> Iterator[tuple[str, Any]]:
+    """Yield each entry with the name of its section, in the order of the sections. Each page can list mappings that users have
+    disabled. These lists form the last section of the file, so keep them until the end.
+    """
+    disabled: list[Any] = []
+    for page in pages:
+        yield from ((name, entry) for name in SECTIONS[:-1] for entry in page[name])
+        disabled += page[SECTIONS[-1]]
+    yield from ((SECTIONS[-1], entry) for entry in disabled)
+
+
+def _yaml(value: Any) -> str:
+    """JSON that is also valid YAML."""
+    return _UNPRINTABLE.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))

@@ -1,0 +1,1 @@
+"""Commands for the master secret, its backups and the database."""

@@ -1,0 +1,48 @@
+"""`ssoctl check`: checks whether a configuration file is valid, and lists its problems."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from ssod.cli.common.errors import UsageRefused
+from ssod.cli.common.output import say, warn
+from ssod.cli.common.principals import warn_of_unknown
+
+if TYPE_CHECKING:
+    from ssod.config import Config
+
+DEFAULT_CONFIGURATION = Path("/etc/ssod/ssod.toml")
+
+
+def check(
+    file: Annotated[Path, typer.Argument(metavar="[FILE]", readable=False, help="The configuration file.")] = DEFAULT_CONFIGURATION,
+) -> None:
+    """Check a configuration file. Lists its problems, but no secret. Exit code 0 or 2."""
+    from ssod.config import mistakes
+
+    config = load(file)
+    for mistake in mistakes(config):
+        warn(mistake)
+    access = config.access
+    warn_of_unknown([*access.sso_administrators, *access.sso_affiliate_administrators, *access.sso_auditors])
+    say(f"{file} is valid")
+
+
+def load(file: Path) -> Config:
+    """Read the file in the same way as the daemon, so that a valid file also starts there."""
+    from ssod.config import load as load_configuration
+    from ssod.errors import ConfigurationRefused
+
+    try:
+        return load_configuration(file)
+    except ConfigurationRefused as refused:
+        raise UsageRefused(
+            f"{file} is refused",
+            conditions=refused.conditions,
+            next_step="docs/configuration.md has every key; nothing was changed",
+        ) from None
+    except OSError as error:
+        raise UsageRefused(f"cannot read {file}: {error.strerror}", next_step="name a file that you may read") from None

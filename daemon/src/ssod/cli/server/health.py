@@ -1,0 +1,141 @@
+"""`ssoctl check-health`: one line and an exit code for Nagios, Icinga and similar monitoring systems."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from enum import IntEnum
+from typing import Annotated, NamedTuple
+
+import typer
+
+from ssod.cli.common.client import path_of
+from ssod.cli.common.errors import CliError, NotUnderstood, Unreachable
+from ssod.cli.common.output import say
+from ssod.cli.common.session import session_of
+from ssod.cli.common.tables import is_silent, nobody_takes_over, outdated_reports
+from ssod.cli.fast.nagios import one_line
+from ssod.schemas.status import Status
+
+# How many servers one finding names at most.
+MOST_NAMES = 10
+
+
+class Health(IntEnum):
+    """The exit codes of monitoring plugins. This command returns no others."""
+
+    OK = 0
+    WARNING = 1
+    CRITICAL = 2
+    UNKNOWN = 3
+
+
+class Finding(NamedTuple):
+    health: Health
+    text: str
+
+
+def check_health(
+    context: typer.Context,
+    certificate_days: Annotated[
+        int,
+        typer.Option("--certificate-days", metavar="DAYS", min=0, help="Warn if the certificate expires within this many days."),
+    ] = 21,
+) -> None:
+    """Report in one line the health of this server, and of the others as far as this server sees them. The exit code is 0 for OK, 1
+    for WARNING, 2 for CRITICAL, and 3 for UNKNOWN.
+    """
+    try:
+        status = session_of(context).client.read(path_of("status"), Status).document
+    except CliError as error:
+        # No answer means that ssod is down. A refusal or an unreadable answer says nothing about its state.
+        is_down = isinstance(error, Unreachable) and not isinstance(error, NotUnderstood)
+        health = Health.CRITICAL if is_down else Health.UNKNOWN
+        say(f"SSO {health.name} - {one_line(error.what)}")
+        raise typer.Exit(health) from None
+    found = sorted(findings(status, certificate_days, datetime.now(UTC)), key=lambda finding: -finding.health)
+    worst = found[0].health if found else Health.OK
+    text = "; ".join(finding.text for finding in found) or status.server.sentence
+    say(f"SSO {worst.name} - {one_line(text)} | {figures(status, certificate_days)}")
+    raise typer.Exit(worst)
+
+
+def findings(status: Status, certificate_days: int, now: datetime) -> list[Finding]:
+    """All problems."""
+    server, environment = status.server, status.environment
+    found: list[Finding] = []
+
+    def note(health: Health, text: str) -> None:
+        found.append(Finding(health, text))
+
+    if not server.can_encrypt or not server.can_decrypt or server.state != "attached":
+        note(Health.CRITICAL if not (server.can_encrypt and server.can_decrypt) else Health.WARNING, server.sentence)
+    elif server.audit_problem and (server.mastership == "active" or server.audit_problem not in server.unfit):
+        note(Health.WARNING, server.audit_problem)
+    if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
+        note(Health.CRITICAL, status.rollback.sentence)
+    left = server.certificate.days_left
+    if server.certificate.revoked:
+        note(Health.CRITICAL, "this server's certificate is revoked: it was removed")
+    elif left < certificate_days:
+        authority = server.certificate.expiring_authority
+        which = f"the CA {authority} of its certificate" if authority else "its certificate"
+        playbook = "rotate_ca.yml" if authority else "renew_certificates.yml"
+        note(Health.CRITICAL if left < 0 else Health.WARNING, f"{which} has {left} days left: run {playbook}")
+    if not status.database.reachable:
+        note(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
+    if environment is None:
+        return found
+    if environment.current_key_id and environment.backup_verified_at is None:
+        note(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
+    if server.unfit and server.mastership != "active":
+        note(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")
+    if environment.disabled_at is not None:
+        note(Health.WARNING, f"SSO is disabled everywhere since {environment.disabled_at}: nobody is given a value")
+    if server.state == "attached" and any(each.standing == "lost" for each in status.servers or []):
+        note(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
+    if server.mastership == "active":
+        outdated = outdated_reports(status, now)
+        texts = [outdated] if outdated else _of_others(status, environment.current_key_id, now)
+        found.extend(Finding(Health.WARNING, text) for text in texts)
+    return found
+
+
+def _of_others(status: Status, key_id: str | None, now: datetime) -> list[str]:
+    """The problems that the master sees on other servers. Each server reports its own problems, unless it is down."""
+    texts, servers = [], status.servers or []
+    silent = [each.name for each in servers if is_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch]
+    if silent:
+        texts.append(f"not heard of: {_names(silent)}")
+    strangers = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
+    if strangers:
+        texts.append(f"another key id on {_names(strangers)}")
+    standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
+    if status.standbys is not None:
+        is_promotable = any(each.fit for each in status.standbys)
+    else:  # an older ssod does not judge its standbys
+        is_promotable = any(each.name not in silent and each.sealed_key_id == key_id for each in standbys)
+    if standbys and not is_promotable:
+        texts.append("no standby could be promoted: `ssoctl master candidates` says why")
+    elif status.takeovers is not None and status.takeovers.prevented:
+        texts.extend(status.takeovers.prevented)
+    elif status.takeovers is not None and nobody_takes_over(status):
+        texts.append("no standby would take over by itself: `ssoctl master candidates` says why")
+    return texts
+
+
+def _names(servers: list[str]) -> str:
+    """Name only a few servers, so that the line is not cut off: NRPE accepts 1,024 bytes, including performance data."""
+    first, more = sorted(servers)[:MOST_NAMES], len(servers) - MOST_NAMES
+    return ", ".join(first) + (f" and {more} more" if more > 0 else "")
+
+
+def figures(status: Status, certificate_days: int) -> str:
+    """Performance data: name=value;warning;critical."""
+    figures = [
+        f"attached={int(status.server.state == 'attached')}",
+        f"epoch={status.server.epoch}",
+        f"certificate_days={status.server.certificate.days_left};{certificate_days}:;0:",
+    ]
+    if status.servers is not None:
+        figures.append(f"servers={len(status.servers)}")
+    return " ".join(figures)

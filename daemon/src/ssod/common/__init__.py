@@ -1,0 +1,1 @@
+"""What all features use: the executor for blocking calls, the cache, and the feed of changes."""

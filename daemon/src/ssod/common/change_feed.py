@@ -1,0 +1,139 @@
+"""After a change of the SSO database, drops outdated copies of its values, and wakes the requests that wait for a change.
+
+daemon/change_dispatcher.py receives the changes from the database. While it has no connection, any copy may be outdated.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, Protocol
+
+from ssod.db.changes import Change
+
+# A client that has missed more changes than this must read everything again.
+KEPT_CHANGES = 10_000
+
+
+class Copy(Protocol):
+    """A cache of values from the database. The feed tells it what has changed."""
+
+    def void(self, change: Change) -> None:
+        """Drop the values that this change is about."""
+
+    def vouch(self) -> None:
+        """From now on, every change is reported. Values that were cached before may be outdated."""
+
+    def distrust(self) -> None:
+        """From now on, changes may be missed."""
+
+
+class Heard(NamedTuple):
+    """The changes since a cursor. If `lost` is true, some may be missing, and the caller must read everything again."""
+
+    cursor: str
+    changes: list[Change]
+    lost: bool
+
+
+class Feed:
+    """A *cursor* is a position in the list of changes, from which a client can continue. Use a feed only in the event loop's
+    thread.
+    """
+
+    def __init__(self, name: Callable[[], str]) -> None:
+        """`name` returns a new random name at each call. Each cursor begins with such a name. So a cursor from another server, or
+        from before a lost connection, can be recognized.
+        """
+        self._name = name
+        self._session = name()
+        self._kept: deque[Change] = deque(maxlen=KEPT_CHANGES)
+        self._copies: list[Copy] = []
+        self._waiting: dict[str, set[asyncio.Future[None]]] = {}
+        self._number = 0
+        self._closed = False
+        self.hears = False
+        # This number rises with each change. Data that was read at a lower number may be outdated.
+        self.moment = 0
+
+    def keep_exact(self, copy: Copy) -> None:
+        self._copies.append(copy)
+
+    def begin(self) -> None:
+        """From now on, every change is received."""
+        self.hears = True
+        self._session, self._number = self._name(), 0
+        self._kept.clear()
+        for copy in self._copies:
+            copy.vouch()
+        self.wake()
+
+    def lose(self) -> None:
+        """From now on, changes may be missed, until the next call of `begin`."""
+        self.hears = False
+        for copy in self._copies:
+            copy.distrust()
+
+    def void(self, changes: Sequence[Change]) -> None:
+        """Drop outdated copies after a change by this server. `hear` wakes the waiting requests later."""
+        for change in changes:
+            for copy in self._copies:
+                copy.void(change)
+
+    def hear(self, changes: Sequence[Change]) -> None:
+        self.void(changes)
+        self._kept.extend(changes)
+        self._number += len(changes)
+        for application in {change.application for change in changes}:
+            # A change without an application is about all applications.
+            self.wake(application or None)
+
+    def wake(self, application: str | None = None) -> None:
+        """Wake the requests that wait for a change of this application, and those that wait for any change. Without `application`,
+        wake all waiting requests.
+        """
+        self.moment += 1
+        for key in list(self._waiting) if application is None else (application, ""):
+            for waiter in self._waiting.pop(key, ()):
+                if not waiter.done():
+                    waiter.set_result(None)
+
+    def close(self) -> None:
+        """Answer all waiting requests, and let no request wait from now on."""
+        self._closed = True
+        self.wake()
+
+    @property
+    def cursor(self) -> str:
+        return f"{self._session}-{self._number}"
+
+    def since(self, cursor: str) -> Heard:
+        """The changes since this cursor."""
+        session, _, number = cursor.rpartition("-")
+        missed = self._number - int(number) if number.isascii() and number.isdigit() and len(number) < 20 else -1
+        if not self.hears or session != self._session or not 0 <= missed <= len(self._kept):
+            return Heard(self.cursor, [], lost=True)
+        changes = [self._kept[index] for index in range(-missed, 0)]
+        return Heard(self.cursor, list(dict.fromkeys(changes)), lost=False)
+
+    async def wait(self, application: str, since: int, seconds: float) -> bool:
+        """Wait for a change of the application ("" for any) after the moment `since`. Returns False if none comes in `seconds`."""
+        if self._closed or seconds <= 0:
+            return False
+        if since != self.moment:
+            return True
+        waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._waiting.setdefault(application, set()).add(waiter)
+        try:
+            async with asyncio.timeout(seconds):
+                await waiter
+            return not self._closed
+        except TimeoutError:
+            return False
+        finally:
+            waiters = self._waiting.get(application)
+            if waiters is not None:
+                waiters.discard(waiter)
+                if not waiters:
+                    del self._waiting[application]

@@ -1,0 +1,157 @@
+"""Defines what `service` needs from outside: the clock, random numbers, the audit log, and the other servers."""
+
+from __future__ import annotations
+
+from typing import NamedTuple, Protocol
+
+from ssod.core.access import Caller
+from ssod.core.audit import AuditLine, Head, Trouble
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.ledger import Ledger
+from ssod.core.ha.state import Instant
+from ssod.db.records import ServerRecord
+
+
+class Clock(Protocol):
+    def now(self) -> Instant: ...
+
+    def monotonic(self) -> float: ...
+
+
+class Call(NamedTuple):
+    """One request: its caller, and its tracking id. The answer, the audit log and the journal show the same id."""
+
+    caller: Caller
+    tracking_id: str
+
+
+class Audit(Protocol):
+    def record(self, call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> None:
+        """Write a line. It is in the file before the request continues (system/audit_barrier.py). Raises AuditUnavailable."""
+
+    @property
+    def trouble(self) -> Trouble | None:
+        """What is wrong with the log, or None."""
+
+    async def look(self) -> bool:
+        """Check the log now, and update `trouble`. Returns False if the disk has not answered within a second."""
+
+    @property
+    def head(self) -> Head:
+        """The number and chain of the last line."""
+
+    @property
+    def newest(self) -> list[AuditLine]:
+        """The last lines that are kept in memory, oldest first."""
+
+    @property
+    def anchored(self) -> Head | None:
+        """The last line that is certainly on the disk. None if this has not been checked yet."""
+
+    async def expect(self, known: Head, by: str) -> str | None:
+        """Check that the log still has the line `known`, which `by` (for example the database) has recorded. If lines are missing,
+        write that to the log, and return a message. Raises OSError.
+        """
+
+
+class Mandate(Protocol):
+    """The permission to act as the master, which a cluster gives to this server. Without a cluster, this permission is always
+    given.
+    """
+
+    @property
+    def managed_by(self) -> str: ...
+
+    def given(self) -> bool:
+        """Whether this server has the permission now. This is called often, so it must not block."""
+
+    def missing(self) -> str:
+        """A sentence that says why there is no permission."""
+
+
+class Noticed(NamedTuple):
+    """A server's answer to a notice. `detail` says why it is not attached. Earlier versions do not send `held_key_ids`."""
+
+    name: str
+    reachable: bool
+    attached: bool
+    key_id: str | None
+    epoch: int | None
+    seconds: float
+    detail: str | None
+    held_key_ids: list[str] = []  # noqa: RUF012  never modified
+    sealed_key_id: str | None = None
+
+
+class Looked(NamedTuple):
+    """The state of a server. `proved`: whether it could encrypt and decrypt a test value, or None if this was not tested.
+
+    `problem` says why the test failed, or why the server does not answer.
+    """
+
+    name: str
+    answers: bool
+    state: str | None = None
+    mastership: str | None = None
+    epoch: int | None = None
+    key_id: str | None = None
+    version: str | None = None
+    sentence: str = ""
+    proved: bool | None = None
+    problem: str = ""
+
+
+class Fetched(NamedTuple):
+    """The master's answer to a request for the keyring. `keyring` is None if this server already has the current one, or if there
+    is no master secret yet. `ledger_digest` is None if the master runs an earlier version, which has no ledger.
+    """
+
+    epoch: int
+    keyring: Keyring | None
+    ledger_digest: str | None = None
+
+
+class LedgerRequest(NamedTuple):
+    """What a server tells another one when it asks for the ledger. With `call_back`, the other one may ask in return."""
+
+    digest: str
+    held_key_ids: list[str]
+    wants_secrets: bool
+    call_back: bool
+
+
+class Peers(Protocol):
+    async def fetch(self, master: ServerRecord, etag: str | None, wait: float) -> Fetched:
+        """Ask the master for the keyring. Raises PeerFailed."""
+
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed: ...
+
+    async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
+        """Ask another server for its state. Raises PeerFailed."""
+
+    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+        """Ask another server for its ledger. The answer has its keyring too, if this server lacks a secret. Raises PeerFailed."""
+
+
+class PeerRenewed(Exception):
+    """This server closed its connections itself, because its certificate was renewed. The other server has not failed."""
+
+
+class PeerFailed(Exception):
+    """Another server has given no usable answer. The message says why."""
+
+
+class PeerNotMaster(PeerFailed):
+    """The other server answers that it is not the master."""
+
+
+class PeerTooOld(PeerFailed):
+    """The other server runs an earlier version that does not have this request."""
+
+
+class PeerRefused(PeerFailed):
+    """The other server says that this server's certificate is revoked."""
+
+
+class NotDelivered(Exception):
+    """A notification about an event was not delivered. The message says why."""

@@ -1,0 +1,1 @@
+"""Decides which conditions raise an alert, and defines its message."""

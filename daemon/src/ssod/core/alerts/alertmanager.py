@@ -1,0 +1,99 @@
+"""Writes an event, such as a lost master, in the format of Alertmanager's webhook messages (version 4).
+
+The message contains names, times and texts, but no secret and no key.
+"""
+
+from __future__ import annotations
+
+import json
+from datetime import datetime
+from typing import NamedTuple
+
+import msgspec
+
+from ssod.core.alerts.kinds import KINDS
+
+RECEIVER = "ssod"
+
+# The end of an event that is still active. Alertmanager writes a missing time like this.
+_NO_TIME = "0001-01-01T00:00:00Z"
+
+_FNV_OFFSET, _FNV_PRIME = 0xCBF29CE484222325, 0x100000001B3
+
+
+class Occurrence(NamedTuple):
+    """An event that began at `began_at`. `ended_at` is None while it is active. `detail` is a sentence for the description in the
+    message.
+    """
+
+    event: str
+    subject: str
+    value: str
+    began_at: datetime
+    ended_at: datetime | None
+    detail: str = ""
+
+
+class Origin(NamedTuple):
+    """The environment of the event, the server that sends it (HOST:PORT), and the location of the runbooks."""
+
+    environment: str
+    address: str
+    runbooks: str
+
+
+class Alert(msgspec.Struct, frozen=True, rename="camel"):
+    status: str
+    labels: dict[str, str]
+    annotations: dict[str, str]
+    starts_at: str
+    ends_at: str
+    generator_url: str = msgspec.field(name="generatorURL")
+    fingerprint: str
+
+
+class Message(msgspec.Struct, frozen=True, rename="camel"):
+    receiver: str
+    status: str
+    alerts: list[Alert]
+    group_labels: dict[str, str]
+    common_labels: dict[str, str]
+    common_annotations: dict[str, str]
+    external_url: str = msgspec.field(name="externalURL")
+    version: str
+    group_key: str
+    truncated_alerts: int
+
+
+def message(occurrence: Occurrence, origin: Origin) -> bytes:
+    """The body of the webhook request, which a hook program reads from its standard input."""
+    kind = KINDS[occurrence.event]
+    group = {"alertname": occurrence.event, "environment": origin.environment}
+    server = {"server": occurrence.subject} if occurrence.subject else {}
+    labels = dict(sorted({**group, "severity": kind.severity.value, **server}.items()))
+    annotations = {
+        "description": f"{occurrence.detail} {kind.description}".strip(),
+        "runbook_url": f"{origin.runbooks.rstrip('/')}/{kind.runbook}.md",
+        "summary": kind.summary.format(environment=origin.environment, server=occurrence.subject, value=occurrence.value),
+    }
+    status = "firing" if occurrence.ended_at is None else "resolved"
+    ends_at = _time(occurrence.ended_at) if occurrence.ended_at is not None else _NO_TIME
+    url = f"https://{origin.address}"
+    alert = Alert(status, labels, annotations, _time(occurrence.began_at), ends_at, f"{url}/metrics", fingerprint(labels))
+    key = "{}:{" + ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group.items()) + "}"
+    return msgspec.json.encode(Message(RECEIVER, status, [alert], group, labels, annotations, url, "4", key, 0))
+
+
+def _time(moment: datetime) -> str:
+    return moment.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+
+
+def fingerprint(labels: dict[str, str]) -> str:
+    """The fingerprint that Prometheus computes for these labels: an FNV-1a hash of the names and values, sorted by name. The byte
+    0xff follows each name and each value.
+    """
+    total = _FNV_OFFSET
+    for name in sorted(labels):
+        for byte in f"{name}\0{labels[name]}\0".encode().replace(b"\0", b"\xff"):
+            total = ((total ^ byte) * _FNV_PRIME) & 0xFFFFFFFFFFFFFFFF
+    return f"{total:016x}"

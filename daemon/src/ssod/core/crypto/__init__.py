@@ -1,0 +1,1 @@
+"""Encryption, the keyring, secret sharing and certificates."""

@@ -1,0 +1,95 @@
+"""The envelope: how an encrypted value is written as bytes and as text. docs/envelope-format.md specifies it.
+
+An envelope belongs to one place, such as a field of a configuration. In another place, it cannot be decrypted. The caller chooses
+the key and the nonce.
+"""
+
+from __future__ import annotations
+
+import binascii
+import struct
+from typing import NamedTuple
+
+from ssod.core.crypto.aead import NONCE_BYTES, TAG_BYTES, DoesNotOpen, Xaes256Gcm
+from ssod.errors import CiphertextRejected
+
+VERSION = 1
+KEY_ID_BYTES = 16
+TEXT_PREFIX = "hf1."
+HEADER_BYTES = 1 + KEY_ID_BYTES
+SMALLEST = HEADER_BYTES + NONCE_BYTES + TAG_BYTES
+
+_VERSION_BYTE = bytes([VERSION])
+_length = struct.Struct(">I").pack
+_TO_URL = bytes.maketrans(b"+/", b"-_")
+# Translates base64url to base64. Characters that base64url does not allow become "!", which the decoder refuses.
+_FROM_URL = bytes.maketrans(b"-_+/=", b"+/!!!")
+_ANY_LAST = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
+# The index is the length of a base64url text modulo 4. Each pair has the padding that base64 needs, and the characters with which
+# the text may end. The unused bits of these characters are zero. A length of 1 modulo 4 is impossible, and the decoder refuses it.
+_ENDINGS = ((b"", _ANY_LAST), (b"", _ANY_LAST), (b"==", frozenset(b"AQgw")), (b"=", frozenset(b"AEIMQUYcgkosw048")))
+
+
+class Place(NamedTuple):
+    """Where a value is stored. A ciphertext that is moved to another place cannot be decrypted."""
+
+    application: str
+    kind: str
+    name: str
+    field: str
+
+
+def associated_data(place: Place) -> bytes:
+    """A place as bytes: for each part, its length (32 bits, big-endian) and its UTF-8 text."""
+    application, kind, name, field = place
+    a, k, n, f = application.encode(), kind.encode(), name.encode(), field.encode()
+    return b"".join((_length(len(a)), a, _length(len(k)), k, _length(len(n)), n, _length(len(f)), f))
+
+
+def seal(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, plaintext: bytes) -> bytes:
+    """Encrypt. Returns the version (1 byte), the key id (16 bytes), the nonce (24 bytes), and the ciphertext with its tag."""
+    header = _VERSION_BYTE + key_id
+    return header + nonce + cipher.seal(nonce, plaintext, header + associated)
+
+
+def key_id_of(envelope: bytes) -> bytes:
+    """The key id in an envelope. Raises CiphertextRejected if this is not an envelope."""
+    if len(envelope) < SMALLEST:
+        raise CiphertextRejected("the ciphertext is cut off: it is shorter than an empty value's")
+    if envelope[0] != VERSION:
+        raise CiphertextRejected(f"the ciphertext has version {envelope[0]}; this server reads version {VERSION}")
+    return envelope[1:HEADER_BYTES]
+
+
+def unseal(cipher: Xaes256Gcm, associated: bytes, envelope: bytes) -> bytes:
+    """Return the plaintext. Raises CiphertextRejected if the envelope was altered, or belongs to another place."""
+    header = envelope[:HEADER_BYTES]
+    nonce = envelope[HEADER_BYTES : HEADER_BYTES + NONCE_BYTES]
+    try:
+        return cipher.open(nonce, envelope[HEADER_BYTES + NONCE_BYTES :], header + associated)
+    except DoesNotOpen:
+        raise CiphertextRejected(
+            "the ciphertext was altered, or belongs to another application, context, name or field",
+            next_step="decrypt it with the same application and context that it was encrypted with",
+        ) from None
+
+
+def to_text(envelope: bytes, prefix: str = TEXT_PREFIX) -> str:
+    """Return the prefix, such as `hf1.`, and the envelope in base64url without padding. Tickets have another prefix than values."""
+    return prefix + binascii.b2a_base64(envelope, newline=False).translate(_TO_URL).rstrip(b"=").decode("ascii")
+
+
+def from_text(text: str, prefix: str = TEXT_PREFIX) -> bytes:
+    """Read the envelope from its text. Raises CiphertextRejected if `to_text` would write it differently."""
+    if not text.startswith(prefix):
+        raise CiphertextRejected(f"the ciphertext does not begin with {prefix!r}")
+    try:
+        body = text[len(prefix) :].encode("ascii")
+        padding, last = _ENDINGS[len(body) % 4]
+        envelope = binascii.a2b_base64(body.translate(_FROM_URL) + padding, strict_mode=True)
+    except (ValueError, UnicodeEncodeError):
+        raise CiphertextRejected("the ciphertext is not base64url") from None
+    # The last character has unused bits, which must be zero. So there is only one text for each envelope.
+    if body and body[-1] not in last:
+        raise CiphertextRejected("the ciphertext is not canonical base64url")
+    return envelope

@@ -1,0 +1,230 @@
+"""The keyring: the current master secret and the retired ones. A Keyring object never changes. Methods that change something return
+a new one.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from typing import Final
+
+import msgspec
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+
+from ssod.core.crypto import envelope
+from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
+from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.secretbytes import SecretBytes
+from ssod.errors import UNREADABLE, CiphertextRejected, UnknownKeyId
+
+Random = Callable[[int], bytes]
+
+CANARY_TEXT: Final = b"holdfast canary"
+
+
+def key_id(secret: SecretBytes) -> bytes:
+    """The key id of a secret: HKDF-SHA256(secret, info="holdfast key id"), 16 bytes. It is public, and no two secrets have the same
+    one.
+    """
+    return HKDF(hashes.SHA256(), envelope.KEY_ID_BYTES, salt=None, info=b"holdfast key id").derive(secret.reveal())
+
+
+def _canary_place(name: bytes) -> Place:
+    return Place("", "canary", name.hex(), "")
+
+
+class MasterSecret:
+    """One master secret, which can encrypt and decrypt. `created_at` is a time in UTC, in the format of RFC 3339."""
+
+    __slots__ = ("cipher", "created_at", "id", "secret")
+
+    def __init__(self, secret: SecretBytes, created_at: str) -> None:
+        if len(secret) != KEY_BYTES:
+            raise ValueError(f"a master secret has {KEY_BYTES} bytes")
+        self.secret = secret
+        self.created_at = created_at
+        self.id = key_id(secret)
+        self.cipher = Xaes256Gcm(secret.reveal())
+
+    def canary(self, random: Random) -> bytes:
+        """A known text, encrypted with this secret. The database has such a text for each secret, so that servers can check whether
+        a keyring has the right secrets.
+        """
+        place = envelope.associated_data(_canary_place(self.id))
+        return envelope.seal(self.cipher, self.id, random(NONCE_BYTES), place, CANARY_TEXT)
+
+    def opens_canary(self, canary: bytes) -> bool:
+        try:
+            place = envelope.associated_data(_canary_place(self.id))
+            return envelope.key_id_of(canary) == self.id and envelope.unseal(self.cipher, place, canary) == CANARY_TEXT
+        except CiphertextRejected:
+            return False
+
+    def __repr__(self) -> str:
+        return f"MasterSecret({self.id.hex()})"
+
+
+def generate(random: Random, created_at: str) -> MasterSecret:
+    return MasterSecret(SecretBytes(random(KEY_BYTES)), created_at)
+
+
+class _KeyDocument(msgspec.Struct, forbid_unknown_fields=True):
+    id: str
+    secret: bytes
+    created_at: str
+
+
+class _KeyringDocument(msgspec.Struct, forbid_unknown_fields=True):
+    format: str
+    environment: str
+    epoch: int
+    current: str
+    backed_up: bool
+    keys: list[_KeyDocument]
+
+
+DOCUMENT_FORMAT: Final = "holdfast keyring 1"
+
+
+class BadKeyring(Exception):
+    """The keyring document is malformed, or contradicts itself."""
+
+
+class Keyring:
+    """All secrets that a stored value may need. `current` is the one that encrypts. During a rotation, the keyring also has the
+    next secret.
+
+    `environment` is the environment's id. `epoch` is the number of the master that distributed the keyring: each new master has a
+    higher one. `backed_up` says whether the current secret has a verified backup. Without such a backup, the secret cannot encrypt.
+    """
+
+    __slots__ = ("backed_up", "current", "environment", "epoch", "etag", "keys")
+
+    def __init__(
+        self, environment: str, epoch: int, current: MasterSecret, retired: Iterable[MasterSecret] = (), *, backed_up: bool
+    ) -> None:
+        self.environment = environment
+        self.epoch = epoch
+        self.current = current
+        self.backed_up = backed_up
+        self.keys: Mapping[bytes, MasterSecret] = {key.id: key for key in (current, *retired)}
+        digest = hashlib.sha256(f"{environment} {epoch} {backed_up} {current.id.hex()}".encode())
+        for identifier in sorted(self.keys):
+            digest.update(identifier)
+        self.etag = f'"{digest.hexdigest()[:32]}"'
+
+    @property
+    def retired(self) -> tuple[MasterSecret, ...]:
+        return tuple(key for key in self.keys.values() if key is not self.current)
+
+    def at(self, epoch: int) -> Keyring:
+        return Keyring(self.environment, epoch, self.current, self.retired, backed_up=self.backed_up)
+
+    def with_backup(self, backed_up: bool) -> Keyring:
+        return Keyring(self.environment, self.epoch, self.current, self.retired, backed_up=backed_up)
+
+    def with_current(self, name: bytes) -> Keyring:
+        current = self.keys[name]
+        others = [key for key in self.keys.values() if key is not current]
+        return Keyring(self.environment, self.epoch, current, others, backed_up=self.backed_up and current is self.current)
+
+    def with_secret(self, secret: MasterSecret) -> Keyring:
+        return Keyring(self.environment, self.epoch, self.current, (*self.retired, secret), backed_up=self.backed_up)
+
+    def with_secrets_of(self, other: Keyring | None, leave_out: Collection[bytes] = ()) -> Keyring:
+        """Add the secrets of another keyring, if it belongs to the same environment."""
+        if other is None or other.environment != self.environment:
+            return self
+        more = [key for key in other.keys.values() if key.id not in self.keys and key.id not in leave_out]
+        return Keyring(self.environment, self.epoch, self.current, (*self.retired, *more), backed_up=self.backed_up)
+
+    def without(self, names: Collection[bytes]) -> Keyring:
+        """Remove these secrets, but never the current one."""
+        others = [key for key in self.retired if key.id not in names]
+        return Keyring(self.environment, self.epoch, self.current, others, backed_up=self.backed_up)
+
+    def find(self, name: bytes) -> MasterSecret:
+        try:
+            return self.keys[name]
+        except KeyError:
+            raise UnknownKeyId(
+                f"the ciphertext names key id {name.hex()}, which this keyring does not hold",
+                next_step="compare key ids with `ssoctl secret show`; restore the backup that has this one",
+            ) from None
+
+    def seal(self, place: Place, plaintext: bytes, random: Random) -> bytes:
+        """Encrypt with the current secret. The caller must have checked that this server may encrypt now."""
+        return self.seal_many(place, (plaintext,), random)[0]
+
+    def seal_many(self, place: Place, plaintexts: Sequence[bytes], random: Random) -> list[bytes]:
+        cipher, name = self.current.cipher, self.current.id
+        associated = envelope.associated_data(place)
+        nonces, at, sealed = random(NONCE_BYTES * len(plaintexts)), 0, []
+        for plaintext in plaintexts:
+            sealed.append(envelope.seal(cipher, name, nonces[at : at + NONCE_BYTES], associated, plaintext))
+            at += NONCE_BYTES
+        return sealed
+
+    def open(self, place: Place, sealed: bytes) -> bytes:
+        """Decrypt with the secret that the envelope names. Raises UnknownKeyId, CiphertextRejected."""
+        return self.open_many(place, (sealed,))[0]
+
+    def open_many(self, place: Place, sealed: Sequence[bytes]) -> list[bytes]:
+        """Decrypt several values, or raise the first error."""
+        associated = envelope.associated_data(place)
+        return [envelope.unseal(self.find(envelope.key_id_of(each)).cipher, associated, each) for each in sealed]
+
+    def failed_canaries(self, canaries: Mapping[bytes, bytes], pruned: Collection[bytes] = ()) -> list[str]:
+        """A sentence for each canary in the database that this keyring cannot decrypt. The keyring may lack `pruned` secrets."""
+        failed = []
+        for name, canary in canaries.items():
+            secret = self.keys.get(name)
+            if secret is None and name not in pruned:
+                failed.append(f"key id {name.hex()} is in the database and not in the keyring")
+            elif secret is not None and not secret.opens_canary(canary):
+                failed.append(f"the canary of key id {name.hex()} does not open")
+        return failed
+
+    def document(self) -> bytes:
+        """The whole keyring with its secrets, as JSON. The sealed copy on a server's disk, backups, and answers to enrolled servers
+        contain this document.
+        """
+        return msgspec.json.encode(
+            _KeyringDocument(
+                DOCUMENT_FORMAT,
+                self.environment,
+                self.epoch,
+                self.current.id.hex(),
+                self.backed_up,
+                [_KeyDocument(key.id.hex(), key.secret.reveal(), key.created_at) for key in self.keys.values()],
+            )
+        )
+
+    @classmethod
+    def from_document(cls, document: bytes) -> Keyring:
+        """Read the keyring from its document. Raises BadKeyring if the document is malformed, or if a key id does not belong to its
+        secret.
+        """
+        try:
+            parsed = msgspec.json.decode(document, type=_KeyringDocument)
+        except UNREADABLE:
+            # The decoder's message can quote secrets from the document, so drop it.
+            raise BadKeyring("it is not a keyring document") from None
+        if parsed.format != DOCUMENT_FORMAT:
+            raise BadKeyring(f"its format is not {DOCUMENT_FORMAT!r}")
+        keys = {}
+        for entry in parsed.keys:
+            if len(entry.secret) != KEY_BYTES:
+                raise BadKeyring(f"the secret of key id {entry.id} has the wrong length")
+            secret = MasterSecret(SecretBytes(entry.secret), entry.created_at)
+            if secret.id.hex() != entry.id:
+                raise BadKeyring(f"a secret does not belong to its key id {entry.id}")
+            keys[entry.id] = secret
+        if parsed.current not in keys:
+            raise BadKeyring("its current key id is not among its keys")
+        current = keys.pop(parsed.current)
+        return cls(parsed.environment, parsed.epoch, current, keys.values(), backed_up=parsed.backed_up)
+
+    def __repr__(self) -> str:
+        return f"Keyring(current={self.current.id.hex()}, retired={len(self.keys) - 1}, epoch={self.epoch})"

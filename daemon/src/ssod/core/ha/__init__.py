@@ -1,0 +1,1 @@
+"""Decides who is the master: the state machine, the lease, takeovers and rollbacks."""

@@ -1,0 +1,174 @@
+"""Decides whether this server may encrypt now, and describes its state in one sentence."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from ssod.core.audit import Trouble
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.hints import RENEW, RENEW_CA, RETURN, SEPARATE, Context, next_step
+from ssod.core.ha.lease import Rival
+from ssod.core.ha.state import NO_MASTER, Attachment, Instant, Mastership, State, awaits_successor, is_attached, mastership_at
+from ssod.errors import MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, Unavailable
+
+# site.yml renews a certificate within its last 30 days (sso_certificate_renew_days). So if fewer than 21 days are left, site.yml
+# was not run in time.
+EXPIRES_SOON_DAYS = 21
+# A master secret counts as old after this many days: eleven months.
+OLD_DAYS = 335
+ROTATE = "run rotate_secret.yml"
+# If PostgreSQL refuses a revoked certificate, OpenSSL's error message contains this text.
+REVOKED_ALERT = "certificate revoked"
+
+MEND_LOG = "free space for the audit log, or repair its disk; no restart is necessary"
+
+
+def _seconds(state: State, now: Instant) -> int:
+    return max(0, round(now.monotonic - state.since.monotonic))
+
+
+def lost(state: State, now: Instant) -> str:
+    if state.elsewhere is not None or state.older_epoch is not None:
+        return state.reason
+    if state.master is None and state.database_lost is not None:
+        return f"the master is unknown, as the SSO database cannot be reached ({state.database_lost})"
+    if state.master is None:
+        return NO_MASTER if state.reason == NO_MASTER else f"{NO_MASTER} ({state.reason})"
+    if state.master == state.server:
+        return f"the master is this server, but it does not act ({state.database_lost or state.reason})"
+    return (
+        f"master {state.master} not seen for {_seconds(state, now)} s, since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
+    )
+
+
+def since(state: State, now: Instant, silent_since: float | None = None) -> Instant:
+    """When this server became attached or detached. `silent_since` is the last confirmation of a master that the database shows as
+    lost (monotonic seconds). That is more exact, because this server notices a frozen master only after up to a minute.
+    """
+    if is_attached(state, now.monotonic):
+        return state.since
+    has_lapsed = state.attachment is Attachment.ATTACHED
+    began = state.last_seen if has_lapsed and state.last_seen is not None else state.since
+    if silent_since is None or (silent_since >= began.monotonic and not has_lapsed):
+        return began
+    return Instant(silent_since, now.utc - timedelta(seconds=now.monotonic - silent_since))
+
+
+def encrypt_refusal(
+    state: State, keyring: Keyring | None, now: Instant, context: Context, *, while_detached: bool, decrypts: bool = True
+) -> Unavailable | None:
+    """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master.
+    `decrypts`: nothing prevents decryption with the keyring.
+    """
+    if keyring is None:
+        return no_keyring(state, now, context)
+    if not keyring.backed_up:
+        return not_backed_up(keyring)
+    if is_attached(state, now.monotonic) or while_detached or awaits_successor(state, now.monotonic):
+        return None
+    if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
+        return MastershipUnconfirmed(
+            f"this server is the master and cannot confirm it: {state.database_lost or state.reason}",
+            next_step=next_step(state, context),
+        )
+    decryption = "decryption goes on from the cache" if decrypts else "this server cannot decrypt either"
+    return MasterLost(f"{lost(state, now)}; {decryption}", next_step=next_step(state, context))
+
+
+def not_backed_up(keyring: Keyring) -> NotBackedUp:
+    return NotBackedUp(
+        f"the master secret {keyring.current.id.hex()} has never been backed up; nothing is encrypted under it",
+        next_step="run backup_secret.yml, or `ssoctl secret backup` on the master",
+    )
+
+
+def no_keyring(state: State, now: Instant, context: Context, cache: str | None = None) -> NoKeyring:
+    """The error of a server without a keyring. `cache` says why its sealed cache is not used."""
+    if is_attached(state, now.monotonic):
+        return NoKeyring("the environment has no master secret yet", next_step="run site.yml, or `ssoctl secret generate`")
+    why = f"; {cache}" if cache is not None else ""
+    return NoKeyring(f"this server holds no keyring: {lost(state, now)}{why}", next_step=next_step(state, context))
+
+
+def rival_warning(rival: Rival | None, server: str) -> str | None:
+    if rival is None:
+        return None
+    where = f", which connects to the SSO database from {rival.address}," if rival.address is not None else ""
+    return f"another running ssod{where} calls itself {server} too: {SEPARATE}"
+
+
+def certificate_warning(expires: datetime | None, now: Instant, authority: str | None = None) -> str | None:
+    """A warning if this server's certificate expires soon or has expired. If `authority` is set, the warning is about the CA of
+    this name.
+    """
+    if expires is None:
+        return None
+    left = days_left(expires, now)
+    if left >= EXPIRES_SOON_DAYS:
+        return None
+    when = f"expires in {left} days" if left >= 0 else "HAS EXPIRED"
+    which, next_step = ("its certificate", RENEW) if authority is None else (f"the CA {authority} of its certificate", RENEW_CA)
+    return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {next_step}"
+
+
+def age_warning(keyring: Keyring | None, now: Instant) -> str | None:
+    if keyring is None:
+        return None
+    age = (now.utc - datetime.fromisoformat(keyring.current.created_at)).days
+    return f"the master secret is {age} days old: {ROTATE}" if age >= OLD_DAYS else None
+
+
+def refuses_all(attachment: Attachment, trouble: Trouble) -> str:
+    """The status of a server that cannot write its audit log. For all other servers, use `sentence`."""
+    return f"{attachment}: refusing to encrypt and decrypt, as no act can be audited: {trouble.what}"
+
+
+def days_left(expires: datetime, now: Instant) -> int:
+    """The number of whole days until `expires`. Negative as soon as that time has passed."""
+    return (expires - now.utc).days
+
+
+def removed(since: datetime) -> str:
+    return f"REMOVED: this server's certificate has been revoked since {since:%Y-%m-%dT%H:%M:%SZ}; {RETURN}"
+
+
+def refused_by_database(state: State) -> str | None:
+    """The status of a server if the database refuses its certificate as revoked. Otherwise None."""
+    if state.database_lost is None or REVOKED_ALERT not in state.database_lost:
+        return None
+    return f"REMOVED: the SSO database refuses this server's certificate as revoked; {RETURN}"
+
+
+def lacks_applications(attachment: Attachment, state: State) -> str:
+    """The health of a server that has a keyring, but has not reached the database since its start."""
+    unknown = "this server has not yet read who may use the applications"
+    return f"{attachment}: {state.database_lost}; {unknown}, so it cannot encrypt or decrypt"
+
+
+def _encrypting_on(state: State, now: Instant) -> str:
+    if awaits_successor(state, now.monotonic):
+        return f"detached: {state.reason}; decrypting and encrypting, as another master is about to follow"
+    return f"detached: {lost(state, now)}; decrypting and, as configured, encrypting from cache"
+
+
+def sentence(
+    state: State, keyring: Keyring | None, now: Instant, refusal: Unavailable | None, until: datetime | None = None
+) -> str:
+    """One sentence about the health of this server. `refusal` is why it does not encrypt. `until` is when a keyring from the sealed
+    cache expires.
+    """
+    if keyring is None:
+        return f"{state.attachment}: {refusal.detail if refusal else state.reason}; cannot encrypt or decrypt"
+    who = "this server is the master" if state.master == state.server else f"master {state.master}"
+    if refusal is None and is_attached(state, now.monotonic):
+        return f"attached: {who}, epoch {state.epoch}, key id {keyring.current.id.hex()}"
+    if refusal is None:
+        return _encrypting_on(state, now)
+    if isinstance(refusal, NotBackedUp) or is_attached(state, now.monotonic):
+        # After a rollback, core/ha/rollback.py adds the reason.
+        why = refusal.detail if isinstance(refusal, NotBackedUp) else "decrypting, refusing to encrypt"
+        return f"{state.attachment}: {who}, epoch {state.epoch}; {why}"
+    if isinstance(refusal, MastershipUnconfirmed):
+        return f"detached: {refusal.detail}; decrypting from cache, refusing to encrypt"
+    cache = f"the sealed cache until {until:%Y-%m-%dT%H:%M:%SZ}" if until is not None else "cache"
+    return f"detached: {lost(state, now)}; decrypting from {cache}, refusing to encrypt"

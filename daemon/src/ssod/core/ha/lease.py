@@ -1,0 +1,89 @@
+"""Decides which running ssod is the master. The database has the name of the master, but a copy of the master's machine has the
+same name.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+from typing import NamedTuple
+
+from ssod.core.ha.state import CONFIRMATION_WINDOW
+
+
+class Instance(NamedTuple):
+    """One run of ssod. `before` is the id of the previous run on this host, or None if that run may not have ended."""
+
+    id: str
+    before: str | None = None
+
+    @property
+    def ids(self) -> frozenset[str]:
+        """If the database names one of these ids as the master, this instance is the master."""
+        return frozenset(filter(None, self))
+
+
+class Holder(NamedTuple):
+    """The instance (running ssod) that is the master, according to the database. `id` is None if the instance is an older version
+    of ssod, which records no id.
+
+    `at` is when the instance last confirmed its mastership, by the database's clock, or None if it has stepped down. `ago` is how
+    many seconds ago that was. `address` is the address from which the instance connects to the database.
+    """
+
+    id: str | None
+    at: float | None
+    ago: float
+    address: str | None = None
+
+    @property
+    def is_live(self) -> bool:
+        return self.at is not None and self.ago <= CONFIRMATION_WINDOW
+
+
+class Rival(NamedTuple):
+    """Another running ssod with the master's name, on a copy of the master's machine."""
+
+    id: str
+    address: str | None
+
+
+class Claim(Enum):
+    """Whether this instance may act as the master when the database names this server."""
+
+    OURS = auto()
+    FREE = auto()
+    # Another instance with this name confirmed the mastership a moment ago. After CONFIRMATION_WINDOW, it is clear whether that
+    # instance still runs.
+    UNCLEAR = auto()
+    TAKEN = auto()
+
+
+class Tenure:
+    """Decides, at each read of the database, whether this instance may be the master.
+
+    If another instance with the same name keeps confirming the mastership, this instance assumes that its own machine is a copy of
+    the master's. Then it leaves the mastership to the other one, even while the other one restarts.
+    """
+
+    def __init__(self, instance: Instance) -> None:
+        self.instance = instance
+        self._epoch = 0
+        self._seen: tuple[float, float] | None = None
+        self._is_copy = False
+
+    def judge(self, epoch: int, holder: Holder, now: float) -> Claim:
+        """What this instance may do. `now` is in monotonic seconds, because the database's clock may be set back."""
+        if epoch != self._epoch:
+            self._epoch, self._seen, self._is_copy = epoch, None, False
+        if holder.id in self.instance.ids:
+            self._seen, self._is_copy = None, False
+            return Claim.OURS
+        if holder.at is not None:
+            if self._seen is None or self._seen[0] != holder.at:
+                # After a second confirmation, the other instance is certainly running.
+                self._is_copy = self._is_copy or self._seen is not None
+                self._seen = holder.at, now
+            silent = max(holder.ago, now - self._seen[1]) > CONFIRMATION_WINDOW
+            if not self._is_copy and not silent:
+                return Claim.UNCLEAR
+        return Claim.TAKEN if self._is_copy else Claim.FREE

@@ -1,0 +1,167 @@
+"""The ledger: everything that a server has seen and that a restore must not undo (docs/adr/0015). It contains no secret.
+
+A ledger only grows. So the ledgers of the database and of all servers can be merged in any order.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Iterable
+from datetime import UTC, datetime, timedelta
+from typing import Annotated, Final
+
+import msgspec
+
+from ssod.core.crypto import envelope
+from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.keyring import Keyring, Random
+from ssod.errors import Rejected
+
+PRUNE: Final = "prune"
+CANCEL_PRUNE: Final = "cancel prune"
+CANCEL_REVOCATION: Final = "cancel revocation"
+REMOVE_SERVER: Final = "remove server"
+
+# A revocation stays this long after its certificate has expired, in case this host's clock is ahead.
+KEEP_EXPIRED: Final = timedelta(days=30)
+
+KeyId = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
+Time = Annotated[datetime, msgspec.Meta(tz=True)]
+
+
+class LedgerBackup(msgspec.Struct, frozen=True, order=True):
+    verified_at: Time
+    sha256: str
+    place: str
+    protection: str
+
+
+class LedgerSecret(msgspec.Struct, frozen=True):
+    """A master secret that is or was the current one, and its newest verified backup."""
+
+    key_id: KeyId
+    created_at: Time
+    retired_at: Time | None = None
+    backup: LedgerBackup | None = None
+
+
+class LedgerRevocation(msgspec.Struct, frozen=True, order=True):
+    name: str
+    key: str
+    serial: str
+    expires_at: Time
+    revoked_at: Time
+
+
+class LedgerRecord(msgspec.Struct, frozen=True, order=True):
+    """A decision that takes something away. `subject` is a key id, the key of a certificate, or a server's name.
+    `at` is the time of the prune, revocation or enrolment, so a record does not apply to a later one.
+    """
+
+    kind: str
+    subject: str
+    at: str
+
+
+class Ledger(msgspec.Struct, frozen=True):
+    """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch."""
+
+    environment: str = ""
+    epoch: int = 0
+    master: str | None = None
+    secrets: tuple[LedgerSecret, ...] = ()
+    revocations: tuple[LedgerRevocation, ...] = ()
+    records: tuple[LedgerRecord, ...] = ()
+
+    @property
+    def prunes(self) -> list[LedgerRecord]:
+        """The prunes that nobody has cancelled."""
+        cancelled = {(each.subject, each.at) for each in self.records if each.kind == CANCEL_PRUNE}
+        return [each for each in self.records if each.kind == PRUNE and (each.subject, each.at) not in cancelled]
+
+    @property
+    def pruned(self) -> frozenset[bytes]:
+        return frozenset(bytes.fromhex(each.subject) for each in self.prunes)
+
+    @property
+    def retired(self) -> frozenset[bytes]:
+        """The secrets that must never encrypt again."""
+        replaced = [each.key_id for each in self.secrets if each.retired_at is not None]
+        return frozenset(map(bytes.fromhex, replaced + [each.subject for each in self.records if each.kind == PRUNE]))
+
+    @property
+    def digest(self) -> str:
+        """Two servers with the same digest have nothing to tell each other."""
+        secrets = [(each.key_id, each.retired_at is None, each.backup is None) for each in self.secrets]
+        revocations = sorted({cancellation(each) for each in self.revocations})
+        content = (self.environment, self.epoch, secrets, revocations, self.records)
+        return hashlib.sha256(msgspec.json.encode(content)).hexdigest()
+
+    def revoked(self, now: datetime) -> list[LedgerRevocation]:
+        """The revocations that are neither cancelled nor expired."""
+        records = set(self.records)
+        return [each for each in self.revocations if each.expires_at > now and cancellation(each) not in records]
+
+    def has_removed(self, server: str, enrolled_at: datetime | None) -> bool:
+        return enrolled_at is not None and removal(server, enrolled_at) in self.records
+
+    def newest_secret(self, keyring: Keyring) -> LedgerSecret | None:
+        """The newest secret in the keyring that has been the current one, and is not retired."""
+        usable = keyring.keys.keys() - self.retired
+        found = [each for each in self.secrets if bytes.fromhex(each.key_id) in usable]
+        return max(found, key=lambda each: (each.created_at, each.key_id), default=None)
+
+
+def record_time(moment: datetime) -> str:
+    return f"{moment.astimezone(UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
+
+
+def cancellation(revocation: LedgerRevocation) -> LedgerRecord:
+    return LedgerRecord(CANCEL_REVOCATION, revocation.key, record_time(revocation.revoked_at))
+
+
+def removal(server: str, enrolled_at: datetime) -> LedgerRecord:
+    return LedgerRecord(REMOVE_SERVER, server, record_time(enrolled_at))
+
+
+def merge(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
+    """Everything that is in one of two ledgers of the same environment."""
+    secrets: dict[str, LedgerSecret] = {}
+    for each in (*ours.secrets, *theirs.secrets):
+        secrets[each.key_id] = _merge_secret(secrets.get(each.key_id, each), each)
+    revocations = {each for each in (*ours.revocations, *theirs.revocations) if each.expires_at > now - KEEP_EXPIRED}
+    newer = theirs if theirs.epoch > ours.epoch else ours
+    return Ledger(
+        ours.environment,
+        newer.epoch,
+        newer.master,
+        tuple(secrets[key_id] for key_id in sorted(secrets)),
+        tuple(sorted(revocations)),
+        tuple(sorted({*ours.records, *theirs.records})),
+    )
+
+
+def _merge_secret(one: LedgerSecret, other: LedgerSecret) -> LedgerSecret:
+    return LedgerSecret(
+        one.key_id,
+        min(one.created_at, other.created_at),
+        min((each.retired_at for each in (one, other) if each.retired_at is not None), default=None),
+        max((each.backup for each in (one, other) if each.backup is not None), default=None),
+    )
+
+
+def _place(record: LedgerRecord) -> Place:
+    return Place("", f"record {record.kind}", record.subject, record.at)
+
+
+def sign(records: Iterable[LedgerRecord], keyring: Keyring, random: Random) -> dict[LedgerRecord, bytes]:
+    """Authenticate records with the current secret. The tag is the envelope of an empty text, with the record as its place."""
+    return {record: keyring.seal(_place(record), b"", random) for record in records}
+
+
+def is_authentic(record: LedgerRecord, tag: bytes, keyring: Keyring, retired: frozenset[bytes]) -> bool:
+    """Whether a server with the keyring has written this record. A retired secret proves nothing: a removed server has it too."""
+    try:
+        return envelope.key_id_of(tag) not in retired and keyring.open(_place(record), tag) == b""
+    except Rejected:
+        return False

@@ -1,0 +1,262 @@
+"""The state machine of one SSO server. A table says what each event changes: whether the server is attached (has reached the master
+lately), and whether it is the master.
+
+`step` has no side effects. It returns the new state, and the effects that the caller must carry out. If an event is not in the
+table for the present mastership, `step` raises an error, because that is a bug.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from ssod.core.ha.events import (
+    Activated,
+    Announce,
+    DatabaseLost,
+    Deactivated,
+    Effect,
+    EnvironmentRead,
+    EpochRemembered,
+    Event,
+    MandateWithdrawn,
+    MasterAnswered,
+    MasterLeft,
+    MasterLost,
+    NotifyOthers,
+    ReleaseWaiters,
+    ResumeMastership,
+    SteppedDown,
+)
+from ssod.core.ha.state import CONFIRMATION_WINDOW, NO_MASTER, Attachment, Elsewhere, Instant, Mastership, State, is_attached
+
+Result = tuple[State, tuple[Effect, ...]]
+
+
+class UnexpectedEvent(Exception):
+    """The table has no such event for the present mastership. This is a bug of the caller."""
+
+
+def _detach(state: State, reason: str, at: Instant) -> State:
+    if state.attachment is Attachment.DETACHED:
+        return replace(state, reason=reason)
+    # While a request is open at the master, its last answer can be a minute old. So the loss begins when the request fails.
+    was_waiting = state.mastership is Mastership.PASSIVE and is_attached(state, at.monotonic)
+    since = state.last_seen if state.attachment is Attachment.ATTACHED and state.last_seen and not was_waiting else at
+    return replace(state, attachment=Attachment.DETACHED, since=since, reason=reason)
+
+
+def _hand_over(before: State, after: State, reason: str, at: Instant) -> State:
+    """Detach this server from a master that will have a successor."""
+    return replace(_detach(after, reason, at), left=at if is_attached(before, at.monotonic) else before.left)
+
+
+def _attach(state: State, reason: str, at: Instant) -> State:
+    since = state.since if state.attachment is Attachment.ATTACHED else at
+    return replace(state, attachment=Attachment.ATTACHED, since=since, last_seen=at, reason=reason, left=None)
+
+
+def _older_database(state: State, after: State, event: EnvironmentRead) -> Result:
+    """Somebody has restored an older copy of the database. Ignore the earlier master that this copy names. But detach this server,
+    because the present master cannot confirm its mastership in this copy.
+    """
+    reason = (
+        f"the SSO database is at epoch {event.epoch}, and this server has seen epoch {state.epoch}: "
+        "an older copy of the database was restored"
+    )
+    detached = replace(_detach(after, reason, event.at), database_lost=None, older_epoch=event.epoch, left=None)
+    if state.older_epoch == event.epoch:
+        return detached, ()
+    return detached, (Announce(f"{reason}; nothing is taken from it", warning=True), ReleaseWaiters())
+
+
+def _epoch_remembered(state: State, event: EpochRemembered) -> Result:
+    """The read of the database that follows this event detaches the server."""
+    if event.epoch < state.epoch or (event.epoch == state.epoch and state.master is not None):
+        return state, ()
+    after = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch)
+    return after, () if state.mastership is Mastership.PASSIVE else (SteppedDown(state.epoch), ReleaseWaiters())
+
+
+def _held_elsewhere(state: State, seen: State, event: EnvironmentRead, elsewhere: Elsewhere) -> Result:
+    """The database names this server as the master, but the name may refer to another running ssod. So this server does not act. If
+    the name refers to an earlier run of this server's ssod, for example before a reboot, this server can act after
+    CONFIRMATION_WINDOW.
+    """
+    where = f" (it connects to the SSO database from {elsewhere.address})" if elsewhere.address is not None else ""
+    if not elsewhere.is_copy:
+        return _detach(seen, f"another running ssod may still be the master as {state.server}{where}", event.at), ()
+    reason = f"another running ssod is the master as {state.server}{where}: one of the two machines is a copy of the other"
+    after = _detach(seen, reason, event.at)
+    return after, () if state.elsewhere == elsewhere else (Announce(reason, warning=True),)
+
+
+def _passive_environment_read(state: State, event: EnvironmentRead) -> Result:
+    if event.epoch < state.epoch:
+        return _older_database(state, state, event)
+    seen = replace(state, master=event.master, epoch=event.epoch, database_lost=None, elsewhere=event.elsewhere, older_epoch=None)
+    if event.elsewhere is not None:
+        return _held_elsewhere(state, seen, event, event.elsewhere)
+    if event.master == state.server:
+        waiting = _hand_over(state, seen, "the database names this server as the master, and it does not act yet", event.at)
+        return waiting, (ResumeMastership(event.epoch),)
+    if event.master is None:
+        return _hand_over(state, seen, NO_MASTER, event.at), ()
+    if state.attachment is Attachment.STARTING and 0 < state.epoch < event.epoch:
+        # This server was away while the master changed. If it was the earlier master, it is not the master any more.
+        sentence = f"while this server was away, epoch {event.epoch} has begun (master: {event.master}); it was {state.epoch}"
+        return seen, (Announce(sentence),)
+    return seen, ()
+
+
+def _passive_master_answered(state: State, event: MasterAnswered) -> Result:
+    if event.epoch < state.epoch:
+        reason = f"{event.master} answered with epoch {event.epoch}, older than epoch {state.epoch}: its keyring is refused"
+        return _detach(state, reason, event.at), (Announce(reason, warning=True),)
+    attached = _attach(state, f"refreshed from {event.master}", event.at)
+    after = replace(attached, master=event.master, epoch=event.epoch, elsewhere=None, older_epoch=None)
+    if state.attachment is Attachment.ATTACHED and state.master == event.master:
+        return after, ()
+    return after, (Announce(f"attached to master {event.master}, epoch {event.epoch}"),)
+
+
+def _detached(state: State, after: State, event: MasterLost | MasterLeft) -> Result:
+    if state.attachment is Attachment.DETACHED:
+        return after, ()
+    return after, (Announce(f"detached: {event.reason}", warning=True),)
+
+
+def _passive_master_lost(state: State, event: MasterLost) -> Result:
+    return _detached(state, _detach(state, event.reason, event.at), event)
+
+
+def _passive_master_left(state: State, event: MasterLeft) -> Result:
+    return _detached(state, _hand_over(state, state, event.reason, event.at), event)
+
+
+def _note_database_lost(state: State, event: DatabaseLost) -> Result:
+    if state.database_lost is not None:
+        return replace(state, database_lost=event.reason), ()
+    return replace(state, database_lost=event.reason), (
+        Announce(f"the SSO database cannot be reached: {event.reason}", warning=True),
+    )
+
+
+def _activated(state: State, event: Activated) -> Result:
+    attached = _attach(state, "this server is the master", event.at)
+    after = replace(
+        attached, mastership=Mastership.ACTIVE, master=state.server, epoch=event.epoch, database_lost=None, elsewhere=None
+    )
+    after = replace(after, older_epoch=None)
+    return after, (Announce(f"this server is the master, epoch {event.epoch}"), ReleaseWaiters(), NotifyOthers())
+
+
+def _master_environment_read(state: State, event: EnvironmentRead) -> Result:
+    if event.epoch < state.epoch:
+        return _older_database(state, replace(state, mastership=Mastership.UNCONFIRMED), event)
+    state = replace(state, older_epoch=None)
+    if event.epoch == state.epoch and event.master == state.server and event.elsewhere is not None:
+        passive = replace(state, mastership=Mastership.PASSIVE, database_lost=None, elsewhere=event.elsewhere)
+        after, told = _held_elsewhere(state, passive, event, event.elsewhere)
+        return after, (*told, SteppedDown(state.epoch), ReleaseWaiters())
+    if event.epoch == state.epoch and event.master == state.server:
+        attached = _attach(state, "this server is the master", event.at)
+        after = replace(attached, mastership=Mastership.ACTIVE, database_lost=None)
+        if state.mastership is Mastership.ACTIVE:
+            return after, ()
+        return after, (Announce(f"mastership of epoch {state.epoch} is confirmed again"), ReleaseWaiters(), NotifyOthers())
+    sentence = (
+        f"this server was master in epoch {state.epoch}; the database is at epoch {event.epoch} "
+        f"(master: {event.master or 'none'}). It has stepped down. Nothing to do here"
+    )
+    passive = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch, database_lost=None)
+    return _hand_over(state, passive, f"stepped down: epoch {event.epoch} has begun", event.at), (
+        Announce(sentence, warning=True),
+        SteppedDown(state.epoch),
+        ReleaseWaiters(),
+    )
+
+
+def _active_database_lost(state: State, event: DatabaseLost) -> Result:
+    noted, effects = _note_database_lost(state, event)
+    if state.last_seen is not None and event.at.monotonic - state.last_seen.monotonic <= CONFIRMATION_WINDOW:
+        return noted, effects
+    unconfirmed = _detach(noted, "this master cannot confirm its mastership: the SSO database cannot be reached", event.at)
+    return replace(unconfirmed, mastership=Mastership.UNCONFIRMED), (
+        *effects,
+        Announce("mastership is unconfirmed: the SSO database cannot be reached", warning=True),
+        ReleaseWaiters(),
+    )
+
+
+def _deactivated(state: State, event: Deactivated) -> Result:
+    # If somebody has restored an older copy of the database, its epoch is lower. Keep the higher epoch, because no epoch may be
+    # used twice.
+    passive = replace(state, mastership=Mastership.PASSIVE, master=None, epoch=max(state.epoch, event.epoch))
+    return _hand_over(state, passive, NO_MASTER, event.at), (
+        Announce(f"this server is no longer the master, epoch {event.epoch}"),
+        SteppedDown(state.epoch),
+        ReleaseWaiters(),
+    )
+
+
+def _mandate_withdrawn(state: State, event: MandateWithdrawn) -> Result:
+    # The database may still name this server as the master. This server acts again only if it gets a new mandate.
+    passive = replace(state, mastership=Mastership.PASSIVE)
+    return _hand_over(state, passive, "the mandate to act as master was withdrawn from this server", event.at), (
+        Announce(f"this server has stepped down from epoch {state.epoch}: its mandate to act as master was withdrawn"),
+        SteppedDown(state.epoch),
+        ReleaseWaiters(),
+    )
+
+
+def _ignore(state: State, _event: object) -> Result:
+    return state, ()
+
+
+def _passive_deactivated(state: State, event: Deactivated) -> Result:
+    if event.epoch < state.epoch:
+        return state, ()
+    return _hand_over(state, replace(state, master=None, epoch=event.epoch), NO_MASTER, event.at), ()
+
+
+_P, _A, _U = Mastership.PASSIVE, Mastership.ACTIVE, Mastership.UNCONFIRMED
+
+# What each event changes, by the present mastership. A new master ignores late answers of the earlier one.
+TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
+    (_P, EnvironmentRead): _passive_environment_read,
+    (_P, EpochRemembered): _epoch_remembered,
+    (_P, DatabaseLost): _note_database_lost,
+    (_P, MasterAnswered): _passive_master_answered,
+    (_P, MasterLost): _passive_master_lost,
+    (_P, MasterLeft): _passive_master_left,
+    (_P, Activated): _activated,
+    (_P, Deactivated): _passive_deactivated,
+    (_P, MandateWithdrawn): _ignore,
+    (_A, EnvironmentRead): _master_environment_read,
+    (_A, EpochRemembered): _epoch_remembered,
+    (_A, DatabaseLost): _active_database_lost,
+    (_A, MasterAnswered): _ignore,
+    (_A, MasterLost): _ignore,
+    (_A, MasterLeft): _ignore,
+    (_A, Activated): _activated,
+    (_A, Deactivated): _deactivated,
+    (_A, MandateWithdrawn): _mandate_withdrawn,
+    (_U, EnvironmentRead): _master_environment_read,
+    (_U, EpochRemembered): _epoch_remembered,
+    (_U, DatabaseLost): _note_database_lost,
+    (_U, MasterAnswered): _ignore,
+    (_U, MasterLost): _ignore,
+    (_U, MasterLeft): _ignore,
+    (_U, Activated): _activated,
+    (_U, Deactivated): _deactivated,
+    (_U, MandateWithdrawn): _mandate_withdrawn,
+}
+
+
+def step(state: State, event: Event) -> Result:
+    try:
+        transition = TRANSITIONS[state.mastership, type(event)]
+    except KeyError:
+        raise UnexpectedEvent(f"{type(event).__name__} while {state.mastership}") from None
+    return transition(state, event)

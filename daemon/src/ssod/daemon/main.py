@@ -1,0 +1,395 @@
+"""Connects all parts of ssod, and runs the process: start, reload and stop."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import gc
+import os
+import random
+import signal
+import sys
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import uvloop
+
+from ssod import __version__
+from ssod.access.authorizer import Authority
+from ssod.access.repository import StandingRepository
+from ssod.access.revocation_repository import CertificateRepository
+from ssod.alerts.monitor import Hook
+from ssod.api.app import App
+from ssod.api.callers import Callers
+from ssod.api.listeners import Faces
+from ssod.api.loopback_listener import LocalApp, LoopbackFace
+from ssod.api.peer_client import HttpPeers
+from ssod.audit.async_log import AuditLog
+from ssod.audit.writer import FileAudit
+from ssod.common.change_feed import Feed
+from ssod.common.denial_log import Denials
+from ssod.common.executor import Offload, database_silent, disk_silent
+from ssod.config import Config, load, mistakes
+from ssod.core.audit import Trouble
+from ssod.core.ha.events import Announce
+from ssod.core.ha.health_messages import MEND_LOG, removed
+from ssod.core.ha.state import State
+from ssod.daemon.change_dispatcher import Listener
+from ssod.daemon.from_config import audit_copy, mandate_of, promotion_of
+from ssod.daemon.loops import (
+    ANCHOR_LIMIT,
+    Anchors,
+    CacheKeeper,
+    Follower,
+    LedgerSyncLoop,
+    LogKeeper,
+    SealKeeper,
+    SocketKeeper,
+    TakeoverKeeper,
+    TallyKeeper,
+    Warden,
+    Watcher,
+    forever,
+)
+from ssod.daemon.schema_check import SchemaCheck
+from ssod.daemon.wiring import Held, use_cases
+from ssod.db.engine import connect
+from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.errors import SsodError
+from ssod.node.instance import begin
+from ssod.node.keyring_store import Sealing, sealing_of
+from ssod.node.ledger_store import LedgerStore
+from ssod.node.own_certificate import OwnCertificate
+from ssod.node.state import Node
+from ssod.node.sync import Membership
+from ssod.openbao.app import Apis, OpenBaoApp
+from ssod.openbao.local_app import LocalOpenBaoApp
+from ssod.rotation.progress import Tally
+from ssod.rotation.repository import RotationRepository
+from ssod.rotation.worker_client import ReEncryption
+from ssod.seal.provider import sealing_keys
+from ssod.status.metrics import Metrics
+from ssod.system import log
+from ssod.system import tls
+from ssod.system.clock import SystemClock
+from ssod.system.sd_notify import SystemdNotifier
+from ssod.unit_credentials.socket import CredentialsSocket
+
+STOP_GRACE = 10.0
+# At its start, ssod waits at most this long (seconds) for the first answers of the database and the master. Then it reports to
+# systemd that it is ready, even without these answers.
+FIRST_LOOK = 10.0
+
+# The sections of the configuration that a reload applies. The others need a restart.
+RELOADED = frozenset({"tls", "access", "master"})
+
+
+class Daemon:
+    """The whole process of ssod. `run` returns after SIGTERM."""
+
+    def __init__(self, config: Config, config_path: str) -> None:
+        self._config = config  # as it was at the start: a reload does not replace it
+        self._config_path = config_path
+        self._notifier = SystemdNotifier()
+        clock = SystemClock()
+        instance = begin(Path(config.server.state_directory) / "instance", os.urandom(16).hex())
+        self._database = Database(connect(config.database.url, config.database.password_file), instance)
+        self._offload = Offload(late=self._database_silent, slow=self._database_slow)
+        # The watcher has its own threads, because all other database threads may be waiting for a lost database.
+        self._looks = Offload(6, late=self._database_silent)
+        self._disk = Offload(1, late=disk_silent)
+        # A sync to a busy disk may take long. It has its own thread and time limit. Otherwise, a slow sync would look like a disk
+        # that does not answer.
+        self._syncing = Offload(1, ANCHOR_LIMIT, late=disk_silent)
+        writer = FileAudit(config.audit.file, Path(config.server.state_directory) / "audit.anchor", audit_copy(config.audit, clock))
+        self._audit = AuditLog(writer, self._audit_trouble, log.warning)
+        state = State(config.server.name, config.master.refresh_interval, since=clock.now())
+        self._node = Node(
+            state,
+            clock,
+            self._announce,
+            mandate_of(config.master),
+            self._audit,
+            may_become_master=config.server.may_become_master,
+            encrypt_while_detached=config.master.encrypt_while_detached == "allow",
+        )
+        self._node.promotion = promotion_of(config.master)
+        environment, servers = EnvironmentRepository(self._database), ServerRepository(self._database)
+        certificate = self._certificate = OwnCertificate(self._node, config.tls, CertificateRepository(self._database), self._disk)
+        standing = StandingRepository(self._database)
+        self._authority = Authority(standing, self._offload, config.grants)
+        self._node.has_read_applications = self._authority.has_read
+        self._peers = HttpPeers(lambda: certificate.loaded.client, self._authority.refuse_revoked, certificate.client_problem)
+        self._membership = Membership(
+            self._node,
+            environment,
+            servers,
+            self._peers,
+            self._sealing(),
+            LedgerStore(self._node, Path(config.server.state_directory) / "ledger.json", self._disk, log.warning),
+            self._audit,
+            self._looks,
+            log.warning,
+            certificate.note,
+        )
+        self._follower = Follower(self._membership, lambda: random.SystemRandom().uniform(0.9, 1.1))
+        self._feed = Feed(lambda: os.urandom(8).hex())
+        self._listener = Listener(self._database, self._feed, self._authority, Offload(1), log.info)
+        self._tally = Tally(self._node, RotationRepository(self._database), self._offload)
+        metrics = Metrics(self._node, certificate.expires_timestamp, self._tally)
+        self._re_encryption = ReEncryption(config.database.url, config.database.password_file)
+        held = Held(
+            self._membership,
+            self._database,
+            self._authority,
+            self._audit,
+            self._feed,
+            metrics,
+            self._tally,
+            self._offload,
+            self._disk,
+            self._re_encryption,
+            lambda: certificate.identity,
+            host_checks=(certificate.problem,),
+        )
+        routes, page, openbao, units, self._takeovers, self._followers = use_cases(held)
+        self._hook = Hook(
+            config.events, config.tls, config.server.address, self._membership, self._database, self._looks, metrics.count_event
+        )
+        prefix = os.urandom(4).hex()
+        denials = Denials(self._audit, clock)
+        callers = Callers(clock, self._authority.refuse_revoked)
+        around = (callers, prefix, denials, metrics.observe, self._defect, self._authority.anywhere)
+        self._faces = Faces(Apis(App(routes, *around), OpenBaoApp(openbao, *around)))
+        self._page_face = LoopbackFace(LocalApp(page, *around))
+        self._local_api = LoopbackFace(LocalOpenBaoApp(openbao, *around))
+        self._credentials = CredentialsSocket(units.give, prefix, denials, log.warning, self._defect, self._node.is_starting)
+        self._anchors = Anchors(self._membership, writer.anchor, self._syncing, log.warning)
+        self._stopping = asyncio.Event()
+        self._reloading = asyncio.Lock()
+
+    def _loops(self) -> list[Callable[[], Awaitable[None]]]:
+        watcher = Watcher(self._membership, self._authority, self._follower, self._database, self._listener)
+        warden = Warden(self._membership)
+        cache = self._membership.sealing.cache
+        loops: list[Callable[[], Awaitable[None]]] = [CacheKeeper(cache).once] if cache is not None else []
+        loops += [
+            watcher.once,
+            self._follower.once,
+            warden.once,
+            self._anchors.once,
+            self._listener.once,
+            self._listener.keep_authority,
+        ]
+        loops += [SealKeeper(self._membership).once, TallyKeeper(self._tally).once, TakeoverKeeper(self._takeovers).once]
+        loops.append(SocketKeeper([self._faces.reopen_socket, self._credentials.reopen], log.warning).once)
+        return [*loops, LedgerSyncLoop(self._membership).once, LogKeeper(self._audit).once, *self._hook.loops()]
+
+    def _database_slow(self) -> None:
+        # The database may have moved to another host. Wake the watcher, which checks this and closes the old connections.
+        self._listener.environment.set()
+
+    def _database_silent(self, seconds: float) -> SsodError | OSError:
+        # Close the connections. Otherwise, their threads would stay blocked, even when the database is back.
+        self._database.cut()
+        return database_silent(seconds)
+
+    def _refuse_revoked(self) -> None:
+        """Call this when the list of revoked certificates has changed. This server's own certificate may be on it."""
+        own = self._authority.revoked.get(self._certificate.identity.key)
+        self._node.removed = removed(own.revoked_at) if own is not None else None
+        self._faces.cut(self._authority.revoked)
+        if own is not None and self._membership.sealing.cache is not None:
+            self._membership.keep([asyncio.ensure_future(self._membership.sealing.cache.forget())])
+
+    def _announce(self, announce: Announce) -> None:
+        (log.warning if announce.warning else log.info)(announce.sentence)
+
+    @staticmethod
+    def _audit_trouble(trouble: Trouble | None) -> None:
+        if trouble is None:
+            log.info("the audit log can be written again")
+        else:
+            log.warning(trouble.what, next=MEND_LOG)
+
+    def _defect(self, tracking_id: str, error: BaseException) -> None:
+        log.error("a request ended in a defect", tracking_id=tracking_id, cause=error)
+
+    def _sealing(self) -> Sealing:
+        server, sealing, given = self._config.server, self._config.sealing, os.environ.get("CREDENTIALS_DIRECTORY")
+        directory, token = Path(server.state_directory), Path(sealing.token)
+        return sealing_of(
+            self._node,
+            self._disk,
+            log.warning,
+            directory / "keyring.sealed",
+            lambda: sealing_keys(sealing.provider, sealing.credential, token, directory, given, os.urandom),
+            sealing.cache_max_age,
+        )
+
+    async def run(self) -> None:
+        loop = asyncio.get_running_loop()
+        loop.add_signal_handler(signal.SIGTERM, self._stopping.set)
+        loop.add_signal_handler(signal.SIGINT, self._stopping.set)
+        loop.add_signal_handler(signal.SIGHUP, lambda: keep(asyncio.create_task(self._reload())))
+        tasks: set[asyncio.Task[Any]] = set()
+
+        def keep(task: asyncio.Task[Any]) -> None:
+            tasks.add(task)
+            task.add_done_callback(tasks.discard)
+
+        self._listener.attach()
+        self._authority.revocations_changed = self._refuse_revoked
+        self._membership.ledger.changed = lambda: self._authority.remember(self._node.ledger.revoked(self._node.clock.now().utc))
+        self._membership.ledger.load()
+        schema = SchemaCheck(self._database, self._offload)
+        await schema.ask()
+        await self._membership.sealing.open()
+        await self._faces.start(self._config.server.socket, self._config.server.listen, self._certificate.loaded.server)
+        await self._serve_loopback("the status page", self._page_face, self._config.page.listen)
+        await self._serve_loopback("the local API", self._local_api, self._config.local_api.listen)
+        self._credentials.start(self._config.server.credentials_socket)
+        keep(asyncio.create_task(self._notify_systemd()))
+        try:
+            async with asyncio.timeout(FIRST_LOOK):
+                await self._membership.refresh()
+                with suppress(SsodError):
+                    await self._authority.reload()
+        except TimeoutError:
+            log.warning("started without having reached database and master", after_seconds=FIRST_LOOK)
+        self._notifier.ready(self._node.sentence())
+        log.info("started", version=__version__, server=self._config.server.name, health=self._node.sentence())
+        for work in self._loops():
+            keep(asyncio.create_task(forever(work, self._loop_failed, 1.0)))
+        keep(asyncio.create_task(schema.mind(self._stopping.set)))
+        await self._stopping.wait()
+        await self._stop(tasks)
+        if schema.refused is not None:
+            raise schema.refused
+
+    async def _stop(self, tasks: set[asyncio.Task[Any]]) -> None:
+        log.info("stopping")
+        self._notifier.stopping()
+        self._node.stop()
+        self._feed.close()
+        for task in list(tasks):
+            task.cancel()
+        self._page_face.stop()
+        self._local_api.stop()
+        await self._followers.informed()
+        await asyncio.gather(self._credentials.stop(), self._faces.stop(STOP_GRACE))
+        if self._membership.sealing.cache is not None:
+            await self._membership.sealing.cache.note_use()
+        await self._membership.hand_back()
+        await self._membership.ledger.save()
+        await self._anchors.keep()
+        await self._peers.close()
+        self._offload.close()
+        self._looks.close()
+        self._listener.close()
+        self._disk.close()
+        self._syncing.close()
+        self._database.dispose()
+        self._audit.close()
+
+    @staticmethod
+    async def _serve_loopback(what: str, face: LoopbackFace, address: str) -> None:
+        """Serve on localhost, if that is configured. If another program uses the port, ssod starts without this service."""
+        try:
+            if address:
+                await face.start(address)
+        except OSError as error:
+            log.warning(f"{what} is not served at {address}: {error.strerror}")
+
+    def _loop_failed(self, error: BaseException) -> None:
+        log.error("a loop failed and continues", cause=error)
+
+    async def _notify_systemd(self) -> None:
+        """Report to systemd regularly that ssod is alive. If the event loop is blocked, this stops, and systemd restarts ssod."""
+        interval = (self._notifier.watchdog_seconds or 30.0) / 3
+        sent = ""
+        while True:
+            self._notifier.alive()
+            sentence = self._node.sentence()
+            if sentence != sent and self._notifier.status(sentence):
+                sent = sentence
+            await asyncio.sleep(interval)  # systemd expects a message at this interval
+
+    async def _reopen_audit_log(self) -> None:
+        """logrotate moves the log and then asks for a reload. So this must not depend on whether the configuration is valid."""
+        try:
+            await self._audit.reopen()
+        except OSError as error:
+            log.error("the audit log cannot be opened again, so its lines still go to the old file", reason=str(error))
+
+    async def _reload(self) -> None:
+        """On SIGHUP, open the audit log again, and apply changes of the certificates, the access rights and the settings of the
+        master. If a file has a mistake, keep the old settings.
+        """
+        async with self._reloading:
+            self._notifier.reloading()
+            await self._reopen_audit_log()
+            try:
+                config = await self._disk(load, self._config_path)
+                loaded = await self._disk(tls.read, config.tls)
+            except (SsodError, OSError, ValueError) as error:
+                reasons = getattr(error, "conditions", ()) or (str(error),)
+                log.error("the reload is refused and nothing was changed", reasons=list(reasons))
+                self._notifier.ready(self._node.sentence())
+                return
+            fixed = [part for part in Config.__struct_fields__ if getattr(config, part) != getattr(self._config, part)]
+            fixed = [part for part in fixed if part not in RELOADED]
+            if fixed:
+                log.warning("these parts of the configuration need a restart", parts=fixed)
+            _warn_of_mistakes(config)
+            self._certificate.use(config.tls, loaded)
+            self._refuse_revoked()
+            self._authority.configure(config.grants)
+            self._listener.read_anew()
+            self._node.encrypt_while_detached = config.master.encrypt_while_detached == "allow"
+            self._node.mandate = mandate_of(config.master)
+            self._node.promotion = promotion_of(config.master)
+            await self._peers.replace_connections()
+            await self._faces.reload(loaded.server)
+            await self._membership.report_again()
+            await self._follower.refresh_every(config.master.refresh_interval)
+            log.info("reloaded")
+            self._notifier.ready(self._node.sentence())
+
+
+def _warn_of_mistakes(config: Config) -> None:
+    if found := mistakes(config):
+        log.warning("the configuration has mistakes", reasons=found)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="ssod", description="Holdfast's SSO server")
+    parser.add_argument("--config", default="/etc/ssod/ssod.toml")
+    parser.add_argument("--version", action="version", version=__version__)
+    arguments = parser.parse_args()
+    log.quiet_libraries()
+    os.umask(0o077)
+    try:
+        config = load(arguments.config)
+        _warn_of_mistakes(config)
+
+        async def live() -> None:
+            await Daemon(config, arguments.config).run()
+
+        # Exclude the imported modules from garbage collection. A full collection blocks all requests: for 50 ms with the modules,
+        # and for 13 ms without them.
+        gc.freeze()
+        uvloop.run(live())
+        sys.stderr.flush()
+        # Exit at once. A normal exit would wait for threads, which may hang because the database does not answer.
+        os._exit(0)
+    except (SsodError, OSError) as error:
+        conditions = getattr(error, "conditions", ())
+        log.error(str(error), next=getattr(error, "next_step", None), conditions=list(conditions))
+        sys.exit(2)
+
+
+if __name__ == "__main__":
+    main()

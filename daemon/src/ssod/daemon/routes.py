@@ -1,0 +1,45 @@
+"""The routes. Each handler reads the body, calls one use case, and formats the answer. It makes no decision."""
+
+from ssod.access.routes import RoleRoutes
+from ssod.applications.routes import DataRoutes
+from ssod.applications.watch_routes import WatchRoutes
+from ssod.daemon.openapi_routes import DescriptionRoutes
+from ssod.export.routes import StoreRoutes
+from ssod.failover.rollback_routes import RollbackRoutes
+from ssod.failover.routes import MasterRoutes
+from ssod.failover.takeover_routes import TakeoverRoutes
+from ssod.mappings.routes import MappingRoutes
+from ssod.openbao.kv import OpenBaoKvRoutes
+from ssod.openbao.system import OpenBaoSystemRoutes
+from ssod.openbao.transit import OpenBaoTransitRoutes
+from ssod.rotation.routes import RotationRoutes
+from ssod.secret.routes import SecretRoutes
+from ssod.servers.revocation_routes import CertificateRoutes
+from ssod.status.audit_routes import AuditRoutes
+from ssod.status.page_routes import PageRoutes
+from ssod.status.peer_routes import LookRoutes
+from ssod.status.routes import StatusRoutes
+from ssod.unit_credentials.routes import UnitRoutes
+
+__all__ = [
+    "AuditRoutes",
+    "CertificateRoutes",
+    "DataRoutes",
+    "DescriptionRoutes",
+    "LookRoutes",
+    "MappingRoutes",
+    "MasterRoutes",
+    "OpenBaoKvRoutes",
+    "OpenBaoSystemRoutes",
+    "OpenBaoTransitRoutes",
+    "PageRoutes",
+    "RoleRoutes",
+    "RollbackRoutes",
+    "RotationRoutes",
+    "SecretRoutes",
+    "StatusRoutes",
+    "StoreRoutes",
+    "TakeoverRoutes",
+    "UnitRoutes",
+    "WatchRoutes",
+]

@@ -1,0 +1,215 @@
+"""Runs transactions on the SSO database. Converts the errors of the database and its driver to errors of `ssod.errors`."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
+from typing import Any
+
+from sqlalchemy import Connection, Engine, Row, Select, event
+from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
+from sqlalchemy.pool import ConnectionPoolEntry
+
+from ssod.core.ha.hints import DATABASE_BACK
+from ssod.core.ha.lease import Instance
+from ssod.db.changes import Announced, collect
+from ssod.db.connections import Connections
+from ssod.db.engine import SERVER, trusting
+from ssod.db.schema_version import Found, look
+from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
+
+
+def describe(error: Exception) -> str:
+    """The first line of the driver's message, without the SQL statement. If the driver has tried several hosts, return one line for
+    each host, but leave out standbys.
+    """
+    cause = error.orig if isinstance(error, DBAPIError) else error
+    lines = str(cause).strip().splitlines()
+    # With several hosts, the first line is only about the last one, which may be a standby without a problem.
+    hosts = [line.removeprefix("- ") for line in lines if line.startswith("- host: ") and "standby mode" not in line]
+    return "; ".join(hosts or lines[:1]) or type(cause).__name__
+
+
+# What an administrator must do about an error of PostgreSQL or PgBouncer. The key is the SQLSTATE, or a part of the message. If no
+# connection could be made, there is no SQLSTATE.
+_ADVICE = {
+    "42501": "make the role that the URL names the owner of the database, or grant it the missing rights",
+    "3F000": "create a schema for the tables, and name it in the search_path of the role or of the database",
+    "search_path": "create the schema, or correct the search_path (docs/configuration.md)",
+    "25006": "if this is the primary, set default_transaction_read_only = off for the database and the role",
+    "53100": "free space on the disk of the database",
+    "pooler shares its sessions": "correct pgbouncer.ini",
+    "unsupported startup parameter": "set ignore_startup_parameters = options in pgbouncer.ini",
+    "too many c": "let the database accept more connections (docs/scaling.md)",
+    "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
+    "connection slots are reserved": "let the database accept more connections (docs/scaling.md)",
+    "alert certificate expired": "the database refuses this host's expired certificate: run renew_certificates.yml",
+    "alert certificate revoked": "the database refuses this host's revoked certificate: add the server again with add_server.yml",
+    "alert unknown ca": "let the database trust the CA of this host's certificate (ssl_ca_file)",
+    "certificate verify failed": "renew the database's certificate if it has expired, or else correct sslrootcert in the URL",
+    "does not match host name": "give the database a certificate for the host name in the URL",
+    "server does not support SSL": "set ssl = on in postgresql.conf",
+    "certificate authentication failed": "map this host's certificate to the role in pg_ident.conf",
+    "pg_hba.conf": "allow this host in pg_hba.conf",
+    "is not permitted to log in": "give the role LOGIN",
+    "permission denied for database": "grant the role CONNECT on the database",
+    "is not currently accepting connections": "set ALLOW_CONNECTIONS true for the database",
+    "does not exist": "create or restore what is missing, or correct the URL (docs/runbooks/database-lost.md)",
+    "could not translate host name": "repair the DNS, or correct the host name in the URL",
+    "database or disk is full": "free space on the disk of the database",
+    "unable to open database file": "put the SQLite file back, and let the user of ssod write to it and its directory",
+    "readonly database": "let the user of ssod write to the SQLite file and its directory",
+}
+# The same for errors that can last until ssod is restarted, because it reads the password and opens a SQLite file only once.
+_WRONG_PASSWORD = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
+_ADVICE_WITH_RESTART = {
+    "password authentication failed": _WRONG_PASSWORD,
+    "SASL authentication failed": _WRONG_PASSWORD,
+    "no password supplied": _WRONG_PASSWORD,
+    "deleted or replaced while in use": "put the right SQLite file in its place",
+    "file is not a database": "restore the SQLite file (docs/recovery.md)",
+    "disk image is malformed": "restore the SQLite file (docs/recovery.md)",
+}
+
+
+def advice(error: SQLAlchemyError) -> str | None:
+    """What an administrator of the database must do about this error. None if that is not known."""
+    code = getattr(error.orig, "sqlstate", None) if isinstance(error, DBAPIError) else None
+    message = describe(error)
+    return next((step for cause, step in (_ADVICE_WITH_RESTART | _ADVICE).items() if cause == code or cause in message), None)
+
+
+def _next_step(error: SQLAlchemyError) -> str:
+    step = advice(error)
+    if step is None:
+        return DATABASE_BACK
+    return f"{step}, then restart ssod" if step in _ADVICE_WITH_RESTART.values() else f"{step}; this server then recovers by itself"
+
+
+class TableLocked(DatabaseUnavailable):
+    """The database works, but a statement had to wait too long for a lock."""
+
+
+class ConnectionLost(DatabaseUnavailable):
+    """An existing connection was lost. The database itself may still work."""
+
+
+class Database:
+    def __init__(self, engine: Engine, instance: Instance | None = None) -> None:
+        """`instance` identifies this running ssod, so that another one with the same server name cannot act as the master. If
+        `instance` is None, this is not checked.
+        """
+        self.engine = engine
+        self.instance = instance
+        self._reading = engine.execution_options(isolation_level="AUTOCOMMIT") if engine.dialect.name == "postgresql" else engine
+        self.read_only = False
+        # Called after each transaction of this process that has announced changes, in the same thread.
+        self.hear: Callable[[Announced], None] = lambda _: None
+        self._connections = Connections()
+        self._lost_at: float | None = None
+        if self.kind == "postgresql":
+            event.listen(engine, "connect", self._note_connection)
+            event.listen(engine, "invalidate", self._note_loss)
+
+    def _note_connection(self, connection: Any, record: ConnectionPoolEntry) -> None:
+        self._connections.note(connection, record.info[SERVER])
+
+    def _note_loss(self, *_: object) -> None:
+        if self._lost_at is None:
+            self._lost_at = time.monotonic()
+
+    @property
+    def kind(self) -> str:
+        return self.engine.dialect.name
+
+    def transaction(self) -> AbstractContextManager[Connection]:
+        return self.use(self.engine)
+
+    def reads(self) -> AbstractContextManager[Connection]:
+        """Like `transaction`, but only for reading. This sends no BEGIN and COMMIT to PostgreSQL, which halves the number of
+        requests. The result is the same, because each statement sees all data that was committed before it.
+        """
+        return self.use(self._reading)
+
+    def rows(self, statement: Select[Any]) -> Sequence[Row[Any]]:
+        """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
+        connection is lost, the statement is repeated on another connection.
+        """
+        try:
+            with trusting(), self.reads() as connection:
+                return connection.execute(statement).all()
+        except ConnectionLost:
+            with self.reads() as connection:
+                return connection.execute(statement).all()
+
+    @contextmanager
+    def use(self, engine: Engine) -> Iterator[Connection]:
+        """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
+        try:
+            announced = Announced()
+            try:
+                with engine.begin() as connection:
+                    pending = collect(connection)
+                    yield connection
+                    announced = pending  # the commit can succeed even if its answer is lost, so pass on the changes
+                    if self.kind == "postgresql":
+                        self._note_answer(connection.connection.dbapi_connection)
+            finally:
+                if announced.changes:
+                    self.hear(announced)
+        except IntegrityError:  # another transaction has created or deleted the same row
+            raise VersionConflict("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
+        except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have
+            raise InvalidValue(
+                "a value cannot be kept by the SSO database", next_step="leave out NUL, and characters that its encoding lacks"
+            ) from None
+        except SQLAlchemyError as error:
+            if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
+                self._note_loss()  # without a SQLSTATE, the connection has failed, not the statement
+            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY:
+                # The database may have moved to another host, and the old host is now a standby. So make new connections from now
+                # on.
+                self.read_only = True
+                self.replace_connections()
+            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCKED:
+                raise TableLocked(
+                    f"the SSO database is locked: {describe(error)}",
+                    next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE), then repeat this",
+                ) from None
+            lost = isinstance(error, DBAPIError) and error.connection_invalidated
+            raise (ConnectionLost if lost else DatabaseUnavailable)(
+                f"the SSO database cannot be used: {describe(error)}",
+                next_step=_next_step(error),
+            ) from None
+
+    def _note_answer(self, connection: Any) -> None:
+        # This needs no request to the database, because PostgreSQL 14 and later report each change of this parameter.
+        self.read_only = connection.info.parameter_status("default_transaction_read_only") == "on"
+        lost = self._lost_at
+        if lost is not None and self._connections.made(connection) > lost:
+            # The database is back. Earlier connections will never get an answer, so close them.
+            self._lost_at = None
+            self.cut(before=lost)
+
+    def replace_connections(self) -> None:
+        """Make new connections from now on. Connections that are in use are closed after their transaction."""
+        self.engine.dispose()
+
+    def cut(self, before: float = float("inf")) -> None:
+        """Close all connections that were made before the time `before`, even if threads are waiting for an answer."""
+        self._connections.cut(before)
+
+    def schema(self) -> Found:
+        with self.reads() as connection:
+            return look(connection)
+
+    def dispose(self) -> None:
+        self.engine.dispose()
+
+
+# The SQLSTATE of a write to a read-only database: read_only_sql_transaction
+_READ_ONLY = "25006"
+# The SQLSTATEs of a failed wait for a lock: lock_not_available, query_canceled (by lock_timeout and statement_timeout),
+# deadlock_detected, serialization_failure. After such an error, nothing was changed.
+_LOCKED = frozenset({"55P03", "57014", "40P01", "40001"})

@@ -1,0 +1,293 @@
+"""Connects to the SSO database. The time limits are short, so that requests get an error soon if the database is lost."""
+
+from __future__ import annotations
+
+import os
+import re
+import socket
+import sqlite3
+import threading
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from sqlalchemy import URL, Dialect, Engine, create_engine, event, make_url
+from sqlalchemy.engine.interfaces import DBAPIConnection
+from sqlalchemy.exc import DisconnectionError
+from sqlalchemy.pool import ConnectionPoolEntry
+
+from ssod.core.text import NotText, line_of, text_of
+from ssod.db.search_path import SCHEMA, SchemaUnclear, select_schema
+from ssod.errors import ConfigurationRefused
+from ssod.system.dns_cache import names
+
+# Matches the part of a URL before its parameters, if it has no password.
+_WITHOUT_PASSWORD = re.compile(r"[^:/]+://([^:/@]*@)?(\[[^]@]*\]|[^:/@]*)(:\d*)?/[^@]*")
+
+# The driver's time limits for a database that does not answer (seconds; milliseconds for tcp_user_timeout).
+POSTGRESQL_LIMITS: dict[str, Any] = {
+    "connect_timeout": 2,  # libpq supports no shorter one; `_knock` is faster
+    "tcp_user_timeout": 2000,
+    "keepalives_idle": 2,
+    "keepalives_interval": 1,
+    "keepalives_count": 2,
+    # Do not connect to a standby, because its data may be outdated.
+    "target_session_attrs": "primary",
+    # Time limits in the database itself: if the host of an SSO server goes down during a transaction, its locks must end soon.
+    "options": (
+        "-c statement_timeout=5000 -c lock_timeout=4000 -c idle_in_transaction_session_timeout=5000 "
+        "-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=2 -c tcp_user_timeout=6000"
+    ),
+    "application_name": "ssod",
+    "client_encoding": "utf8",  # otherwise, the database could choose another encoding
+}
+
+# For a new or restored database that no server uses yet: no time limits, not even those that its administrators have set.
+UNLIMITED: dict[str, Any] = {
+    "client_encoding": "utf8",
+    "options": "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0",
+}
+
+# Runs at the beginning of each session, because administrators may have set other options for the role or the database. It removes
+# the time limit for idle sessions, because one session only listens for notifications. It also selects UTC and the format of times
+# that the driver can read.
+#
+# The option `holdfast.session` marks the session as used. If a new connection already has this mark, it comes from a connection
+# pooler that shares sessions between its clients. ssod refuses such a connection, because ssod would miss notifications on it, for
+# example that somebody has lost access.
+_SET_UP_SESSION = """
+SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN set_config('idle_session_timeout', '0', false) END,
+  set_config('TimeZone', 'UTC', false), set_config('DateStyle', 'ISO', false),
+  coalesce(current_setting('holdfast.session', true), '') <> '', set_config('holdfast.session', 'used', false),
+  pg_postmaster_start_time()::text
+"""
+# The key in a connection's `info` for the start time of its database server. It identifies the server.
+SERVER = "holdfast server"
+
+
+_SHARED = "a connection pooler shares its sessions: set pool_mode = session and server_reset_query = DISCARD ALL in pgbouncer.ini"
+
+
+def _set_up_session(dialect: Dialect, options: str, restored: bool, connection: Any, record: ConnectionPoolEntry) -> None:
+    before, connection.autocommit = connection.autocommit, True
+    *_, is_shared, _, record.info[SERVER] = connection.execute(_SET_UP_SESSION).fetchone()
+    if is_shared:
+        connection.close()
+        raise dialect.loaded_dbapi.OperationalError(_SHARED)
+    try:
+        record.info[SCHEMA] = select_schema(connection, options, restored=restored)
+    except SchemaUnclear as error:
+        connection.close()
+        raise dialect.loaded_dbapi.ProgrammingError(str(error)) from None
+    connection.autocommit = before
+
+
+# If the database's address moves to another host during an attempt to connect, the kernel tries again only after 1, 3 and 7 s. So
+# make a new attempt after KNOCK_PAUSE, and give up after KNOCK_LIMIT (seconds).
+KNOCK_PAUSE = 0.4
+KNOCK_LIMIT = 1.0
+
+
+def _by_address(parameters: dict[str, Any]) -> None:
+    """If a look-up of the host's name is slow, give the driver the addresses, because a look-up by the driver would exceed the
+    driver's short time limit.
+    """
+    hosts = str(parameters.get("host") or "").split(",")
+    if parameters.get("hostaddr") or not all(hosts) or any(host.startswith("/") for host in hosts):
+        return
+    ports = str(parameters.get("port") or 5432).split(",")
+    with ThreadPoolExecutor(len(hosts)) as pool:
+        found = list(pool.map(_slow_addresses, hosts))
+    if not any(found):
+        return
+    # Write one entry for each address of a host. If its addresses are unknown, the driver looks up the name.
+    ends = [
+        (host, address, ports[number % len(ports)])
+        for number, (host, addresses) in enumerate(zip(hosts, found, strict=True))
+        for address in addresses or [""]
+    ]
+    for name, values in zip(("host", "hostaddr", "port"), zip(*ends, strict=True), strict=True):
+        parameters[name] = ",".join(values)
+
+
+def _slow_addresses(host: str) -> list[str]:
+    try:
+        return names.slow(host) or []
+    except OSError:
+        return []
+
+
+def _knock(dialect: Any, _record: object, _arguments: object, parameters: dict[str, Any]) -> None:
+    """Before the driver connects, check that the database's port answers. If it does not, raise the driver's exception."""
+    _by_address(parameters)
+    host, port = parameters.get("hostaddr") or parameters.get("host"), parameters.get("port")
+    if not host or "/" in host or "," in host:
+        return  # for a unix socket or several hosts, leave this to the driver
+    began = time.monotonic()
+    while True:
+        try:
+            socket.create_connection((host, port or 5432), timeout=KNOCK_PAUSE).close()
+            return
+        except TimeoutError:
+            if time.monotonic() - began < KNOCK_LIMIT:
+                continue
+            why = f"no answer within {KNOCK_LIMIT:g} s"
+        except OSError as error:
+            why = error.strerror or str(error)
+        raise dialect.loaded_dbapi.OperationalError(f"connection to {host} port {port or 5432} failed: {why}")
+
+
+# Wait up to SQLITE_PATIENCE seconds for other processes that write to a SQLite file. If SQLite does not wait itself, try again
+# after SQLITE_PAUSE seconds.
+SQLITE_PATIENCE = 5.0
+SQLITE_PAUSE = 0.01
+
+
+def _write_ahead(connection: Any) -> None:
+    """Switch a SQLite file to WAL mode. If two processes do this at the same time, one of them gets the error that the file is
+    locked. Then it must try again, because SQLite does not wait here.
+    """
+    began = time.monotonic()
+    while True:
+        try:
+            connection.execute("PRAGMA journal_mode=WAL").close()
+            return
+        except sqlite3.OperationalError as error:
+            if error.sqlite_errorcode != sqlite3.SQLITE_BUSY or time.monotonic() - began > SQLITE_PATIENCE:
+                raise
+        time.sleep(SQLITE_PAUSE)
+
+
+def _file_at(path: str) -> tuple[int, int] | None:
+    try:
+        status = os.stat(path)
+    except FileNotFoundError:
+        return None
+    return status.st_dev, status.st_ino
+
+
+def _stay_with_file(engine: Engine, path: str) -> None:
+    """Stop using a SQLite file if somebody deletes or replaces it. Open connections would write to the deleted file, and these
+    changes would be lost. New connections would mix the new file with the old log (FILE-wal).
+    """
+    opened: set[tuple[int, int]] = set()
+
+    @event.listens_for(engine, "do_connect")
+    def _refuse_another(dialect: Dialect, *_: object) -> None:
+        if opened and _file_at(path) not in opened:
+            raise dialect.loaded_dbapi.OperationalError(
+                f"{path} was deleted or replaced while in use: put it back, or restart ssod to use a new one"
+            )
+
+    @event.listens_for(engine, "connect")
+    def _note(*_: object) -> None:
+        file = _file_at(path)
+        if file is not None and not opened:
+            opened.add(file)
+
+    @event.listens_for(engine, "checkout")
+    def _leave(connection: Any, *_: object) -> None:
+        if opened and _file_at(path) not in opened:
+            connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").close()  # the old log must not change the new file
+            raise DisconnectionError
+
+
+class _Trust(threading.local):
+    given = False
+
+
+_trust = _Trust()
+
+
+@contextmanager
+def trusting() -> Iterator[None]:
+    """In this context, the present thread uses connections without testing them first."""
+    _trust.given = True
+    try:
+        yield
+    finally:
+        _trust.given = False
+
+
+def _ping_unless_trusted(dialect: Dialect) -> None:
+    ping = dialect.do_ping
+
+    def do_ping(connection: DBAPIConnection) -> bool:
+        return _trust.given or ping(connection)
+
+    dialect.do_ping = do_ping  # type: ignore[method-assign,assignment]
+
+
+def _password(file: Path) -> str:
+    try:
+        return line_of(text_of(file.read_bytes()))
+    except OSError as error:
+        why = f"cannot be read: {error.strerror}"
+    except NotText as error:
+        why = f"cannot be used: {error}"
+    raise ConfigurationRefused("the password of the SSO database is missing", conditions=[f"database.password_file: {file} {why}"])
+
+
+def _parsed(url: str) -> URL:
+    """Parse a URL, and escape each "@" in its parameters. Without this, SQLAlchemy could read a part of `sslpassword`, for example,
+    as the host, and show it in errors. If there is a password before the host, change nothing: the password may contain a "?", so
+    it is not clear where the parameters begin.
+    """
+    address, mark, parameters = url.partition("?")
+    if _WITHOUT_PASSWORD.fullmatch(address):
+        parameters = parameters.replace("@", "%40")
+    return make_url(address + mark + parameters)
+
+
+def connect(url: str, password_file: str | None = None, *, patient: bool = False, restored: bool = False) -> Engine:
+    """Return an SQLAlchemy engine for a URL that begins with `postgresql+psycopg://` or `sqlite:///`. The engine connects at its
+    first use.
+
+    With `patient`, statements have no time limit. Use this for a database that no server uses yet. With `restored`, the URL of a
+    copy need not name its schema. Raises ConfigurationRefused if the password cannot be read.
+    """
+    parsed = _parsed(url)
+    if password_file is not None:
+        parsed = parsed.set(password=_password(Path(password_file)))
+    if parsed.get_backend_name() == "postgresql":
+        limits = UNLIMITED if patient else POSTGRESQL_LIMITS
+        options = " ".join(parsed.normalized_query.get("options", ()))
+        if options:
+            limits = limits | {"options": f"{options} {limits['options']}"}
+        engine = create_engine(
+            parsed,
+            pool_size=2,
+            max_overflow=8,  # a connection for each thread, so that the master can always confirm its mastership
+            pool_timeout=5,
+            pool_pre_ping=True,
+            connect_args=limits,
+            isolation_level="READ COMMITTED",  # the transactions of ssod need this, so do not use the database's default
+        )
+        event.listen(engine, "connect", partial(_set_up_session, engine.dialect, options, restored))
+        # Let SQLAlchemy insert many rows with one statement.
+        engine.dialect.use_insertmanyvalues_wo_returning = True
+        event.listen(engine, "do_connect", _knock)
+        _ping_unless_trusted(engine.dialect)
+        return engine
+    engine = create_engine(parsed, connect_args={"timeout": SQLITE_PATIENCE})
+    _stay_with_file(engine, parsed.database or "")
+
+    @event.listens_for(engine, "connect")
+    def _prepare(connection: Any, _record: object) -> None:
+        # Switch off the driver's own transactions, because they begin too late. `_begin` sends `BEGIN` instead.
+        connection.isolation_level = None
+        _write_ahead(connection)
+        for pragma in ("synchronous=FULL", "foreign_keys=ON"):
+            connection.execute(f"PRAGMA {pragma}")
+
+    @event.listens_for(engine, "begin")
+    def _begin(connection: Any) -> None:
+        # Most transactions read first and then write. Take the write lock at the beginning. Otherwise, two of them could wait for
+        # each other.
+        connection.exec_driver_sql("BEGIN IMMEDIATE")
+
+    return engine

@@ -1,0 +1,390 @@
+"""Reads and writes the environment and its servers in the SSO database. Before a master changes something, this code checks that
+the server is still the master.
+
+Each method that writes is one transaction. Methods block, so call them outside the event loop. If the database cannot be reached,
+they raise DatabaseUnavailable. They also raise other errors of `ssod.errors`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from typing import Any
+
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    String,
+    and_,
+    case,
+    delete,
+    false,
+    insert,
+    literal_column,
+    null,
+    or_,
+    select,
+    text,
+    true,
+    update,
+)
+
+from ssod.core.ha.lease import Holder, Instance, Rival
+from ssod.core.ha.ledger import LedgerRecord
+from ssod.db import schema as t
+from ssod.db.changes import Change, announce
+from ssod.db.clock import CLOCKS, TIMES, clock
+from ssod.db.database import Database as Database  # noqa: PLC0414  other files import it from here
+from ssod.db.database import TableLocked
+from ssod.db.ledger import put_records, read_ledger
+from ssod.db.records import RIVAL_SECONDS, BackupRecord, Environment, KeyRecord, Look, NextKey, ServerRecord, ServerReport
+from ssod.db.revocations import revoke_all_of
+from ssod.errors import NotMaster, SecretExists, ServerIsMaster, ServerNotFound, StaleEpoch
+
+
+def aware(moment: datetime) -> datetime:
+    """Add the time zone UTC to a time from the database, because SQLite does not store time zones."""
+    return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
+
+
+# Announce this after a change of the master, the secrets, the backups or the list of enrolled servers. Do not announce the servers'
+# reports about themselves.
+ENVIRONMENT = Change("environment")
+
+# The address from which this server connects to the database. NULL for a unix socket or a SQLite file.
+_ADDRESSES: dict[str, ColumnElement[Any]] = {
+    "postgresql": literal_column("host(inet_client_addr())", String),
+    "sqlite": null(),
+}
+
+
+# The master confirms its mastership in the environment's row, and cannot do so while another transaction has locked this row. So
+# such a transaction may wait only 2 s for other locks.
+_IMPATIENT = literal_column("set_config('lock_timeout', '2000', true)", String).label("impatient")
+
+
+def read_environment(connection: Connection, *, lock: bool = False, share: bool = False) -> Environment:
+    """The environment with its keys. With `lock` or `share`, nobody can change it before this transaction ends. Several
+    transactions can hold the `share` lock at the same time.
+    """
+    # Read the next secret of a rotation in the same statement, to save a request. Usually there is none, so use an outer join.
+    both = t.next_key.c.one == t.environment.c.one
+    its_clock = CLOCKS[connection.dialect.name].label("clock")
+    statement = select(t.environment, its_clock, *_NEXT).join_from(t.environment, t.next_key, both, isouter=True)
+    if lock or share:
+        statement = statement.with_for_update(read=share, of=t.environment)
+    row = connection.execute(statement).one()
+    of_keys = select(t.master_key).order_by(t.master_key.c.created_at)
+    if (lock or share) and connection.dialect.name == "postgresql":
+        of_keys = of_keys.add_columns(_IMPATIENT)
+    keys = connection.execute(of_keys).all()
+    newest = connection.execute(
+        select(t.backup).where(t.backup.c.key_id == row.current_key_id).order_by(t.backup.c.verified_at.desc()).limit(1)
+    ).one_or_none()
+    confirmed = None if row.confirmed_at is None else max(0.0, row.clock - row.confirmed_at)
+    of_this_epoch = row.confirmed_epoch == row.epoch
+    return Environment(
+        row.id,
+        row.master,
+        row.epoch,
+        row.current_key_id,
+        tuple(
+            KeyRecord(key.key_id, key.canary, aware(key.created_at), aware(key.retired_at) if key.retired_at else None)
+            for key in keys
+        ),
+        _backup(newest) if newest else None,
+        confirmed if confirmed is not None and row.confirmed_epoch < row.epoch else None,
+        row.confirmed_at if of_this_epoch else None,
+        confirmed if of_this_epoch else None,
+        _next_key(row),
+        row.roster or "",
+        aware(row.epoch_since) if row.epoch_since else None,
+        _holder(row),
+        Rival(row.rival, row.rival_from) if row.rival_at is not None and row.clock - row.rival_at < RIVAL_SECONDS else None,
+    )
+
+
+def _holder(row: Any) -> Holder:
+    if row.holder_epoch != row.epoch:  # an older ssod is the master, and has recorded only its confirmation
+        at = row.confirmed_at if row.confirmed_epoch == row.epoch else None
+        return Holder(None, at, row.clock - at if at is not None else 0.0)
+    # If the master has not confirmed its mastership yet, use the time of its activation.
+    at = row.confirmed_at if row.confirmed_epoch == row.epoch else row.held_at
+    return Holder(row.holder, at, row.clock - at if at is not None else 0.0, row.held_from)
+
+
+def _backup(row: Any) -> BackupRecord:
+    return BackupRecord(row.sha256, row.key_id, aware(row.verified_at), row.place, row.protection)
+
+
+_NEXT = [column.label(f"next_{column.name}") for column in t.next_key.c]
+
+
+def _next_key(row: Any) -> NextKey | None:
+    if row.next_key_id is None:
+        return None
+    backup = None
+    if row.next_sha256 is not None:
+        verified = aware(row.next_verified_at)
+        backup = BackupRecord(row.next_sha256, row.next_key_id, verified, row.next_place, row.next_protection)
+    return NextKey(row.next_key_id, row.next_canary, aware(row.next_created_at), backup)
+
+
+@contextmanager
+def acting_as_master(database: Database, server: str, epoch: int) -> Iterator[tuple[Connection, Environment]]:
+    """Run a transaction as the master of `epoch`. No other server can become the master before it ends. Raises StaleEpoch."""
+    with database.transaction() as connection:
+        environment = read_environment(connection, lock=True)
+        refuse_stale(environment, server, epoch)
+        holder = environment.holder.id
+        if database.instance is not None and holder is not None and holder not in database.instance.ids:
+            raise NotMaster(f"another running ssod is the master as {server}", next_step="see `ssoctl status` there")
+        yield connection, environment
+        announce(connection, ENVIRONMENT)
+
+
+def refuse_stale(environment: Environment, server: str, epoch: int) -> None:
+    if environment.epoch != epoch or environment.master != server:
+        raise StaleEpoch(epoch, environment.epoch, environment.master)
+
+
+def _server(row: Any) -> ServerRecord:
+    return ServerRecord(
+        row.name,
+        row.address,
+        row.may_become_master,
+        row.attached,
+        row.key_id,
+        row.sealed_key_id,
+        row.epoch,
+        row.version,
+        aware(row.last_seen) if row.last_seen else None,
+        row.audit_sequence,
+        row.audit_head,
+        aware(row.enrolled_at),
+    )
+
+
+def read_servers(connection: Connection) -> tuple[ServerRecord, ...]:
+    return tuple(_server(row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
+
+
+def _held(connection: Connection, instance: Instance, epoch: int, at: float | None) -> dict[str, Any]:
+    return {"holder": instance.id, "holder_epoch": epoch, "held_at": at, "held_from": _ADDRESSES[connection.dialect.name]}
+
+
+def _last_held(epoch: int) -> ColumnElement[float | None]:
+    """When the master of this epoch last confirmed its mastership, or became the master if it has not confirmed yet."""
+    e = t.environment.c
+    return case((e.confirmed_epoch == epoch, e.confirmed_at), (e.holder_epoch == epoch, e.held_at), else_=None)
+
+
+def make_master(connection: Connection, instance: Instance | None, server: str, epoch: int) -> int:
+    """Make `server` the master, and return the epoch. Before this call, lock and check the environment in the same transaction."""
+    held = _held(connection, instance or Instance(server), epoch, clock(connection))
+    connection.execute(update(t.environment).values(master=server, epoch=epoch, **held))
+    announce(connection, ENVIRONMENT)
+    return epoch
+
+
+class EnvironmentRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    @property
+    def instance(self) -> Instance | None:
+        return self._database.instance
+
+    def read(self) -> Environment:
+        with self._database.reads() as connection:
+            return read_environment(connection)
+
+    def look(self, roster: str | None = None) -> Look:
+        """Read the environment and its servers. Each server does this every few seconds. The roster is a text that changes whenever
+        the list of servers changes. If the database's roster is still equal to `roster`, or if the table of the servers is locked,
+        do not read the servers.
+        """
+        # Read the environment before the servers. If the list changes in between, the next read sees a new roster. In the other
+        # order, the list could stay outdated.
+        with self._database.reads() as connection:
+            environment = read_environment(connection)
+            if any(key.key_id == environment.current_key_id and key.retired_at for key in environment.keys):
+                environment = read_environment(connection)  # a rotation was committed between two statements
+            stored = read_ledger(connection, environment)
+        if environment.roster == roster:
+            return Look(environment, stored, None)
+        try:
+            with self._database.reads() as connection:
+                its_clock = CLOCKS[connection.dialect.name].label("clock")
+                rows = connection.execute(select(t.server, its_clock).order_by(t.server.c.name)).all()
+                return Look(environment, stored, tuple(map(_server, rows)), rows[0].clock if rows else None)
+        except TableLocked:
+            return Look(environment, stored, None)
+
+    def add_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
+        with self._database.transaction() as connection:
+            put_records(connection, tags)
+            announce(connection, ENVIRONMENT)
+
+    def confirm(self, server: str, epoch: int, over: Holder | None = None) -> float | None:
+        """Confirm that this running ssod is the master of `epoch`. Returns the time of the confirmation, by the database's clock.
+        Returns None if it is not the master.
+
+        `over` is an earlier run of ssod whose mastership this one takes over. If `over` has confirmed again in the meantime, it
+        stays the master. This method uses only the table of the environment, so that locks on other tables cannot prevent a
+        confirmation.
+        """
+        e = t.environment.c
+        instance = self._database.instance or Instance(server)
+        is_ours = and_(e.holder_epoch == epoch, e.holder.in_(sorted(instance.ids)))
+        if self._database.instance is None:
+            is_free: ColumnElement[bool] = true()
+        else:
+            is_free = _last_held(epoch).is_not_distinct_from(over.at) if over is not None else false()
+        with self._database.transaction() as connection:
+            now = clock(connection)
+            confirmed = {"confirmed_at": now, "confirmed_epoch": epoch, "held_at": None}
+            mine = update(t.environment).where(e.epoch == epoch, e.master == server)
+            if connection.execute(mine.where(is_ours, e.holder == instance.id).values(confirmed)).rowcount:
+                return now
+            taken = confirmed | _held(connection, instance, epoch, None)
+            return now if connection.execute(mine.where(or_(is_ours, is_free)).values(taken)).rowcount else None
+
+    def rival(self, server: str, epoch: int) -> None:
+        """Record that this running ssod has the same server name as the master. The master then warns people."""
+        instance = self._database.instance or Instance(server)
+        with self._database.transaction() as connection:
+            connection.execute(
+                update(t.environment)
+                .where(t.environment.c.epoch == epoch, t.environment.c.master == server)
+                .values(rival=instance.id, rival_at=clock(connection), rival_from=_ADDRESSES[connection.dialect.name])
+            )
+
+    def stepped_down(self, epoch: int, confirmation: float | None) -> None:
+        """Record that the master of `epoch` has stopped acting, so that the next master need not wait."""
+        with self._database.transaction() as connection:
+            # Withdraw only this confirmation. This request may be late, and there may already be a newer one.
+            connection.execute(
+                update(t.environment)
+                .where(t.environment.c.confirmed_epoch == epoch, t.environment.c.confirmed_at == confirmation)
+                .values(
+                    confirmed_at=None,
+                    confirmed_epoch=None,
+                )
+            )
+
+    def is_writable(self) -> bool:
+        """Whether the database accepts changes. False if PostgreSQL is read-only, for example on a standby. If a SQLite file cannot
+        be written, raises an error.
+        """
+        with self._database.transaction() as connection:
+            if self._database.kind != "postgresql":
+                return True  # SQLite: the transaction has begun with the write lock
+            return str(connection.execute(text("SHOW transaction_read_only")).scalar_one()) == "off"
+
+    def activate(self, server: str, expected_epoch: int, expected_key_id: bytes | None, newest_epoch: int = 0) -> int:
+        """Make `server` the master of a new epoch, and return that epoch. Raises StaleEpoch if another server was faster.
+
+        The epoch and the current secret must still be the expected ones. The new epoch is also higher than `newest_epoch`, the
+        highest epoch that the server has seen. So no epoch is used twice, even if somebody has restored an older copy of the
+        database.
+        """
+        with self._database.transaction() as connection:
+            environment = read_environment(connection, lock=True)
+            if (environment.epoch, environment.current_key_id) != (expected_epoch, expected_key_id):
+                raise StaleEpoch(expected_epoch, environment.epoch, environment.master)
+            return make_master(connection, self._database.instance, server, max(environment.epoch, newest_epoch) + 1)
+
+    def deactivate(self, server: str, epoch: int, *, acts: bool) -> int:
+        """End the mastership of `server`, so that there is no master. Returns the new epoch.
+
+        The next master must wait while the database has a recent confirmation of this mastership. If the server has already stopped
+        acting as the master (`acts` is False), this method deletes the confirmation. If it still acts, the caller must stop it, and
+        then call `stepped_down`, which deletes the confirmation.
+        """
+        with self._database.transaction() as connection:
+            changed = connection.execute(
+                update(t.environment)
+                .where(t.environment.c.epoch == epoch, t.environment.c.master == server)
+                .values(master=None, epoch=epoch + 1)
+            ).rowcount
+            if changed != 1:
+                now = read_environment(connection)
+                raise StaleEpoch(epoch, now.epoch, now.master)
+            if not acts:
+                connection.execute(
+                    update(t.environment)
+                    .where(t.environment.c.confirmed_epoch == epoch)
+                    .values(confirmed_at=None, confirmed_epoch=None)
+                )
+            announce(connection, ENVIRONMENT)
+            return epoch + 1
+
+    def add_first_secret(self, server: str, epoch: int, key: KeyRecord) -> None:
+        """Make `key` the current secret of an environment that has none yet. Raises SecretExists, StaleEpoch."""
+        with acting_as_master(self._database, server, epoch) as (connection, environment):
+            if environment.current_key_id is not None:
+                raise SecretExists(f"the environment has the master secret {environment.current_key_id.hex()}")
+            connection.execute(insert(t.master_key).values(key._asdict()))
+            connection.execute(update(t.environment).values(current_key_id=key.key_id))
+
+    def record_backup(self, server: str, epoch: int, record: BackupRecord, held: Collection[bytes] = ()) -> None:
+        """Record a verified backup of the secret that `record` names. `held` has the key ids of all secrets in the backup. If the
+        next secret of a rotation is among them, record the backup for that secret too.
+
+        Raises StaleEpoch.
+        """
+        with acting_as_master(self._database, server, epoch) as (connection, environment):
+            keep_backup(connection, record)
+            if environment.next_key is not None and environment.next_key.key_id in held:
+                values = record._asdict() | {"key_id": environment.next_key.key_id}
+                connection.execute(update(t.next_key).values(values))
+
+
+def keep_backup(connection: Connection, record: BackupRecord) -> None:
+    connection.execute(delete(t.backup).where(t.backup.c.sha256 == record.sha256))
+    connection.execute(insert(t.backup).values(record._asdict()))
+
+
+class ServerRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def all(self) -> tuple[ServerRecord, ...]:
+        with self._database.reads() as connection:
+            return read_servers(connection)
+
+    def enrol(self, name: str, address: str, may_become_master: bool, now: datetime) -> ServerRecord:
+        """Enrol a server, or change its address and whether it may become the master."""
+        values = {"address": address, "may_become_master": may_become_master}
+        with self._database.transaction() as connection:
+            # Lock the environment before the server's row, as `remove` does. Otherwise, this transaction would lock the server's
+            # row first, and then the environment, which a trigger changes. Then it and `remove` could wait for each other.
+            read_environment(connection, lock=True)
+            changed = connection.execute(update(t.server).where(t.server.c.name == name).values(values)).rowcount
+            if changed == 0:
+                connection.execute(insert(t.server).values(name=name, enrolled_at=now, **values))
+            announce(connection, ENVIRONMENT)
+            return _server(connection.execute(select(t.server).where(t.server.c.name == name)).one())
+
+    def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
+        """Remove a server, revoke its certificates, and store the signed records. Raises ServerIsMaster, ServerNotFound."""
+        with self._database.transaction() as connection:
+            if read_environment(connection, lock=True).master == name:
+                raise ServerIsMaster(f"{name} is the master", next_step="make another server the master first")
+            if connection.execute(delete(t.server).where(t.server.c.name == name)).rowcount == 0:
+                raise ServerNotFound(f"server {name} is not enrolled")
+            revoke_all_of(connection, name, now)
+            put_records(connection, records or {})
+            announce(connection, ENVIRONMENT)
+
+    def report(self, name: str, report: ServerReport, now: datetime | None = None) -> None:
+        """Store what an enrolled server reports about itself. If the server is not enrolled, ignore the report.
+
+        `now` is by the database's clock.
+        """
+        values = {key: value for key, value in report._asdict().items() if value is not None or not key.startswith("audit_")}
+        with self._database.transaction() as connection:
+            seen = now if now is not None else TIMES[connection.dialect.name]
+            connection.execute(update(t.server).where(t.server.c.name == name).values(last_seen=seen, **values))

@@ -1,0 +1,60 @@
+"""Reads what the SSO database has of the ledger (core/ha/ledger.py), and writes signed records."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import UTC, datetime
+
+import msgspec
+from sqlalchemy import Connection, DateTime, LargeBinary, cast, delete, insert, null, select, union_all
+
+from ssod.core.ha.ledger import Ledger, LedgerBackup, LedgerRecord, LedgerRevocation, LedgerSecret
+from ssod.db import schema as t
+from ssod.db.records import Environment, StoredLedger
+
+# One statement reads both tables, because one transaction ends a revocation and records that.
+_NO_TIME = cast(null(), DateTime(timezone=True))
+_ROWS = union_all(
+    select(
+        t.certificate.c.name,
+        t.certificate.c.key,
+        t.certificate.c.serial,
+        t.certificate.c.expires_at,
+        t.certificate.c.revoked_at,
+        cast(null(), LargeBinary),
+    ).where(t.certificate.c.revoked_at.is_not(None)),
+    select(t.signed_record.c.kind, t.signed_record.c.subject, t.signed_record.c.at, _NO_TIME, _NO_TIME, t.signed_record.c.tag),
+)
+
+
+def utc(moment: datetime) -> datetime:
+    return moment.astimezone(UTC) if moment.tzinfo else moment.replace(tzinfo=UTC)
+
+
+def read_ledger(connection: Connection, environment: Environment) -> StoredLedger:
+    """Read `environment` before this. In the other order, a prune between the two reads would look like a rollback."""
+    revocations, tags = [], {}
+    for first, second, third, expires_at, revoked_at, tag in connection.execute(_ROWS):
+        if tag is None:
+            revocations.append(LedgerRevocation(first, second, third, utc(expires_at), utc(revoked_at)))
+        else:
+            tags[LedgerRecord(first, second, third)] = tag
+    ledger = Ledger(environment.id, environment.epoch, environment.master, _secrets(environment), tuple(revocations), tuple(tags))
+    return StoredLedger(ledger, tags)
+
+
+def _secrets(environment: Environment) -> tuple[LedgerSecret, ...]:
+    secrets = []
+    for key in environment.keys:
+        newest = environment.backup if environment.backup is not None and environment.backup.key_id == key.key_id else None
+        backup = LedgerBackup(utc(newest.verified_at), newest.sha256, newest.place, newest.protection) if newest else None
+        secrets.append(LedgerSecret(key.key_id.hex(), utc(key.created_at), utc(key.retired_at) if key.retired_at else None, backup))
+    return tuple(secrets)
+
+
+def put_records(connection: Connection, tags: Mapping[LedgerRecord, bytes]) -> None:
+    """Store records with their tags. If a record exists, replace its tag."""
+    for record, tag in tags.items():
+        key = msgspec.structs.asdict(record)
+        connection.execute(delete(t.signed_record).filter_by(**key))
+        connection.execute(insert(t.signed_record).values(**key, tag=tag))

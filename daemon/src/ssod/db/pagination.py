@@ -1,0 +1,72 @@
+"""Reads a large table in parts, in the order of its primary key."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from itertools import groupby
+from typing import Any
+
+from sqlalchemy import ColumnElement, Connection, Table, select, text, tuple_
+
+from ssod.db.database import Database
+
+# The primary key of a row. The next part begins after it.
+Key = tuple[str, ...]
+Keyed = tuple[Key, Any]
+
+# Read this many rows of values at a time, because a value may be large.
+VALUES_AT_ONCE = 50
+
+# Make PostgreSQL use the index. Until it has analysed a table, it only guesses the number of rows, and could read and sort all data
+# of an application to return a few rows. JIT is also switched off: with these settings, PostgreSQL would compile each statement,
+# which takes longer.
+_BY_INDEX = text(
+    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
+    " set_config('enable_sort', 'off', true), set_config('enable_hashjoin', 'off', true),"
+    " set_config('enable_mergejoin', 'off', true), set_config('jit', 'off', true)"
+)
+
+
+@contextmanager
+def by_index(database: Database) -> Iterator[Connection]:
+    """A transaction in which PostgreSQL uses an index to find and sort rows."""
+    with database.transaction() as connection:
+        if connection.dialect.name == "postgresql":
+            connection.execute(_BY_INDEX)
+        yield connection
+
+
+def _columns(table: Table, names: Sequence[str]) -> list[ColumnElement[Any]]:
+    return [table.c[name] for name in names]
+
+
+def rows_after(connection: Connection, table: Table, names: Sequence[str], after: Key | None, limit: int) -> list[Keyed]:
+    """Up to `limit` rows after the key `after`, with their keys. `names` are the columns of the primary key."""
+    columns = _columns(table, names)
+    statement = select(table).order_by(*columns).limit(limit)
+    if after is not None:
+        statement = statement.where(tuple_(*columns) > tuple_(*after))
+    return [(tuple(getattr(row, name) for name in names), row) for row in connection.execute(statement)]
+
+
+def with_values(
+    connection: Connection, rows: Sequence[Keyed], values: Table, names: Sequence[str]
+) -> Iterator[tuple[Key, Any, dict[str, Any]]]:
+    """Yield each of these rows with its values, by field. Values are read only when the caller needs them."""
+    if not rows:
+        return
+    columns = _columns(values, names)
+    place = tuple_(*columns)
+    statement = select(values).where(place >= tuple_(*rows[0][0]), place <= tuple_(*rows[-1][0])).order_by(*columns, values.c.field)
+    numbers = {key: number for number, (key, _) in enumerate(rows)}
+    given = 0
+    with connection.execute(statement, execution_options={"yield_per": VALUES_AT_ONCE}) as found:
+        for key, group in groupby(found, lambda value: tuple(getattr(value, name) for name in names)):
+            number = numbers.get(key)
+            if number is None:
+                continue  # the row of this value was created or deleted in the meantime
+            yield from ((*row, {}) for row in rows[given:number])
+            yield *rows[number], {value.field: value for value in group}
+            given = number + 1
+    yield from ((*row, {}) for row in rows[given:])

@@ -1,0 +1,303 @@
+"""Defines the data that is read from the SSO database and written to it."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from enum import StrEnum
+from typing import Annotated, NamedTuple, TypeVar
+
+import msgspec
+
+from ssod.core.ha.lease import Holder, Rival
+from ssod.core.ha.ledger import Ledger, LedgerRecord
+from ssod.core.limits import LABEL_CHARACTERS, TICKET_SECONDS
+
+T = TypeVar("T")
+
+# On a copy of the master's machine, ssod reports every RIVAL_PAUSE seconds that it is running. This ssod counts as gone if it has
+# not reported for RIVAL_SECONDS.
+RIVAL_PAUSE = 10.0
+RIVAL_SECONDS = 30.0
+
+
+class KeyRecord(NamedTuple):
+    """A master secret in the database. `retired_at` is None for the current one."""
+
+    key_id: bytes
+    canary: bytes
+    created_at: datetime
+    retired_at: datetime | None = None
+
+
+class BackupRecord(NamedTuple):
+    sha256: str
+    key_id: bytes
+    verified_at: datetime
+    place: str
+    protection: str
+
+
+class NextKey(NamedTuple):
+    """The next master secret, which a rotation makes current. `backup` is a verified backup that contains it, or None."""
+
+    key_id: bytes
+    canary: bytes
+    created_at: datetime
+    backup: BackupRecord | None
+
+
+class Environment(NamedTuple):
+    """The state of the environment in the database. `backup` is the newest verified backup of the current secret, or None. `keys`
+    are the current secret, and the retired ones that are not deleted yet. `next_key` is not among them.
+
+    `earlier_master_confirmed` is how many seconds ago the master of an earlier epoch last confirmed its mastership, by the
+    database's clock. That master may still act for a while. None if there was no such master, or if it has stepped down.
+
+    `confirmation` is when the master of this epoch last confirmed its mastership, by the database's clock. `confirmed_ago` is how
+    many seconds ago that was.
+
+    `roster` changes whenever a server is enrolled, removed, or gets another address. `epoch_since` is when this epoch began, or
+    None if the database does not know it.
+
+    `holder` is the running ssod that may act as the master. `rival` is another running ssod with the same server name, or None.
+    """
+
+    id: str
+    master: str | None
+    epoch: int
+    current_key_id: bytes | None
+    keys: tuple[KeyRecord, ...]
+    backup: BackupRecord | None
+    earlier_master_confirmed: float | None = None
+    confirmation: float | None = None
+    confirmed_ago: float | None = None
+    next_key: NextKey | None = None
+    roster: str = ""
+    epoch_since: datetime | None = None
+    holder: Holder = Holder(None, None, 0.0)
+    rival: Rival | None = None
+
+    @property
+    def canaries(self) -> dict[bytes, bytes]:
+        return {key.key_id: key.canary for key in self.keys}
+
+
+class ServerReport(NamedTuple):
+    """What a server reports about itself. If `audit_sequence` and `audit_head` are None, the database keeps the present values."""
+
+    attached: bool
+    key_id: str | None
+    sealed_key_id: str | None
+    epoch: int
+    version: str
+    audit_sequence: int | None = None
+    audit_head: str | None = None
+
+
+class ServerRecord(NamedTuple):
+    name: str
+    address: str
+    may_become_master: bool
+    attached: bool | None
+    key_id: str | None
+    sealed_key_id: str | None
+    epoch: int | None
+    version: str | None
+    last_seen: datetime | None
+    audit_sequence: int | None = None
+    audit_head: str | None = None
+    enrolled_at: datetime | None = None
+
+
+class Certificate(NamedTuple):
+    """`key` is the SHA-256 of the public key, and `serial` is the serial number, both in hex. `name` is the first DNS name in the
+    certificate.
+    """
+
+    name: str
+    key: str
+    serial: str
+    expires_at: datetime
+
+
+class Revocation(NamedTuple):
+    """A revoked certificate. Servers refuse it, and all other certificates with the same key."""
+
+    name: str
+    key: str
+    serial: str
+    expires_at: datetime
+    revoked_at: datetime
+
+
+class StoredLedger(NamedTuple):
+    """What the database has of the ledger. Its records are not checked yet: `tags` has the tag of each."""
+
+    ledger: Ledger
+    tags: dict[LedgerRecord, bytes]
+
+
+class Look(NamedTuple):
+    """The result of a read of the database. `servers` is None if the list has not changed, or if it could not be read.
+
+    `read_at` is when the servers were read, by the database's clock (seconds since 1970).
+    """
+
+    environment: Environment
+    stored: StoredLedger
+    servers: tuple[ServerRecord, ...] | None
+    read_at: float | None = None
+
+
+class Field(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A field of an application. Fields stay in the order of the list. `label` is the text that people see."""
+
+    name: str
+    masked: bool = False
+    label: Annotated[str, msgspec.Meta(max_length=LABEL_CHARACTERS)] = ""
+
+
+class ApplicationType(StrEnum):
+    """What an application stores: credentials for single users, for groups or for hosts, or configurations."""
+
+    INDIVIDUAL = "individual"
+    GROUP = "group"
+    HOST_GROUP = "host_group"
+    CONFIG_STORE = "config_store"
+
+
+# How long a ticket is valid (seconds). The limit is a day, because a ticket keeps the groups that the user had when it was
+# issued, even if they have changed since.
+TicketTimeout = Annotated[int, msgspec.Meta(ge=1, le=TICKET_SECONDS)]
+
+
+class Flags(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Options of an application. With `tickets_validated`, a program that redeems a ticket must also name its sender."""
+
+    tickets_allowed: bool = False
+    tickets_validated: bool = True
+    tickets_single_use: bool = False
+    ticket_timeout: TicketTimeout = 120
+    credential_cache: bool = True
+
+
+# If `Application.leaving` contains this, all data of the application is being deleted.
+EVERYTHING = ""
+
+
+class Application(NamedTuple):
+    """`leaving` has the names of fields whose values are being deleted, or EVERYTHING. Nobody can read these values any more."""
+
+    name: str
+    description: str
+    contact: str
+    enabled: bool
+    administrators: tuple[str, ...]
+    users: tuple[str, ...]
+    fields: tuple[Field, ...]
+    version: int
+    type: ApplicationType = ApplicationType.CONFIG_STORE
+    flags: Flags = Flags()
+    leaving: tuple[str, ...] = ()
+
+    @property
+    def served(self) -> Application | None:
+        """The application as callers see it, without fields that are being deleted. None if all its data is being deleted."""
+        if not self.leaving:
+            return self
+        if EVERYTHING in self.leaving:
+            return None
+        return self._replace(fields=tuple(field for field in self.fields if field.name not in self.leaving))
+
+    def without_leaving(self, by_field: dict[str, T]) -> dict[str, T]:
+        return {field: value for field, value in by_field.items() if field not in self.leaving}
+
+
+class Uses(NamedTuple):
+    """How many configurations, mappings, and grants to systemd units an application has."""
+
+    configs: int
+    mappings: int
+    unit_credentials: int
+
+
+class Stored(NamedTuple):
+    """How much data an application has: in total, and for each requested field."""
+
+    all: Uses
+    by_field: dict[str, Uses]
+
+
+class Standing(NamedTuple):
+    """The data for decisions about access. `members` has the principals of each environment-wide role, by the name of the role.
+
+    `disabled_at` is when SSO was disabled, or None if it is enabled.
+    """
+
+    applications: tuple[Application, ...]
+    members: dict[str, frozenset[str]]
+    disabled_at: datetime | None
+    revoked: tuple[Revocation, ...] = ()
+
+
+class UnitCredential(NamedTuple):
+    """A grant: the systemd unit `unit` gets the value of this field of a configuration as a credential."""
+
+    unit: str
+    credential: str
+    application: str
+    config: str
+    field: str
+
+
+class ConfigEntry(NamedTuple):
+    """A configuration in a list, without values."""
+
+    name: str
+    version: int
+    updated_at: datetime
+    fields: tuple[str, ...]
+
+
+class ConfigRecord(NamedTuple):
+    """A configuration as stored: encrypted values by field, never plaintext."""
+
+    application: str
+    name: str
+    version: int
+    updated_at: datetime
+    envelopes: dict[str, bytes]
+
+
+class Mapping(NamedTuple):
+    """The external account of a principal in an application. `key_ids` has the id of the master secret that encrypts each field.
+
+    If the mapping does not exist yet, `version` is 0 and `updated_at` is None.
+    """
+
+    principal: str
+    external_id: str
+    position: int
+    disabled_by_user: bool
+    disabled_by_administrator: bool
+    version: int
+    updated_at: datetime | None
+    key_ids: dict[str, bytes]
+
+    @property
+    def enabled(self) -> bool:
+        return not (self.disabled_by_user or self.disabled_by_administrator)
+
+
+class SealedMapping(NamedTuple):
+    mapping: Mapping
+    envelopes: dict[str, bytes]
+
+
+class MappingChange(NamedTuple):
+    """A new state of a mapping. `mapping.version` is the version that it replaces. `envelopes` has the new encrypted values, or is
+    None if they stay as they are.
+    """
+
+    mapping: Mapping
+    envelopes: dict[str, bytes] | None

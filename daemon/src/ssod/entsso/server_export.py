@@ -1,0 +1,72 @@
+"""Reads the output of samples/export_entsso.ps1. This script reads all configurations, with their values, from a running server of
+ENTSSO (Microsoft's Enterprise Single Sign-On).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Annotated, Final, Literal
+
+import msgspec
+
+from ssod.entsso import btdf_settings
+from ssod.entsso.lenient_xml import document_in
+from ssod.entsso.model import Application, BadFile, Found, Setting
+from ssod.errors import UNREADABLE
+
+KIND = "export of a running server"
+# The tool BTDF stores all settings of an application in this one property, as the text of its settings file.
+_BTDF: Final = ("{56d74464-67ea-464d-a9d4-3ebba4090010}", "AppConfig")
+
+
+class _Field(msgspec.Struct, frozen=True):
+    label: Annotated[str, msgspec.Meta(min_length=1)]
+    masked: bool
+
+
+class _Application(msgspec.Struct, frozen=True):
+    name: Annotated[str, msgspec.Meta(min_length=1)]
+    fields: list[_Field]
+    configurations: dict[str, dict[str, str]]
+
+
+class _Export(msgspec.Struct, frozen=True):
+    format: Literal["holdfast original 1"]
+    applications: list[_Application]
+
+
+def read(text: str) -> Found:
+    """Read the output of the script. Raises BadFile."""
+    try:
+        export = msgspec.json.decode(text, type=_Export)
+    except UNREADABLE:
+        # Drop the original error, because it may quote the content.
+        raise BadFile("it is not as export_entsso.ps1 writes it", "run the script of this version again") from None
+    return Found(KIND, tuple(map(_application, export.applications)))
+
+
+def _application(each: _Application) -> Application:
+    for identifier, values in each.configurations.items():
+        if identifier.lower() == _BTDF[0] and _BTDF[1] in values:
+            try:
+                (application,) = btdf_settings.read(document_in(values[_BTDF[1]])).applications
+            except BadFile as refusal:
+                raise BadFile(f"{each.name}: {refusal.what}", refusal.next_step) from None
+            others = {name: values for name, values in each.configurations.items() if name != identifier}
+            more = _undeclared({setting.label for setting in application.settings}, others.values())
+            return replace(application, name=each.name, settings=(*application.settings, *more), configurations=others)
+    fields = [Setting(field.label, ordinal, field.masked) for ordinal, field in enumerate(each.fields)]
+    declared = {field.label for field in each.fields}
+    return Application(
+        each.name,
+        (*fields, *_undeclared(declared, each.configurations.values())),
+        flags={"configstoreapp": True},
+        configurations=each.configurations,
+    )
+
+
+def _undeclared(declared: set[str], configurations: Iterable[dict[str, str]]) -> list[Setting]:
+    return [
+        Setting(label) for label in dict.fromkeys(label for values in configurations for label in values if label not in declared)
+    ]

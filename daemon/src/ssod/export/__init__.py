@@ -1,0 +1,1 @@
+"""Exports and imports the whole store."""

@@ -1,0 +1,89 @@
+"""Writes back to the SSO database what it has lost in a rollback."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import NamedTuple
+
+import msgspec
+from sqlalchemy import Connection, delete, exists, insert, select, update
+
+from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancellation, removal
+from ssod.db import schema as t
+from ssod.db.changes import Change, announce
+from ssod.db.environment import Database, acting_as_master, keep_backup, read_servers
+from ssod.db.ledger import put_records, read_ledger
+from ssod.db.records import BackupRecord, Environment, KeyRecord
+from ssod.db.revocations import revoke_all_of
+from ssod.rotation.repository import TABLES, delete_secrets
+
+_CERTIFICATE = t.certificate.c
+
+
+class RepairPlan(NamedTuple):
+    """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays.
+    `pruned` are deleted, unless a value needs them.
+    """
+
+    keys: Sequence[KeyRecord]
+    current: bytes | None
+    backup: BackupRecord | None
+    pruned: frozenset[bytes]
+    revocations: Sequence[LedgerRevocation]
+    records: Mapping[LedgerRecord, bytes]
+
+
+class RepairRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
+        """Carry out the plan in one transaction. Raises StaleEpoch."""
+        with acting_as_master(self._database, server, epoch) as (connection, environment):
+            _put_secrets(connection, environment, plan.keys, plan.current, now)
+            if plan.backup is not None:
+                keep_backup(connection, plan.backup)
+            unlisted = plan.pruned - {plan.current or environment.current_key_id}
+            delete_secrets(connection, [key for key in unlisted if not _has_values(connection, key)])
+            put_records(connection, plan.records)
+            announce(connection, Change("certificate"))
+            _put_revocations(connection, environment, plan)
+            _remove_servers(connection, environment, plan, now)
+
+
+def _put_secrets(
+    connection: Connection, environment: Environment, keys: Sequence[KeyRecord], current: bytes | None, now: datetime
+) -> None:
+    """Add the secrets that the database lacks. If `current` is given, make it the current secret, and retire all others."""
+    for key in keys:
+        if key.key_id not in environment.canaries:
+            connection.execute(insert(t.master_key).values(key._asdict()))
+        elif key.retired_at is not None:
+            connection.execute(update(t.master_key).filter_by(key_id=key.key_id, retired_at=None).values(retired_at=key.retired_at))
+    connection.execute(delete(t.next_key).where(t.next_key.c.key_id.in_([key.key_id for key in keys])))
+    if current is not None:
+        others = update(t.master_key).where(t.master_key.c.key_id != current, t.master_key.c.retired_at.is_(None))
+        connection.execute(others.values(retired_at=now))
+        connection.execute(update(t.environment).values(current_key_id=current))
+
+
+def _has_values(connection: Connection, key_id: bytes) -> bool:
+    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in TABLES.values())
+
+
+def _put_revocations(connection: Connection, environment: Environment, plan: RepairPlan) -> None:
+    for each in read_ledger(connection, environment).ledger.revocations:
+        if cancellation(each) in plan.records:
+            connection.execute(update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None))
+    for each in plan.revocations:
+        if not connection.scalar(select(exists().where(_CERTIFICATE.key == each.key, _CERTIFICATE.serial == each.serial))):
+            connection.execute(insert(t.certificate).values(msgspec.structs.asdict(each)))
+        connection.execute(update(t.certificate).filter_by(key=each.key, revoked_at=None).values(revoked_at=each.revoked_at))
+
+
+def _remove_servers(connection: Connection, environment: Environment, plan: RepairPlan, now: datetime) -> None:
+    for each in read_servers(connection):
+        if each.enrolled_at and removal(each.name, each.enrolled_at) in plan.records and each.name != environment.master:
+            connection.execute(delete(t.server).filter_by(name=each.name))
+            revoke_all_of(connection, each.name, now)

@@ -1,0 +1,65 @@
+"""Routes for rollbacks: servers exchange their ledgers, and an administrator repairs the database."""
+
+from __future__ import annotations
+
+import msgspec
+
+from ssod.access.authorizer import Authority
+from ssod.api import answers as a
+from ssod.api import requests as d
+from ssod.api.app import Request, Route
+from ssod.api.bodies import body_as
+from ssod.api.response import Response, answer
+from ssod.api.route_spec import ENROLLED, Description
+from ssod.common.ports import LedgerRequest
+from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirmed, NoKeyring, NotMaster, StaleEpoch
+from ssod.failover.rollback_repair import Repair
+from ssod.node.peer_auth import Enrolled
+from ssod.node.sync import Membership
+from ssod.schemas.rollback import Repaired
+
+
+class RollbackRoutes:
+    def __init__(self, repair: Repair, membership: Membership, authority: Authority) -> None:
+        self._repair = repair
+        self._membership = membership
+        self._enrolled = Enrolled(membership, authority)
+        self._repair_body = body_as(d.RepairBody)
+        self._ledger_body = body_as(d.LedgerBody)
+
+    def routes(self) -> list[Route]:
+        return [
+            Route(
+                "POST",
+                "/v1/master/repair",
+                self.repair,
+                Description(
+                    "Write back what the database has lost in a rollback",
+                    "manage master",
+                    Repaired,
+                    d.RepairBody,
+                    problems=(NotMaster, ActivationRefused, StaleEpoch, MastershipUnconfirmed, NoKeyring),
+                ),
+            ),
+            Route(
+                "POST",
+                "/v1/peer/ledger",
+                self.ledger,
+                Description(
+                    "Get the ledger of this server, and secrets that the caller lacks",
+                    ENROLLED,
+                    a.PeerLedger,
+                    d.LedgerBody,
+                    problems=(AuditUnavailable,),
+                ),
+            ),
+        ]
+
+    async def repair(self, request: Request) -> Response:
+        return answer((await self._repair.repair(request.call, dry_run=self._repair_body(request.body).dry_run))._asdict())
+
+    async def ledger(self, request: Request) -> Response:
+        name = await self._enrolled.name_of(request)
+        asked = LedgerRequest(**msgspec.structs.asdict(self._ledger_body(request.body)))
+        ledger, keyring = self._membership.sync.answer(request.call, name, asked)
+        return answer({"ledger": ledger, "keyring": msgspec.Raw(keyring.document()) if keyring is not None else None})

@@ -1,0 +1,1 @@
+"""Credential mappings and tickets."""

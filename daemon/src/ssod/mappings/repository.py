@@ -1,0 +1,269 @@
+"""Reads and writes credential mappings in the SSO database. Values are stored encrypted, and nothing here decrypts them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+from datetime import datetime
+from typing import Any
+
+from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, insert, literal, select, true, update
+
+from ssod.applications.repository import StaleKey, served
+from ssod.core.mappings import is_exclusive, mapping_problem
+from ssod.db import schema as t
+from ssod.db.changes import Change, announce
+from ssod.db.environment import Database, aware, read_environment
+from ssod.db.pagination import by_index
+from ssod.db.records import Mapping, MappingChange, SealedMapping
+from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
+
+_m, _v = t.mapping.c, t.mapping_value.c
+_VALUES = (_v.application == _m.application) & (_v.principal == _m.principal)
+
+
+def mapping_of(row: Any, key_ids: dict[str, bytes]) -> Mapping:
+    return Mapping(
+        row.principal,
+        row.external_id,
+        row.position,
+        row.disabled_by_user,
+        row.disabled_by_administrator,
+        row.version,
+        aware(row.updated_at),
+        key_ids,
+    )
+
+
+def row_of(application: str, mapping: Mapping, version: int, now: datetime, *, exclusive: bool) -> dict[str, Any]:
+    """The values for the row of a mapping. With `exclusive`, no other principal can have the same account."""
+    return {
+        "application": application,
+        "principal": mapping.principal,
+        "external_id": mapping.external_id,
+        "exclusive_id": mapping.external_id if exclusive else None,
+        "position": mapping.position,
+        "disabled_by_user": mapping.disabled_by_user,
+        "disabled_by_administrator": mapping.disabled_by_administrator,
+        "version": version,
+        "updated_at": now,
+    }
+
+
+def _sealed(rows: Iterable[Any]) -> dict[str, SealedMapping]:
+    """Convert rows to mappings, by principal. There is one row for each value of a mapping."""
+    found: dict[str, SealedMapping] = {}
+    for row in rows:
+        sealed = found.get(row.principal)
+        if sealed is None:
+            sealed = found[row.principal] = SealedMapping(mapping_of(row, {}), {})
+        if row.field is not None:
+            sealed.mapping.key_ids[row.field] = row.key_id
+            sealed.envelopes[row.field] = row.envelope
+    return found
+
+
+_WITH_VALUES = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(t.mapping.outerjoin(t.mapping_value, _VALUES))
+
+
+def _each(connection: Connection, application: str, column: Column[str], values: Collection[str]) -> Select[Any]:
+    """Select the mappings that have one of these values in `column`. In one application, each value occurs only once in this
+    column.
+
+    The query makes PostgreSQL search for each value separately, with the index. While a table is new and not analysed yet, a
+    simpler query would make PostgreSQL compare all mappings of the application with all values.
+    """
+    here = select(t.mapping).where(_m.application == application)
+    if connection.dialect.name != "postgresql":
+        return here.where(column.in_(list(values)))
+    wanted = func.unnest(literal(list(values), ARRAY(Text))).table_valued("value").render_derived()
+    found = here.where(column == wanted.c.value).limit(1).lateral()
+    return select(found).select_from(wanted.join(found, true()))
+
+
+def _each_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
+    if connection.dialect.name != "postgresql":
+        return _WITH_VALUES.where(_m.application == application, _m.principal.in_(list(principals)))
+    here = _each(connection, application, _m.principal, principals).subquery()
+    theirs = (_v.application == here.c.application) & (_v.principal == here.c.principal)
+    # `offset(0)` makes PostgreSQL search for each principal separately.
+    values = select(_v.field, _v.key_id, _v.envelope).where(theirs).offset(0).lateral()
+    return select(here, values).select_from(here.outerjoin(values, true()))
+
+
+class MappingRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def page(
+        self, application: str, after: str, limit: int, external_id: str | None = None, *, exclusive: bool = False
+    ) -> list[Mapping]:
+        """Up to `limit` mappings, beginning after the principal `after`. With `external_id`, return only the mappings to this
+        account.
+        """
+        wanted = select(t.mapping).where(_m.application == application, _m.principal > after).order_by(_m.principal).limit(limit)
+        if external_id is not None:
+            # If an account may belong to only one principal, search in `exclusive_id`, because this column has an index.
+            # `external_id` has none.
+            wanted = wanted.where((_m.exclusive_id if exclusive else _m.external_id) == external_id)
+        with by_index(self._database) if external_id is None else self._database.reads() as connection:
+            found = {row.principal: mapping_of(row, {}) for row in connection.execute(wanted)}
+            theirs = (_v.application == application) & _v.principal.in_(list(found))
+            for principal, field, key_id in connection.execute(select(_v.principal, _v.field, _v.key_id).where(theirs)):
+                found[principal].key_ids[field] = key_id
+        return list(found.values())
+
+    def find(self, application: str, principals: Collection[str]) -> dict[str, SealedMapping]:
+        with self._database.reads() as connection:
+            return _sealed(connection.execute(_each_with_values(connection, application, principals)))
+
+    def first(self, application: str, principals: Collection[str]) -> SealedMapping | None:
+        """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
+        are none. This sends a single request to the database.
+        """
+        chosen = (
+            select(_m.principal)
+            .where(_m.application == application, _m.principal.in_(list(principals)))
+            .order_by(_m.position, _m.principal)
+            .limit(1)
+            .scalar_subquery()
+        )
+        found = _sealed(self._database.rows(_WITH_VALUES.where(_m.application == application, _m.principal == chosen)))
+        return next(iter(found.values()), None)
+
+    def put(self, application: str, changes: Sequence[MappingChange], key_id: bytes | None, now: datetime) -> None:
+        """Make all changes, or none. `key_id` is the secret that has encrypted the new values. It is None if there are no new
+        values.
+
+        The same transaction checks that this secret is the current one (promise 6 in docs/architecture.md).
+
+        Raises StaleKey, VersionConflict, ExternalIdTaken, InvalidValue. Each text in the error's `conditions` begins with the
+        principal of the mapping.
+        """
+        with self._database.transaction() as connection:
+            # Lock the environment. So nobody can change or delete the application in the meantime, and no other request writes
+            # mappings.
+            current = read_environment(connection, lock=True).current_key_id
+            if key_id is not None and current != key_id:
+                raise StaleKey("the master secret was changed while these values were being encrypted", next_step="repeat it")
+            exclusive = self._check_application(connection, application, changes)
+            self._check_versions(connection, application, changes)
+            if exclusive:
+                self._check_accounts(connection, application, changes)
+            self._write(connection, application, changes, now, exclusive=exclusive)
+            self._write_values(connection, application, changes)
+            announce(connection, *(Change("mapping", application, change.mapping.principal) for change in changes))
+
+    def check_accounts(self, application: str, mappings: Sequence[Mapping]) -> None:
+        """Raises ExternalIdTaken if an account already belongs to another principal, and the application does not allow that."""
+        with self._database.reads() as connection:
+            self._check_accounts(connection, application, [MappingChange(mapping, None) for mapping in mappings])
+
+    @staticmethod
+    def _check_application(connection: Connection, name: str, changes: Sequence[MappingChange]) -> bool:
+        """Check that the application can have these mappings. Raises InvalidValue if it cannot. Returns whether an account may
+        belong to only one principal.
+        """
+        application = served(connection, name)
+        fields = {field.name for field in application.fields}
+        problems = [
+            (c.mapping.principal, mapping_problem(application.type, fields, c.mapping.principal, c.envelopes or ()))
+            for c in changes
+        ]
+        conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
+        if conditions:
+            raise InvalidValue(f"application {name} cannot keep this: {conditions[0]}", conditions=conditions)
+        return is_exclusive(application.type)
+
+    @staticmethod
+    def _check_versions(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+        principals = [change.mapping.principal for change in changes]
+        rows = connection.execute(_each(connection, application, _m.principal, principals))
+        found = {row.principal: row.version for row in rows}
+        conditions = [
+            f"{c.mapping.principal}: it is at version {found.get(c.mapping.principal, 0)}, and {c.mapping.version} was expected"
+            for c in changes
+            if found.get(c.mapping.principal, 0) != c.mapping.version
+        ]
+        if conditions:
+            raise VersionConflict(
+                f"a mapping of application {application} was written meanwhile: {conditions[0]}",
+                next_step="read it again and repeat the change",
+                conditions=conditions,
+            )
+
+    @staticmethod
+    def _check_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+        wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
+        changing = {change.mapping.principal for change in changes}
+        rows = connection.execute(_each(connection, application, _m.exclusive_id, wanted))
+        # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
+        taken = {row.exclusive_id: row.principal for row in rows if row.principal not in changing}
+        conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(taken.items())]
+        conditions += [
+            f"{change.mapping.principal}: {change.mapping.external_id} is given to {wanted[change.mapping.external_id]} too"
+            for change in changes
+            if wanted[change.mapping.external_id] != change.mapping.principal
+        ]
+        if conditions:
+            raise ExternalIdTaken(
+                f"in application {application} an external account belongs to one principal: {conditions[0]}",
+                next_step="change or delete the other mapping first",
+                conditions=conditions,
+            )
+
+    @staticmethod
+    def _write(
+        connection: Connection, application: str, changes: Sequence[MappingChange], now: datetime, *, exclusive: bool
+    ) -> None:
+        rows = [row_of(application, mapping, mapping.version + 1, now, exclusive=exclusive) for mapping, _ in changes]
+        made = [row for row in rows if row["version"] == 1]
+        changed = [{f"new_{name}": value for name, value in row.items()} for row in rows if row["version"] != 1]
+        if changed:
+            here = [row["new_principal"] for row in changed]
+            # First remove the old accounts. Otherwise, two principals could not exchange their accounts.
+            theirs = (_m.application == application) & _m.principal.in_(here)
+            connection.execute(update(t.mapping).where(theirs).values(exclusive_id=None))
+            columns = [name for name in rows[0] if name not in {"application", "principal"}]
+            connection.execute(
+                update(t.mapping)
+                .where(_m.application == bindparam("new_application"), _m.principal == bindparam("new_principal"))
+                .values({name: bindparam(f"new_{name}") for name in columns}),
+                changed,
+            )
+        if made:
+            connection.execute(insert(t.mapping), made)
+
+    @staticmethod
+    def _write_values(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+        replaced = [c.mapping.principal for c in changes if c.envelopes is not None and c.mapping.version]
+        if replaced:
+            connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal.in_(replaced)))
+        values = [
+            {
+                "application": application,
+                "principal": mapping.principal,
+                "field": field,
+                "key_id": mapping.key_ids[field],
+                "envelope": envelope,
+            }
+            for mapping, envelopes in changes
+            for field, envelope in (envelopes or {}).items()
+        ]
+        if values:
+            connection.execute(insert(t.mapping_value), values)
+
+    def delete(self, application: str, principal: str, version: int) -> None:
+        """Delete a mapping. Raises MappingNotFound, and VersionConflict if the version has changed."""
+        with self._database.transaction() as connection:
+            here = (_m.application == application) & (_m.principal == principal)
+            found = connection.execute(select(_m.version).where(here).with_for_update()).scalar_one_or_none()
+            if found is None:
+                raise MappingNotFound(
+                    f"application {application} has no mapping of {principal}",
+                    next_step=f"list those that exist with `ssoctl mapping list {application}`",
+                )
+            if found != version:
+                raise VersionConflict(f"the mapping of {principal} was written meanwhile", next_step="read it again and repeat it")
+            connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal == principal))
+            connection.execute(delete(t.mapping).where(here))
+            announce(connection, Change("mapping", application, principal))

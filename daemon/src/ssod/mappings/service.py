@@ -1,0 +1,360 @@
+"""Reads and changes credential mappings. A mapping has the account of a principal in another system, and the credentials for this
+account. Nothing here returns credentials.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Container, Iterable, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from ssod.access.authorizer import Authority
+from ssod.applications.ciphertexts import Ciphertexts
+from ssod.applications.configs import Changes
+from ssod.applications.encryption import Encryption
+from ssod.common.executor import Offload
+from ssod.common.ports import Audit, Call
+from ssod.core.access import canonical
+from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.keyring import Keyring, Random
+from ssod.core.mappings import account_problem, is_exclusive, keeps_mappings, mapping_problem, tidy_account
+from ssod.db.records import Application, Mapping, MappingChange, SealedMapping
+from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound, VersionConflict
+from ssod.mappings.repository import MappingRepository
+from ssod.node.state import Node
+
+# Other requests wait while mappings are encrypted or compared. So let them run after this many mappings.
+TURN = 50
+
+
+class Wanted(NamedTuple):
+    """The wanted state of a mapping. A property that is None keeps its value. `credentials` has the values of all fields."""
+
+    principal: str
+    external_id: str | None = None
+    position: int | None = None
+    disabled_by_user: bool | None = None
+    disabled_by_administrator: bool | None = None
+    credentials: dict[str, str] | None = None
+
+
+class Written(NamedTuple):
+    """A changed mapping: the names of the changed credentials (`changes`) and of other properties (`attributes`)."""
+
+    mapping: Mapping
+    changes: Changes
+    attributes: list[str]
+
+    @property
+    def changed(self) -> bool:
+        return bool(self.changes or self.attributes)
+
+
+class Loaded(NamedTuple):
+    created: int
+    changed: int
+    unchanged: int
+
+
+def place_of(application: str, principal: str, field: str) -> Place:
+    return Place(application, "credential", principal, field)
+
+
+def key_ids_text(mapping: Mapping) -> str:
+    return ",".join(sorted({key_id.hex() for key_id in mapping.key_ids.values()}))
+
+
+def _spellings(principals: Iterable[str]) -> list[str]:
+    """Mappings of certificates may be stored as they were typed, or in lower case. Return both forms."""
+    return list({spelled for principal in principals for spelled in (principal, canonical(principal))})
+
+
+def _tidied(wanted: Wanted, stored: Container[str]) -> Wanted:
+    """Remove spaces and invisible characters around the account, and write the name of a certificate in lower case."""
+    principal = wanted.principal if wanted.principal in stored else canonical(wanted.principal)
+    return wanted._replace(principal=principal, external_id=wanted.external_id and tidy_account(wanted.external_id))
+
+
+class Mappings:
+    def __init__(
+        self,
+        node: Node,
+        repository: MappingRepository,
+        authority: Authority,
+        encryption: Encryption,
+        audit: Audit,
+        offload: Offload,
+        random: Random,
+    ) -> None:
+        self._node = node
+        self._repository = repository
+        self._authority = authority
+        self._encryption = encryption
+        self._audit = audit
+        self._offload = offload
+        self._random = random
+
+    async def _application(self, call: Call, name: str, act: str) -> Application:
+        application = await self._authority.find(name)
+        self._authority.within(call.caller, act, application)
+        return application
+
+    async def page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
+        application = await self._application(call, application_name, "list mappings")
+        self._audit.record(call, "list mappings", application.name)
+        exclusive = is_exclusive(application.type)
+        return await self._offload(self._repository.page, application.name, after, limit, external_id, exclusive=exclusive)
+
+    async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
+        application = await self._application(call, application_name, "read mapping")
+        self._audit.record(call, "read mapping", f"{application.name}/{principal}")
+        return (await self._stored(application, principal)).mapping
+
+    async def put(
+        self,
+        call: Call,
+        application_name: str,
+        wanted: Wanted,
+        if_version: int | None,
+        *,
+        dry_run: bool,
+        ciphertexts: Ciphertexts | None = None,
+    ) -> Written:
+        """Create or replace a mapping. If the stored mapping is the same, nothing changes. A mapping that gets its first
+        credentials is enabled.
+
+        If `ciphertexts` is given, the credentials come from there, not from `wanted`.
+        """
+        application = await self._application(call, application_name, "manage mappings")
+        if ciphertexts is not None:
+            place = partial(place_of, application.name, wanted.principal)
+            wanted = wanted._replace(credentials=ciphertexts.opened(self._node.for_decryption(), place))
+        stored = await self._offload(self._repository.find, application.name, _spellings([wanted.principal]))
+        wanted = _tidied(wanted, stored)
+        before = stored.get(wanted.principal)
+        found = before.mapping.version if before else 0
+        if if_version is not None and if_version != found:
+            raise VersionConflict(
+                f"the mapping of {wanted.principal} is at version {found}, and version {if_version} was expected",
+                next_step="read it again and repeat the change",
+            )
+        if wanted.disabled_by_administrator is None:
+            wanted = wanted._replace(disabled_by_administrator=_disabled_by_default(before, wanted))
+        return await self._put(call, application, before, wanted, dry_run=dry_run)
+
+    async def load(self, call: Call, application_name: str, wanted: Sequence[Wanted], *, dry_run: bool) -> Loaded:
+        """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
+        begins with the principal of the mapping.
+        """
+        application = await self._application(call, application_name, "manage mappings")
+        stored = await self._offload(self._repository.find, application.name, _spellings(each.principal for each in wanted))
+        wanted = [_tidied(each, stored) for each in wanted]
+        counted = Counter(each.principal for each in wanted)
+        twice = [f"{principal}: it is there {times} times" for principal, times in counted.items() if times > 1]
+        if twice:
+            raise InvalidValue(f"a principal is there more than once: {twice[0]}", conditions=twice)
+        self._check(application, wanted, stored)
+        outcomes = []
+        for number, each in enumerate(wanted):
+            if number % TURN == TURN - 1:
+                await asyncio.sleep(0)  # let other requests run
+            before = stored.get(each.principal)
+            each = each._replace(disabled_by_administrator=_disabled_by_default(before, each))  # noqa: PLW2901
+            outcomes.append((self._compare(call, application, before, each), each))
+        changed = [(written, each) for written, each in outcomes if written.changed]
+        if changed and not dry_run:
+            await self._write(call, application, changed)
+        elif changed and is_exclusive(application.type):
+            await self._offload(self._repository.check_accounts, application.name, [written.mapping for written, _ in changed])
+        created = sum(1 for written, _ in changed if not written.mapping.version)
+        return Loaded(created, len(changed) - created, len(wanted) - len(changed))
+
+    async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
+        """Delete a mapping, and return its version. Raises MappingNotFound."""
+        application = await self._application(call, application_name, "manage mappings")
+        mapping = (await self._stored(application, principal)).mapping
+        if not dry_run:
+            await self._delete(call, application, mapping)
+        return mapping.version
+
+    async def get_own(self, call: Call, application_name: str) -> Mapping:
+        application = await self._own_application(call, application_name)
+        return (await self._stored(application, call.caller.name)).mapping
+
+    async def put_own(self, call: Call, application_name: str, wanted: Wanted, *, dry_run: bool) -> Written:
+        """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
+        application = await self._own_application(call, application_name)
+        stored = await self._offload(self._repository.find, application.name, _spellings([wanted.principal]))
+        wanted = _tidied(wanted, stored)
+        before = stored.get(wanted.principal)
+        account = before.mapping.external_id if before else None
+        if not application.fields and wanted.external_id not in {None, account}:
+            # This application has no fields, so it has no password. Users could therefore enter the account of another person.
+            raise Forbidden(
+                f"application {application.name} has no credentials, so users cannot choose their own external account",
+                next_step="ask an administrator of the application",
+            )
+        try:
+            return await self._put(call, application, before, wanted, dry_run=dry_run)
+        except ExternalIdTaken:
+            raise ExternalIdTaken(  # do not reveal which principal has this account
+                f"in application {application.name} this external account belongs to another principal",
+                next_step="ask an administrator of the application",
+            ) from None
+
+    async def delete_own(self, call: Call, application_name: str, *, dry_run: bool) -> int:
+        application = await self._own_application(call, application_name)
+        mapping = (await self._stored(application, call.caller.name)).mapping
+        if mapping.disabled_by_administrator:
+            # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
+            raise MappingDisabled(
+                f"the mapping of {mapping.principal} is disabled by an administrator, and so not yours to delete",
+                next_step="ask an administrator of the application",
+            )
+        if not dry_run:
+            await self._delete(call, application, mapping)
+        return mapping.version
+
+    async def _own_application(self, call: Call, name: str) -> Application:
+        application = await self._application(call, name, "manage own mapping")
+        if application.type != "individual":
+            raise InvalidValue(
+                f"application {name} is of type {application.type}: users have no mappings of their own there",
+                next_step="its administrators manage its mappings",
+            )
+        return application
+
+    async def _stored(self, application: Application, principal: str) -> SealedMapping:
+        found = await self._offload(self._repository.find, application.name, _spellings([principal]))
+        if not found:
+            raise MappingNotFound(
+                f"application {application.name} has no mapping of {principal}",
+                next_step=f"list them with `ssoctl mapping list {application.name}`",
+            )
+        return found.get(principal) or found[canonical(principal)]
+
+    async def _delete(self, call: Call, application: Application, mapping: Mapping) -> None:
+        self._audit.record(call, "delete mapping", f"{application.name}/{mapping.principal}")
+        await self._offload(self._repository.delete, application.name, mapping.principal, mapping.version)
+
+    async def _put(
+        self, call: Call, application: Application, before: SealedMapping | None, wanted: Wanted, *, dry_run: bool
+    ) -> Written:
+        self._check(application, [wanted], {wanted.principal: before} if before else {})
+        if before is None and wanted.external_id is None:
+            raise InvalidValue("a new mapping needs an external_id", next_step="say which account outside it is")
+        written = self._compare(call, application, before, wanted)
+        if dry_run or not written.changed:
+            return written
+        (mapping,) = await self._write(call, application, [(written, wanted)])
+        return written._replace(mapping=mapping)
+
+    @staticmethod
+    def _check(application: Application, wanted: Sequence[Wanted], stored: dict[str, SealedMapping]) -> None:
+        """Raises InvalidValue if a mapping in `wanted` is not allowed. The error lists all problems. `stored` has the mappings that
+        exist already.
+        """
+        if not keeps_mappings(application.type):
+            raise InvalidValue(
+                f"application {application.name} is of type {application.type}, which keeps no mappings",
+                next_step="make it individual, group or host_group",
+            )
+        fields = {field.name for field in application.fields}
+        problems = [
+            (
+                each.principal,
+                mapping_problem(
+                    application.type, fields, each.principal, each.credentials or (), is_new=each.principal not in stored
+                )
+                or account_problem(
+                    each.external_id, before.mapping.external_id if (before := stored.get(each.principal)) else None
+                ),
+            )
+            for each in wanted
+        ]
+        conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
+        if conditions:
+            raise InvalidValue(f"application {application.name} cannot keep {conditions[0]}", conditions=conditions)
+
+    def _compare(self, call: Call, application: Application, before: SealedMapping | None, wanted: Wanted) -> Written:
+        """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
+        old = before.mapping if before else Mapping(wanted.principal, "", 0, False, False, 0, None, {})
+        new = old._replace(
+            **{
+                name: value
+                for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
+                if (value := getattr(wanted, name)) is not None
+            }
+        )
+        attributes = [
+            name
+            for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
+            if before is None or getattr(old, name) != getattr(new, name)
+        ]
+        return Written(new, self._compare_values(call, application, before, wanted), attributes)
+
+    def _compare_values(self, call: Call, application: Application, before: SealedMapping | None, wanted: Wanted) -> Changes:
+        if wanted.credentials is None:
+            return Changes([], [], [])
+        stored = before.envelopes if before else {}
+        changed = []
+        if before is not None and stored:
+            keyring = self._node.for_decryption()
+            # Administrators can set credentials, but not read them. Here they learn whether a new value is the same as the stored
+            # one, so they could test a guess. Audit this like a disclosure.
+            subject = f"{application.name}/{wanted.principal}"
+            self._audit.record(call, "compare credentials", subject, key_ids_text(before.mapping))
+            changed = [
+                field
+                for field in stored.keys() & wanted.credentials.keys()
+                if keyring.open(place_of(application.name, wanted.principal, field), stored[field])
+                != wanted.credentials[field].encode()
+            ]
+        return Changes(
+            sorted(wanted.credentials.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - wanted.credentials.keys())
+        )
+
+    async def _write(self, call: Call, application: Application, wanted: Sequence[tuple[Written, Wanted]]) -> list[Mapping]:
+        """Encrypt the new values, and store all changes or none. Returns the mappings as stored."""
+        # Without new credentials, there is nothing to encrypt. So this also works while the master is lost.
+        if any(each.changes and each_wanted.credentials for each, each_wanted in wanted):
+            return await self._encryption.under_current(partial(self._store, call, application, wanted))
+        return await self._store(call, application, wanted, None)
+
+    async def _store(
+        self, call: Call, application: Application, wanted: Sequence[tuple[Written, Wanted]], keyring: Keyring | None
+    ) -> list[Mapping]:
+        key_id = keyring.current.id if keyring else None
+        changes = []
+        for number, (written, each) in enumerate(wanted):
+            if number % TURN == TURN - 1:
+                await asyncio.sleep(0)  # let other requests run
+            subject = f"{application.name}/{each.principal}"
+            self._audit.record(call, "change mapping", subject, key_id.hex() if key_id and written.changes else "")
+            changes.append(self._change(keyring, application, written, each))
+        now = self._node.clock.now().utc
+        await self._offload(self._repository.put, application.name, changes, key_id, now)
+        return [mapping._replace(version=mapping.version + 1, updated_at=now) for mapping, _ in changes]
+
+    def _change(self, keyring: Keyring | None, application: Application, written: Written, wanted: Wanted) -> MappingChange:
+        if not written.changes or wanted.credentials is None:
+            return MappingChange(written.mapping, None)
+        envelopes = {}
+        if keyring is not None:  # `_write` gives no keyring if there are no values to encrypt
+            envelopes = {
+                field: keyring.seal(place_of(application.name, wanted.principal, field), value.encode(), self._random)
+                for field, value in wanted.credentials.items()
+            }
+        key_ids = dict.fromkeys(envelopes, keyring.current.id) if keyring is not None else {}
+        return MappingChange(written.mapping._replace(key_ids=key_ids), envelopes)
+
+
+def _disabled_by_default(before: SealedMapping | None, wanted: Wanted) -> bool | None:
+    """Whether to disable a mapping if the administrator has not chosen. A new mapping without credentials is disabled. A mapping
+    that gets its first credentials is enabled. All others stay as they are (None).
+    """
+    if before is None:
+        return not wanted.credentials
+    return False if wanted.credentials and not before.envelopes else None

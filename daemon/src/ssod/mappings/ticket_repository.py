@@ -1,0 +1,36 @@
+"""Records which single-use tickets were redeemed, so that no server accepts them again."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from sqlalchemy import delete, insert, select
+
+from ssod.db import schema as t
+from ssod.db.clock import earlier
+from ssod.db.environment import Database
+
+# Keep a row for this long after its ticket has expired. Otherwise, a server whose clock is behind could accept the ticket again.
+KEPT = timedelta(hours=1)
+
+
+class TicketRepository:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def redeem(self, identifier: bytes, expires_at: datetime, now: datetime) -> bool:
+        """Record that a ticket is redeemed. Returns False if it was redeemed before. If two servers redeem it at the same moment,
+        one gets VersionConflict.
+        """
+        with self._database.transaction() as connection:
+            over = earlier(connection, now) - KEPT
+            connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.expires_at < over))
+            if connection.execute(select(t.redeemed_ticket.c.id).where(t.redeemed_ticket.c.id == identifier)).first():
+                return False
+            connection.execute(insert(t.redeemed_ticket).values(id=identifier, expires_at=expires_at))
+            return True
+
+    def take_back(self, identifier: bytes) -> None:
+        """Undo `redeem`, so that the ticket can be used again."""
+        with self._database.transaction() as connection:
+            connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.id == identifier))

@@ -1,0 +1,54 @@
+"""Gives this run of ssod a random id, and finds the id of the run before it on this host, if that earlier run has certainly ended.
+
+While ssod runs, it locks a file in its state directory. If this ssod can lock the file, the earlier one has ended. In a copy of
+the directory or of the machine, the lock proves nothing. ssod recognizes a copy, because the inode of the file or the boot id is
+different.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+from contextlib import suppress
+from pathlib import Path
+
+import msgspec
+
+from ssod.core.ha.lease import Instance
+from ssod.errors import UNREADABLE
+
+BOOT = Path("/proc/sys/kernel/random/boot_id")
+# The systemd unit does not let ssod read the file BOOT. It sets this environment variable instead, with the same boot id.
+BOOT_ID = "SSOD_BOOT_ID"
+
+
+class Record(msgspec.Struct, frozen=True):
+    """The content of the file: the id of a run of ssod, the device and inode of this file, and the boot id of the host."""
+
+    id: str
+    device: int
+    inode: int
+    boot: str
+
+
+def begin(path: Path, own_id: str, boot: Path = BOOT) -> Instance:
+    """Write this instance to the file, and keep the file locked until this process ends."""
+    try:
+        descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    except OSError:
+        return Instance(own_id)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        file = os.fstat(descriptor)
+        here = Record(own_id, file.st_dev, file.st_ino, os.environ.get(BOOT_ID) or boot.read_text("ascii").strip())
+        before = None
+        with suppress(*UNREADABLE):
+            before = msgspec.json.decode(os.pread(descriptor, 4096, 0), type=Record)
+        written = msgspec.json.encode(here)
+        os.ftruncate(descriptor, 0)
+        os.pwrite(descriptor, written, 0)
+    except OSError:  # another ssod uses this directory, or the disk is full
+        return Instance(own_id)
+    if before is None or (before.device, before.inode, before.boot) != (here.device, here.inode, here.boot):
+        return Instance(own_id)
+    return Instance(own_id, before.id)

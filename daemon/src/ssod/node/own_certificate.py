@@ -1,0 +1,62 @@
+"""Watches this server's own certificate: when it expires, and whether other servers accept it. Also records it in the database."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+
+from ssod.access.revocation_repository import CertificateRepository
+from ssod.common.executor import Offload
+from ssod.config import TlsConfig
+from ssod.db.records import Certificate
+from ssod.node.state import Node
+from ssod.system import tls
+
+# If a request to another server fails, check whether this server's own certificate is the cause. Wait this long for the check
+# (seconds).
+OWN_LOOK = 1.0
+
+
+class OwnCertificate:
+    def __init__(self, node: Node, files: TlsConfig, repository: CertificateRepository, disk: Offload) -> None:
+        """Reads the certificate files. Raises ConfigurationRefused."""
+        self._node = node
+        self._repository = repository
+        self._disk = disk
+        self.use(files, tls.read(files))
+
+    def use(self, files: TlsConfig, loaded: tls.Loaded) -> None:
+        """Use a new certificate. `loaded` is the content of the `files`."""
+        self._files = files
+        self.loaded = loaded
+        self._node.certificate_expires, self._node.expiring_authority = loaded.identity.expiry
+
+    @property
+    def identity(self) -> tls.Identity:
+        return self.loaded.identity
+
+    def expires_timestamp(self) -> float:
+        return self.identity.expiry.at.timestamp()
+
+    def note(self) -> None:
+        """Record the certificate in the database, so that it can be revoked if the server is removed. Do this at every report,
+        because a restored database may lack it. This function blocks.
+        """
+        mine = self.identity
+        self._repository.note(
+            Certificate(self._node.state.server, mine.key, mine.serial, mine.expires_at), self._node.clock.now().utc
+        )
+
+    def problem(self) -> str | None:
+        """What is wrong with the certificate when other servers connect to this one, or None. This function blocks."""
+        problem = tls.certificate_problem(self._files, self._node.state.server)
+        if problem is None and self.identity.expiry.at < self._node.clock.now().utc:
+            return "the certificate that ssod uses has expired, although its file is renewed: run `systemctl reload ssod`"
+        return problem
+
+    async def client_problem(self) -> str | None:
+        """What is wrong with the certificate when this server connects to others. Also None if the disk does not answer in time."""
+        with suppress(OSError):  # also for TimeoutError, which is an OSError
+            async with asyncio.timeout(OWN_LOOK):
+                return await self._disk(tls.client_problem, self._files, self._node.state.server)
+        return None

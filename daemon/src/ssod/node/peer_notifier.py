@@ -1,0 +1,88 @@
+"""Notifies other servers that something has changed, and collects their answers. A notified server then reads the database, and
+asks the master for the keyring.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Collection, Iterable, Mapping
+from typing import Any
+
+from ssod.common.ports import Noticed, Peers
+from ssod.db.records import ServerRecord
+from ssod.node.followers import Followers
+from ssod.node.state import Node
+
+# How long a server may take to answer a notice (seconds).
+NOTIFY_LIMIT = 10.0
+
+# Most servers learn from the database that there is a new master, and attach to this master without a notice. So the new master
+# waits while servers attach. When no server has attached for a while (ATTACH_SECONDS * number of servers), the master sends notices
+# to the servers that are still missing.
+ATTACH_SECONDS = 0.002
+
+Notifications = dict[str, asyncio.Task[Noticed]]
+
+
+class Notices:
+    def __init__(
+        self,
+        node: Node,
+        peers: Peers,
+        followers: Followers,
+        enrolled: Callable[[], Mapping[str, ServerRecord]],
+        keep: Callable[[Iterable[asyncio.Task[Any]]], None],
+    ) -> None:
+        self._node = node
+        self._peers = peers
+        self._followers = followers
+        self._enrolled = enrolled
+        self._keep = keep
+        self.last: Notifications = {}
+
+    def notify(self, names: Iterable[str], grace: float | None = None) -> Notifications:
+        """Notify these servers in the background. With `grace`, first let servers attach to this master by themselves, until none
+        has done so for `grace` seconds. Then notify only the others.
+        """
+        state, enrolled = self._node.state, self._enrolled()
+        notifications = {
+            name: asyncio.create_task(self._notify(enrolled[name], state.epoch, grace))
+            for name in names
+            if name != state.server and name in enrolled
+        }
+        self._keep(notifications.values())
+        return notifications
+
+    async def _notify(self, server: ServerRecord, epoch: int, grace: float | None) -> Noticed:
+        node, began = self._node, self._node.clock.monotonic()
+        if grace is not None and await self._followers.attaches(server.name, grace):
+            took = node.clock.monotonic() - began
+            return Noticed(server.name, True, True, node.key_id, epoch, took, None, node.held_key_ids, server.sealed_key_id)
+        return await self._peers.notify(server, node.state.server, epoch, NOTIFY_LIMIT)
+
+    def notify_all(self) -> None:
+        enrolled = self._enrolled()
+        self.last = self.notify(enrolled, len(enrolled) * ATTACH_SECONDS)
+
+    async def ask(self, names: Collection[str], patience: float) -> list[Noticed]:
+        """Notify these servers, and wait up to `patience` seconds for their answers."""
+        return await self.answers(names, self.notify(names), patience)
+
+    async def answers(self, names: Iterable[str], notifications: Notifications, patience: float) -> list[Noticed]:
+        """Wait up to `patience` seconds for the answers to `notifications`. Returns one answer for each of `names`."""
+        node = self._node
+        if notifications:
+            await asyncio.wait(notifications.values(), timeout=patience)
+        own = Noticed(
+            node.state.server, True, node.attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.sealed_key_id
+        )
+        silent = f"no answer within {patience:g} s"
+        return [
+            own
+            if name == node.state.server
+            else notifications[name].result()
+            if notifications[name].done()
+            else Noticed(name, False, False, None, None, patience, silent)
+            for name in names
+            if name == node.state.server or name in notifications
+        ]

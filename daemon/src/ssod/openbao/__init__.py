@@ -1,0 +1,1 @@
+"""The supported part of OpenBao's API."""

@@ -1,0 +1,48 @@
+"""Serves ssod's part of the OpenBao API on a loopback port, and decides which callers are refused there. SECURITY.md describes who
+could reach this port.
+"""
+
+from __future__ import annotations
+
+from ssod.api.loopback_listener import LocalApp
+from ssod.api.protocol import LoopbackPeer, Peer
+from ssod.api.request_body import Headers
+from ssod.errors import Forbidden, UnknownCaller
+from ssod.openbao.app import MARKS, OpenBaoApp
+
+# Clients request these paths before they have a token.
+_PROBED = frozenset({"/v1/sys/health", "/v1/sys/init", "/v1/sys/leader", "/v1/sys/seal-status"})
+_LOGINS = frozenset({"/v1/auth/approle/login", "/v1/auth/cert/login"})
+
+# Most proxies add one of these headers. Envoy, for example, adds only X-Forwarded-Proto.
+_PROXIES = (b"x-forwarded-", b"forwarded", b"via", b"x-real-ip")
+
+
+class LocalOpenBaoApp(OpenBaoApp, LocalApp):
+    """For programs that run as a user of this host."""
+
+    wrong_host = "this port answers to loopback addresses alone"
+    right_host = "use http://127.0.0.1:PORT as the address"
+
+    def refuse_strangers(self, path: str, headers: Headers, peer: Peer) -> None:
+        """Also raises Forbidden if a web site or a proxy may have sent the request, and UnknownCaller if its user is not known."""
+        super().refuse_strangers(path, headers, peer)
+        path = path.replace("//", "/")  # see _ROOTS in openbao.py
+        if path in _PROBED:
+            return
+        names = {name for name, _ in headers}
+        if names.isdisjoint(MARKS) and path not in _LOGINS:
+            raise Forbidden(
+                "the request has neither X-Vault-Request nor X-Vault-Token, and so a web site may have sent it",
+                next_step="give the client any word as its token, such as `none`",
+            )
+        if any(name.startswith(_PROXIES) for name in names):
+            raise Forbidden(
+                "the request came through a proxy, which hides who sent it",
+                next_step="let the client connect directly: set no_proxy=127.0.0.1,localhost",
+            )
+        if peer == LoopbackPeer(None):
+            raise UnknownCaller(
+                "the kernel does not say which user made this connection",
+                next_step="keep the connection open until the answer is there, or use the unix socket",
+            )

@@ -1,0 +1,1 @@
+"""Checks a dump together with a backup, and prepares it for new servers."""

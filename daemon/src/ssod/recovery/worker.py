@@ -1,0 +1,96 @@
+"""Runs as a separate process, and needs no running ssod. Checks that a restored database and a backup of the master secret belong
+together, or prepares the database for other servers.
+
+The process reads one JSON request from standard input and writes one JSON answer to standard output. So the passphrase goes through
+a pipe, never through argv or the environment. When the process ends, no key is left in memory.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+from datetime import UTC, datetime
+from typing import Literal
+
+import msgspec
+
+from ssod.db.engine import connect
+from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.schema_version import refusal
+from ssod.errors import SsodError
+from ssod.recovery.repository import RecoveryRepository
+from ssod.recovery.service import Proof, prove, take_over
+from ssod.secret.backup import Opener, open_backup
+
+
+class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
+    """`url` is the address of the restored database. `renamed` has new names for principals. Only the act "take over" uses
+    `renamed`.
+    """
+
+    act: Literal["prove", "take over"]
+    url: str
+    backup: bytes
+    opener: Opener
+    sample: int = 0
+    renamed: dict[str, str] = {}
+
+
+class Taken(msgspec.Struct, frozen=True):
+    environment_id: str
+    epoch: int
+    removed_servers: list[str]
+    moved_mappings: int
+
+
+class Refusal(msgspec.Struct, frozen=True):
+    problem: str
+    detail: str
+    next_step: str | None
+    conditions: tuple[str, ...]
+
+
+class RecoveryAnswer(msgspec.Struct, omit_defaults=True):
+    """The answer. Exactly one of its members is set."""
+
+    proof: Proof | None = None
+    taken: Taken | None = None
+    refusal: Refusal | None = None
+
+
+def _answer(request: RecoveryRequest) -> RecoveryAnswer:
+    keyring = asyncio.run(open_backup(request.backup, request.opener))
+    database = Database(connect(request.url, patient=True, restored=True))
+    try:
+        found = database.schema()
+        refused = refusal(found)
+        if refused is not None:
+            bring_up = "bring the restored copy to this version: ssoctl database migrate --database URL"
+            return RecoveryAnswer(
+                refusal=Refusal(refused.problem, refused.detail, bring_up if found.is_behind else refused.next_step, ())
+            )
+        repository = RecoveryRepository(database)
+        if request.act == "prove":
+            servers = len(EnvironmentRepository(database).look().servers or ())
+            return RecoveryAnswer(proof=prove(repository, found.revision or "", servers, keyring, request.sample))
+        taken = take_over(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
+        return RecoveryAnswer(taken=Taken(keyring.environment, taken.epoch, taken.removed_servers, taken.moved))
+    finally:
+        database.dispose()
+
+
+def main() -> None:
+    request = msgspec.json.decode(sys.stdin.buffer.read(), type=RecoveryRequest)
+    try:
+        answer = _answer(request)
+    except SsodError as error:
+        answer = RecoveryAnswer(refusal=Refusal(error.problem, error.detail, error.next_step, error.conditions))
+    sys.stdout.buffer.write(msgspec.json.encode(answer))
+    sys.stdout.buffer.flush()
+    # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.
+    os._exit(0)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,1 @@
+"""Rotates the master secret, and re-encrypts the stored values."""

@@ -1,0 +1,49 @@
+"""Re-encrypts one batch of values after a rotation: decrypts them with the earlier secret, encrypts them with the current one, and
+stores them.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from ssod.applications.configs import place_of as config_place
+from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.keyring import Keyring, Random
+from ssod.errors import Rejected
+from ssod.mappings.service import place_of as mapping_place
+from ssod.rotation.repository import RotationRepository, ValuePlace
+
+
+class Batch(NamedTuple):
+    """The result of a batch. `re_encrypted` is the number of values that were re-encrypted. The next batch begins after the place
+    `last`, which is None if there is no next batch.
+
+    `damaged` has the places of values that could not be decrypted. They were not changed.
+    """
+
+    re_encrypted: int
+    last: ValuePlace | None
+    damaged: list[ValuePlace]
+
+
+def place_of(value: ValuePlace) -> Place:
+    place = config_place if value.kind == "config" else mapping_place
+    return place(value.application, value.owner, value.field)
+
+
+def re_encrypt(
+    repository: RotationRepository, random: Random, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int
+) -> Batch:
+    """Re-encrypt up to `limit` values, beginning after the place `after`. `server` is the master of `epoch`. This function blocks.
+    Raises StaleEpoch, VersionConflict.
+    """
+    values = repository.under_others(keyring.current.id, after, limit)
+    re_encrypted, damaged = [], []
+    for value in values:
+        place = place_of(value.place)
+        try:
+            re_encrypted.append((value, keyring.seal(place, keyring.open(place, value.envelope), random)))
+        except Rejected:
+            damaged.append(value.place)
+    count = repository.replace(server, epoch, keyring.current.id, re_encrypted)
+    return Batch(count, values[-1].place if len(values) == limit else None, damaged)

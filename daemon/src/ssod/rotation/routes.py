@@ -1,0 +1,150 @@
+"""Routes for a rotation of the master secret. Each step is a request that can be repeated."""
+
+from __future__ import annotations
+
+import msgspec
+
+from ssod.api import answers as a
+from ssod.api import requests as d
+from ssod.api.app import Request, Route
+from ssod.api.bodies import body_as
+from ssod.api.response import Response, answer
+from ssod.api.route_spec import Description
+from ssod.api.shapes import backup_document, noticed_documents, time_text
+from ssod.errors import (
+    DatabaseRolledBack,
+    InvalidValue,
+    MastershipUnconfirmed,
+    NoKeyring,
+    NoSecret,
+    NotMaster,
+    RotationRefused,
+    ServerNotFound,
+    StaleEpoch,
+    VersionConflict,
+)
+from ssod.rotation.repository import ValuePlace
+from ssod.rotation.service import Rotation
+from ssod.schemas import secret as w
+
+AS_MASTER = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
+
+
+class RotationRoutes:
+    def __init__(self, rotation: Rotation) -> None:
+        self._rotation = rotation
+        self._empty_body = body_as(d.Empty)
+        self._switch_body = body_as(d.SwitchBody)
+        self._renew_body = body_as(d.RenewBody)
+        self._prune_body = body_as(d.PruneBody)
+
+    def routes(self) -> list[Route]:
+        path = "/v1/secret/rotation"
+        return [
+            Route(
+                "GET",
+                path,
+                self.show,
+                Description("Show the progress of a rotation, and how many values each key encrypts", "manage secret", w.Rotation),
+            ),
+            Route(
+                "POST",
+                f"{path}/prepare",
+                self.prepare,
+                Description(
+                    "Generate the next secret, if there is none yet", "manage secret", w.Prepared, d.Empty, problems=AS_MASTER
+                ),
+            ),
+            Route(
+                "POST",
+                f"{path}/switch",
+                self.switch,
+                Description(
+                    "Make the next secret the current one, if every server has it",
+                    "manage secret",
+                    w.Switched,
+                    d.SwitchBody,
+                    problems=(*AS_MASTER, RotationRefused, ServerNotFound, VersionConflict),
+                ),
+            ),
+            Route(
+                "POST",
+                f"{path}/renew",
+                self.re_encrypt,
+                Description(
+                    "Re-encrypt a batch of values with the current secret",
+                    "manage secret",
+                    a.RenewedValues,
+                    d.RenewBody,
+                    problems=(*AS_MASTER, VersionConflict, InvalidValue),
+                ),
+            ),
+            Route(
+                "POST",
+                "/v1/secret/prune",
+                self.prune,
+                Description(
+                    "Remove retired secrets that nothing needs",
+                    "manage secret",
+                    w.Pruned,
+                    d.PruneBody,
+                    problems=(*AS_MASTER, VersionConflict, InvalidValue),
+                ),
+            ),
+        ]
+
+    async def show(self, request: Request) -> Response:
+        progress = await self._rotation.progress(request.call)
+        environment = progress.environment
+        current, coming = environment.current_key_id, environment.next_key
+        return answer(
+            {
+                "current_key_id": current.hex() if current else None,
+                "next": coming
+                and {
+                    "key_id": coming.key_id.hex(),
+                    "created_at": time_text(coming.created_at),
+                    "backup": coming.backup and backup_document(coming.backup),
+                },
+                "values": {key.hex(): count for key, count in progress.counts.items()},
+                "left": progress.left,
+            }
+        )
+
+    async def prepare(self, request: Request) -> Response:
+        self._empty_body(request.body)
+        prepared = await self._rotation.prepare(request.call)
+        return answer({"changed": prepared.changed, "current_key_id": prepared.current.hex(), "next_key_id": prepared.coming.hex()})
+
+    async def switch(self, request: Request) -> Response:
+        body = self._switch_body(request.body)
+        switched = await self._rotation.switch(request.call, body.without, body.timeout, dry_run=body.dry_run)
+        return answer(
+            {
+                "changed": switched.changed,
+                "current_key_id": switched.current.hex(),
+                "servers": noticed_documents(switched.servers),
+            }
+        )
+
+    async def re_encrypt(self, request: Request) -> Response:
+        body = self._renew_body(request.body)
+        after = ValuePlace(**msgspec.structs.asdict(body.after)) if body.after else None
+        batch = await self._rotation.re_encrypt(request.call, after, body.limit)
+        return answer(
+            {
+                "renewed": batch.re_encrypted,
+                "last": batch.last and batch.last._asdict(),
+                "damaged": [place._asdict() for place in batch.damaged],
+            }
+        )
+
+    async def prune(self, request: Request) -> Response:
+        body = self._prune_body(request.body)
+        found = await self._rotation.prune(request.call, body.days, body.count, dry_run=body.dry_run)
+        return answer(
+            {
+                "pruned": [key.hex() for key in found.pruned],
+                "kept": [{"key_id": each.key_id.hex(), "reason": each.reason} for each in found.kept],
+            }
+        )

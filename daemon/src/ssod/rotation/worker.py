@@ -1,0 +1,95 @@
+"""Re-encrypts values after a rotation, in a separate process with low priority, so that requests to `ssod` need not wait.
+
+The process reads lines of JSON from standard input: first the address of the database, then one request for each batch. It answers
+each request with one line. The process ends when its input ends, for example if `ssod` ends. Key bytes go through a pipe, never
+through argv or the environment.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from contextlib import suppress
+
+import msgspec
+
+from ssod.core.crypto.keyring import Keyring
+from ssod.db.engine import connect
+from ssod.db.environment import Database
+from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
+from ssod.rotation.batch import re_encrypt
+from ssod.rotation.repository import RotationRepository, ValuePlace
+
+# The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
+NICENESS = 10
+
+
+class Where(msgspec.Struct, frozen=True):
+    url: str
+    password_file: str | None
+
+
+class BatchRequest(msgspec.Struct, frozen=True):
+    """A request to re-encrypt one batch. `keyring` is a keyring document. `server` is the master of `epoch`."""
+
+    keyring: bytes
+    server: str
+    epoch: int
+    after: ValuePlace | None
+    limit: int
+
+
+class Refusal(msgspec.Struct, frozen=True):
+    detail: str
+    next_step: str | None
+
+
+class BatchAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The result of a batch, or the error. `stale` has the arguments for the exception StaleEpoch."""
+
+    re_encrypted: int = 0
+    last: ValuePlace | None = None
+    damaged: list[ValuePlace] = []
+    stale: tuple[int, int, str | None] | None = None
+    conflict: Refusal | None = None
+    unavailable: Refusal | None = None
+
+
+def _answer(repository: RotationRepository, keyring: Keyring, request: BatchRequest) -> BatchAnswer:
+    try:
+        return BatchAnswer(
+            *re_encrypt(repository, os.urandom, keyring, request.server, request.epoch, request.after, request.limit)
+        )
+    except StaleEpoch as error:
+        return BatchAnswer(stale=(error.ours, error.database, error.master))
+    except VersionConflict as error:
+        return BatchAnswer(conflict=_refusal(error))
+    except DatabaseUnavailable as error:
+        return BatchAnswer(unavailable=_refusal(error))
+
+
+def _refusal(error: SsodError) -> Refusal:
+    return Refusal(error.detail, error.next_step)
+
+
+def main() -> None:
+    lines = sys.stdin.buffer
+    where = msgspec.json.decode(lines.readline(), type=Where)
+    database = Database(connect(where.url, where.password_file))
+    repository = RotationRepository(database)
+    with suppress(OSError):  # if the priority cannot be changed, continue with the present one
+        os.nice(NICENESS)
+    document, keyring = b"", None
+    for line in lines:
+        request = msgspec.json.decode(line, type=BatchRequest)
+        if keyring is None or request.keyring != document:
+            document, keyring = request.keyring, Keyring.from_document(request.keyring)
+        sys.stdout.buffer.write(msgspec.json.encode(_answer(repository, keyring, request)) + b"\n")
+        sys.stdout.buffer.flush()
+    database.dispose()
+    # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.
+    os._exit(0)
+
+
+if __name__ == "__main__":
+    main()

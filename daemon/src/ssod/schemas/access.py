@@ -1,0 +1,31 @@
+"""Answers about the members of roles, and whether SSO is enabled."""
+
+from __future__ import annotations
+
+from ssod.schemas.base import Answer, Time
+
+
+# A role. `members` have it on every server. Those in `configured` come from the configuration file of the server that answers, and
+# have the role only there.
+class Role(Answer, frozen=True, kw_only=True):
+    role: str
+    members: list[str]
+    configured: list[str]
+
+
+class Roles(Answer, frozen=True, kw_only=True):
+    roles: list[Role]
+
+
+class MemberChanges(Answer, frozen=True, kw_only=True):
+    added: list[str]
+    removed: list[str]
+
+
+class RoleWritten(Role, frozen=True, kw_only=True):
+    changes: MemberChanges
+
+
+class Sso(Answer, frozen=True, kw_only=True):
+    enabled: bool
+    disabled_at: Time | None = None

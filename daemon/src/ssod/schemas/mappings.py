@@ -1,0 +1,52 @@
+"""Answers about credential mappings, credentials, and tickets."""
+
+from __future__ import annotations
+
+from ssod.schemas.applications import Changes
+from ssod.schemas.base import Answer, Time
+
+
+class Mapping(Answer, frozen=True, kw_only=True):
+    principal: str
+    external_id: str
+    position: int
+    enabled: bool
+    disabled_by_user: bool
+    disabled_by_administrator: bool
+    fields: list[str]
+    key_id: str | None = None
+    version: int
+    updated_at: Time | None = None
+
+
+class Mappings(Answer, frozen=True, kw_only=True):
+    mappings: list[Mapping]
+    next: str | None = None
+
+
+class MappingChanges(Changes, frozen=True, kw_only=True):
+    mapping: list[str]
+
+
+class MappingWritten(Mapping, frozen=True, kw_only=True):
+    changes: MappingChanges
+
+
+class Loaded(Answer, frozen=True, kw_only=True):
+    created: int
+    changed: int
+    unchanged: int
+
+
+class Credentials(Answer, frozen=True, kw_only=True):
+    application: str
+    principal: str
+    external_id: str
+    credentials: dict[str, str]
+    key_id: str = ""
+    cached_at: Time | None = None
+
+
+class Ticket(Answer, frozen=True, kw_only=True):
+    ticket: str
+    expires_at: Time

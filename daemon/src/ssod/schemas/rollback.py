@@ -1,0 +1,19 @@
+"""Answers about a rollback of the database or of a server's disk."""
+
+from __future__ import annotations
+
+from ssod.schemas.base import Answer, KeyId
+
+
+# `lost` is what the database has lost. `missing_key_ids` are the secrets that this server lacks.
+class Rollback(Answer, frozen=True, kw_only=True):
+    lost: list[str] = []
+    missing_key_ids: list[KeyId] = []
+    sentence: str = ""
+
+
+class Repaired(Answer, frozen=True, kw_only=True):
+    changed: bool
+    repaired: list[str]
+    lost: list[str]
+    missing_key_ids: list[KeyId]

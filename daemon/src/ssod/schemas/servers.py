@@ -1,0 +1,63 @@
+"""Answers about the enrolled servers, and the certificates that they refuse."""
+
+from __future__ import annotations
+
+from ssod.core.ha.staleness import Stands
+from ssod.schemas.base import Answer, Hash, KeyId, Time
+
+
+class Server(Answer, frozen=True, kw_only=True):
+    name: str
+    address: str
+    may_become_master: bool
+    attached: bool | None = None
+    standing: Stands | None = None
+    key_id: KeyId | None = None
+    sealed_key_id: KeyId | None = None
+    epoch: int | None = None
+    version: str | None = None
+    last_seen: Time | None = None
+    audit_sequence: int | None = None
+    audit_head: str | None = None
+
+
+class Servers(Answer, frozen=True, kw_only=True):
+    servers: list[Server]
+
+
+class Noticed(Answer, frozen=True, kw_only=True):
+    name: str
+    reachable: bool
+    attached: bool
+    key_id: KeyId | None = None
+    epoch: int | None = None
+    seconds: float
+    detail: str | None = None
+    held_key_ids: list[KeyId] = []
+    sealed_key_id: KeyId | None = None
+
+
+class NoticeTaken(Answer, frozen=True, kw_only=True):
+    name: str
+    attached: bool
+    key_id: KeyId | None = None
+    epoch: int
+    version: str
+    held_key_ids: list[KeyId] = []
+    sealed_key_id: KeyId | None = None
+
+
+class Revocation(Answer, frozen=True, kw_only=True):
+    name: str
+    key: Hash
+    serial: str
+    expires_at: Time
+    revoked_at: Time
+
+
+class Revocations(Answer, frozen=True, kw_only=True):
+    revocations: list[Revocation]
+
+
+class ServerRemoved(Answer, frozen=True, kw_only=True):
+    revoked: list[Revocation] = []

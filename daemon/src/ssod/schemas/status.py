@@ -1,0 +1,127 @@
+"""Answers about the state of a server, and about its environment, as far as this server knows it."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from ssod.core.ha.state import Attachment, Mastership
+from ssod.schemas.base import Answer, Hash, KeyId, Time
+from ssod.schemas.master import Candidate, Pause
+from ssod.schemas.rollback import Rollback
+from ssod.schemas.servers import Server
+
+
+class Health(Answer, frozen=True, kw_only=True):
+    state: Attachment
+    sentence: str
+
+
+class SelfTest(Answer, frozen=True, kw_only=True):
+    ok: bool
+    key_id: KeyId
+    micros: int
+
+
+class AuditHead(Answer, frozen=True, kw_only=True):
+    sequence: int
+    head: str
+
+
+class Certificate(Answer, frozen=True, kw_only=True):
+    key: Hash = ""
+    serial: str = ""
+    expires_at: Time = ""
+    days_left: int
+    expiring_authority: str = ""
+    issuer: Hash | None = None
+    authorities: list[Hash] = []
+    revoked: bool = False
+
+
+class Cache(Answer, frozen=True, kw_only=True):
+    max_age_seconds: float
+    vouched_at: Time | None = None
+    used_until: Time | None = None
+    refusal: str | None = None
+
+
+# The sealed copy of the keyring. `key` names the key for new copies. `sealed_under` names the key of the present copy.
+class Sealing(Answer, frozen=True, kw_only=True):
+    key: str | None = None
+    sealed_under: str | None = None
+    problem: str | None = None
+    cache: Cache | None = None
+
+
+class ThisServer(Answer, frozen=True, kw_only=True):
+    name: str
+    version: str
+    state: Attachment
+    since: Time = ""
+    sentence: str
+    next: str | None = None
+    key_id: KeyId | None = None
+    sealed_key_id: KeyId | None = None
+    sealing: Sealing = Sealing()
+    held_key_ids: list[KeyId] = []
+    epoch: int
+    master: str | None = None
+    mastership: Mastership
+    managed_by: Literal["operator", "cluster"] = "operator"
+    promotion: Literal["manual", "automatic"] = "manual"
+    mandate: bool = True
+    may_become_master: bool
+    unfit: list[str] = []
+    can_encrypt: bool
+    can_decrypt: bool
+    audit_problem: str = ""
+    certificate_expires_at: Time
+    certificate: Certificate
+    uptime_seconds: int = 0
+
+
+class Database(Answer, frozen=True, kw_only=True):
+    reachable: bool
+    kind: Literal["postgresql", "sqlite"]
+    detail: str | None = None
+
+
+class Environment(Answer, frozen=True, kw_only=True):
+    id: str
+    master: str | None = None
+    epoch: int
+    epoch_since: Time | None = None
+    master_confirmed_seconds: float | None = None
+    current_key_id: KeyId | None = None
+    backup_verified_at: Time | None = None
+    backup_place: str | None = None
+    disabled_at: Time | None = None
+
+
+class Takeover(Answer, frozen=True, kw_only=True):
+    epoch: int
+    server: str
+    earlier: str
+    reason: str
+    lost_at: Time
+    at: Time
+    acted_at: Time | None = None
+    seconds: float | None = None
+
+
+class Takeovers(Answer, frozen=True, kw_only=True):
+    after: float
+    prevented: list[str] = []
+    pauses: list[Pause] = []
+    last: Takeover | None = None
+
+
+class Status(Answer, frozen=True, kw_only=True):
+    server: ThisServer
+    database: Database
+    environment: Environment | None = None
+    servers: list[Server] | None = None
+    servers_read_at: Time | None = None
+    standbys: list[Candidate] | None = None
+    takeovers: Takeovers | None = None
+    rollback: Rollback | None = None

@@ -1,0 +1,166 @@
+"""Reads and writes the sealed copy: the keyring in an encrypted file on this host's disk. The file contains the name of the sealing
+key that decrypts it. docs/sealing.md describes the format.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple
+
+import msgspec
+
+from ssod.core.crypto.aead import DoesNotOpen
+from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.ha.cache_expiry import Vouched
+from ssod.errors import UNREADABLE
+from ssod.seal.files import destroy, write_atomically
+from ssod.seal.keys import CREDENTIAL, FILE, SealingKey, SealUnavailable
+
+MAGIC: Final = b"holdfast sealed keyring 1\n"
+MAGIC_2: Final = b"holdfast sealed keyring 2\n"
+MAGIC_CACHE: Final = b"holdfast sealed cache 1\n"
+# Version 1 of the format supports only these sealing keys. If the file is encrypted with one of them, write version 1, so that an
+# earlier release can still read it.
+_OF_VERSION_1: Final = (CREDENTIAL, FILE)
+_LONGEST_NAME: Final = 64
+
+
+class SealBroken(Exception):
+    """No sealing key of this host can decrypt the sealed copy."""
+
+
+class Kept(NamedTuple):
+    """The content of the file, and the name of its key. In a sealed cache, `vouched` says when the master last confirmed the
+    keyring. In a sealed copy, it is None.
+    """
+
+    keyring: Keyring
+    key: str
+    vouched: Vouched | None
+
+
+class Written(NamedTuple):
+    """The name of the key that has encrypted the file. If this is not the configured key, `problem` says why."""
+
+    key: str
+    problem: str | None
+
+
+class _Document(msgspec.Struct, forbid_unknown_fields=True):
+    keyring: msgspec.Raw
+    vouched: Vouched | None = None
+
+
+_BROKEN = (DoesNotOpen, BadKeyring, ValueError, *UNREADABLE)
+
+
+class SealedCopy:
+    """Reads and writes the file with the encrypted keyring. The methods block, so call them outside the event loop."""
+
+    def __init__(self, path: Path, keys: Sequence[SealingKey]) -> None:
+        """`keys[0]` encrypts. All keys can decrypt, so that the file can still be read after the sealing key was changed."""
+        self._path = path
+        self._keys = tuple(keys)
+        # Only one thread may write at a time, because all threads use the same temporary file.
+        self._one_at_a_time = threading.Lock()
+
+    @property
+    def seals_with(self) -> str:
+        return self._keys[0].name
+
+    @property
+    def opens_with(self) -> list[str]:
+        return sorted(key.name for key in self._keys)
+
+    def write(self, keyring: Keyring, vouched: Vouched | None = None) -> Written:
+        """Encrypt the keyring with the configured key, and write the file. If this key cannot be used, use the key that encrypted
+        the present file. Raises OSError or its subclass SealUnavailable.
+        """
+        with self._one_at_a_time:
+            first = self._keys[0]
+            try:
+                write_atomically(self._path, _sealed(first, keyring, vouched))
+                return Written(first.name, None)
+            except SealUnavailable as error:
+                # Fall back only to the key of the present file, because somebody may soon destroy an earlier key.
+                present = self._present()
+                if present is None or present is first:
+                    raise
+                write_atomically(self._path, _sealed(present, keyring, vouched))
+                return Written(present.name, str(error))
+
+    def _present(self) -> SealingKey | None:
+        """The key of the present file. None if there is no file, or if it cannot be decrypted."""
+        try:
+            name = self._open(self._path.read_bytes()).key
+        except (OSError, SealBroken, *_BROKEN):
+            return None
+        return next(key for key in self._keys if key.name == name)
+
+    def read(self) -> Kept | None:
+        """Return the content of the file, or None if there is none. Raises SealBroken if it cannot be decrypted, and
+        SealUnavailable if its key cannot be used now.
+        """
+        try:
+            content = self._path.read_bytes()
+        except FileNotFoundError:
+            return None
+        with self._one_at_a_time:
+            try:
+                return self._open(content)
+            except _BROKEN:
+                raise SealBroken(f"{self._path} does not open with this host's sealing key") from None
+
+    def _open(self, content: bytes) -> Kept:
+        if content.startswith(MAGIC):
+            return self._open_1(content[len(MAGIC) :])
+        magic = next((magic for magic in (MAGIC_2, MAGIC_CACHE) if content.startswith(magic)), None)
+        end = content.find(b"\n", len(magic), len(magic) + _LONGEST_NAME + 1) if magic is not None else -1
+        if magic is None or end < 0:
+            raise DoesNotOpen
+        name, header, body = content[len(magic) : end].decode("ascii"), content[: end + 1], content[end + 1 :]
+        for key in self._keys:
+            if key.name == name:
+                document = msgspec.json.decode(key.open(body, header), type=_Document)
+                if (document.vouched is None) is (magic == MAGIC_CACHE):
+                    raise DoesNotOpen
+                return Kept(Keyring.from_document(bytes(document.keyring)), name, document.vouched)
+        raise SealBroken(f"{self._path} was sealed with {name!r}, and this host has {', '.join(self.opens_with)}")
+
+    def _open_1(self, body: bytes) -> Kept:
+        for key in self._keys:
+            if key.name in _OF_VERSION_1:
+                with suppress(DoesNotOpen):
+                    return Kept(Keyring.from_document(key.open(body, MAGIC)), key.name, None)
+        raise DoesNotOpen
+
+    def set_aside(self, keyring: Keyring) -> Path:
+        """Rename the file, which contains `keyring`, so that the next write does not destroy it. Raises OSError."""
+        with self._one_at_a_time:
+            return self._path.replace(self._path.with_name(f"{self._path.name}.{keyring.current.id.hex()}"))
+
+    def destroy(self) -> None:
+        """Overwrite and delete the file. Raises OSError."""
+        with self._one_at_a_time:
+            destroy(self._path)
+
+
+def is_cache(path: Path) -> bool:
+    """Whether the file is a sealed cache, which expires. Servers that can become the master have a sealed copy instead. Raises
+    OSError.
+    """
+    try:
+        with path.open("rb") as file:
+            return file.read(len(MAGIC_CACHE)) == MAGIC_CACHE
+    except FileNotFoundError:
+        return False
+
+
+def _sealed(key: SealingKey, keyring: Keyring, vouched: Vouched | None) -> bytes:
+    if vouched is None and key.name in _OF_VERSION_1:
+        return MAGIC + key.seal(keyring.document(), MAGIC)
+    header = (MAGIC_2 if vouched is None else MAGIC_CACHE) + key.name.encode("ascii") + b"\n"
+    return header + key.seal(msgspec.json.encode(_Document(msgspec.Raw(keyring.document()), vouched)), header)

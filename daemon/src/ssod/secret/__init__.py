@@ -1,0 +1,1 @@
+"""Generates, backs up and restores the master secret."""

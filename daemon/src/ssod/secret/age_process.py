@@ -1,0 +1,125 @@
+"""Encrypts and decrypts files in the format of the program `age`, in a separate process. Encryption with a passphrase takes
+seconds. Inside `ssod`, it would block all other requests.
+
+It reads one JSON request from standard input and writes one JSON answer to standard output. So key bytes and passphrases go through
+a pipe, never through argv or the environment.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable
+from functools import partial
+from typing import Literal
+
+import msgspec
+
+from ssod.core.crypto import shares
+from ssod.errors import SharesRefused
+
+# `age` refuses a file if it estimates that decryption takes too long. On a busy machine, this estimate can be far too high, so try
+# this many times.
+TRIES = 20
+TOO_MUCH_WORK = "Excessive work parameter"
+# `age` chooses the work factor of scrypt from the same estimate, so a busy machine can make a file whose passphrase is easier to
+# guess. This is the lowest work factor that OWASP's Password Storage Cheat Sheet recommends. A slow machine never reaches it.
+ENOUGH_WORK = 17
+SEALING_TRIES = 5
+
+
+class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
+    """`content` is the plaintext if `act` is "seal", and the encrypted file if `act` is "open". To seal, set `passphrase` or
+    `recipients` (public keys). To open, set `passphrase`, `identity` (a private key), or `shares` (the parts of a private key).
+    """
+
+    act: Literal["seal", "open"]
+    content: bytes
+    passphrase: str | None = None
+    recipients: list[str] = []
+    identity: str | None = None
+    shares: list[str] = []
+
+
+class AgeAnswer(msgspec.Struct, forbid_unknown_fields=True):
+    """`content` is the result. After an error, it is None, and `failure` is the reason. If a file was encrypted for recipients,
+    `identity` is an extra private key that can decrypt it. With this key, `ssod` tests the file.
+    """
+
+    content: bytes | None = None
+    failure: Literal["wrong-passphrase", "damaged", "bad-recipient", "bad-identity", "bad-shares", "too-slow"] | None = None
+    identity: str | None = None
+    detail: str = ""
+    next_step: str | None = None
+
+
+def _work_factor(sealed: bytes) -> int:
+    """The second line of the file is `-> scrypt SALT WORK-FACTOR`."""
+    return int(sealed.split(b"\n", 2)[1].split()[3])
+
+
+def strongest(encrypt: Callable[[], bytes]) -> bytes:
+    """Encrypt until the work factor is high enough. If it stays lower, return the file with the highest one."""
+    files = [encrypt()]
+    while _work_factor(files[-1]) < ENOUGH_WORK and len(files) < SEALING_TRIES:
+        files.append(encrypt())
+    return max(files, key=_work_factor)
+
+
+def _seal(request: AgeRequest) -> AgeAnswer:
+    import pyrage
+
+    if request.passphrase is not None:
+        return AgeAnswer(strongest(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
+    try:
+        recipients = [pyrage.x25519.Recipient.from_str(text) for text in request.recipients]
+    except pyrage.RecipientError:
+        return AgeAnswer(failure="bad-recipient")
+    # Only the recipients can decrypt the file, but `ssod` must test it. So add one more recipient, only for this test.
+    trial = pyrage.x25519.Identity.generate()
+    return AgeAnswer(pyrage.encrypt(request.content, [*recipients, trial.to_public()]), identity=str(trial))
+
+
+def _with_passphrase(content: bytes, passphrase: str) -> AgeAnswer:
+    import pyrage
+
+    for _try in range(TRIES):
+        try:
+            return AgeAnswer(pyrage.passphrase.decrypt(content, passphrase))
+        except pyrage.DecryptError as error:
+            if not str(error).startswith(TOO_MUCH_WORK):
+                raise
+    return AgeAnswer(failure="too-slow")
+
+
+def _open(request: AgeRequest) -> AgeAnswer:
+    import pyrage
+
+    try:
+        if request.passphrase is not None:
+            return _with_passphrase(request.content, request.passphrase)
+        try:
+            text = shares.join(request.shares).decode() if request.shares else request.identity or ""
+            identity = pyrage.x25519.Identity.from_str(text.strip())
+        except SharesRefused as refusal:
+            return AgeAnswer(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
+        except pyrage.IdentityError:
+            return AgeAnswer(failure="bad-identity")
+        return AgeAnswer(pyrage.decrypt(request.content, [identity]))
+    except pyrage.DecryptError as error:
+        # For a wrong key and for damaged data, pyrage raises the same exception with different messages.
+        wrong = str(error) in {"Decryption failed", "No matching keys found"}
+        return AgeAnswer(failure="wrong-passphrase" if wrong else "damaged")
+
+
+def main() -> None:
+    request = msgspec.json.decode(sys.stdin.buffer.read(), type=AgeRequest)
+    answer = _seal(request) if request.act == "seal" else _open(request)
+    sys.stdout.buffer.write(msgspec.json.encode(answer))
+    sys.stdout.buffer.flush()
+    # Exit at once. A normal exit would first delete all Python modules, which takes a tenth of this process's CPU time.
+    os._exit(0)
+
+
+if __name__ == "__main__":
+    main()

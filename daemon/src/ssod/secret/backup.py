@@ -1,0 +1,119 @@
+"""Makes and opens backups of the master secret. A backup is the whole keyring as JSON, encrypted in the format of the program
+`age`. secret/service.py records which backup was verified.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import sys
+
+import msgspec
+
+from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.limits import BACKUP_BYTES
+from ssod.core.text import NotText, text_of
+from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
+from ssod.secret.age_process import AgeAnswer, AgeRequest
+
+FORMAT = "holdfast backup 1"
+BINARY, ARMORED = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
+
+
+class About(msgspec.Struct, frozen=True):
+    """The part of a backup's description that can be read without its passphrase."""
+
+    format: str
+    environment_id: str
+    current_key_id: str
+    key_ids: list[str]
+    made_at: str
+    made_by: str
+    protection: str
+    reminder: str | None
+    sha256: str
+
+
+class Opener(msgspec.Struct, frozen=True):
+    """What decrypts a backup: a passphrase, an age identity (a private key), or enough decrypted shares of an identity."""
+
+    passphrase: str | None = None
+    identity: str | None = None
+    shares: list[str] = []
+
+
+async def _age(request: AgeRequest) -> AgeAnswer:
+    process = await asyncio.create_subprocess_exec(
+        sys.executable, "-I", "-m", "ssod.secret.age_process", stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
+    )
+    try:
+        out, _ = await process.communicate(msgspec.json.encode(request))
+    except BaseException:
+        process.kill()
+        raise
+    if process.returncode != 0:
+        raise RuntimeError(f"the age process ended with status {process.returncode}")
+    return msgspec.json.decode(out, type=AgeAnswer)
+
+
+async def seal(keyring: Keyring, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:
+    """Encrypt the keyring with a passphrase, or for `recipients` (public keys). For recipients, also return a temporary private key
+    that decrypts the result, to test the backup.
+    """
+    if (passphrase is None) == (not recipients):
+        raise InvalidValue("a backup is for a passphrase or for recipients", next_step="give exactly one of the two")
+    if passphrase is not None and len(passphrase) < 12:
+        raise InvalidValue("the passphrase is too short", next_step="use at least 12 characters")
+    answer = await _age(AgeRequest("seal", keyring.document(), passphrase, recipients))
+    if answer.content is None:
+        raise InvalidValue("a recipient is not an age public key", next_step="recipients begin with age1; see `age-keygen`")
+    return answer.content, answer.identity
+
+
+def _without_editors_traces(content: bytes) -> bytes:
+    """Remove what an editor or a mail program may have added to an age file in text form. Do not change a binary file."""
+    if content.startswith(BINARY) or len(content) > 4 * BACKUP_BYTES:
+        return content
+    try:
+        return "\n".join(line.strip() for line in text_of(content).strip().splitlines()).encode()
+    except NotText:
+        return content
+
+
+async def open_backup(content: bytes, opener: Opener) -> Keyring:
+    """Decrypt an age file, and return its keyring. Raises WrongPassphrase, SharesRefused, BackupDamaged, InvalidValue."""
+    if [opener.passphrase is not None, opener.identity is not None, bool(opener.shares)].count(True) != 1:
+        raise InvalidValue("a backup is opened with a passphrase, an identity or shares", next_step="give exactly one of the three")
+    content = _without_editors_traces(content)
+    if len(content) > BACKUP_BYTES:
+        too_long = f"the file has {len(content):,} bytes, and a backup has at most {BACKUP_BYTES:,}"
+        raise BackupDamaged(too_long, next_step="name the backup itself")
+    if not content.startswith((BINARY, ARMORED)):
+        raise BackupDamaged("the file is not an age file", next_step="take another copy of the backup")
+    answer = await _age(AgeRequest("open", content, opener.passphrase, [], opener.identity, opener.shares))
+    if answer.failure == "bad-shares":
+        raise SharesRefused(answer.detail, next_step=answer.next_step)
+    if answer.failure == "bad-identity":
+        raise InvalidValue("the identity is not an age secret key", next_step="identities begin with AGE-SECRET-KEY-1")
+    if answer.failure == "wrong-passphrase":
+        raise WrongPassphrase(
+            "the backup does not open with this passphrase or identity",
+            next_step="read the reminder in FILE.about.json; the file itself is complete as far as can be told",
+        )
+    if answer.failure == "too-slow":
+        raise InvalidValue(
+            "this machine is too busy or too slow for the backup's passphrase, which was made to take a second on another one",
+            next_step="try again when it has less to do, or on a faster machine",
+        )
+    if answer.content is None:
+        raise BackupDamaged(
+            "the backup is cut off or altered", next_step="take another copy of it, and compare sha256 with FILE.about.json"
+        )
+    try:
+        return Keyring.from_document(answer.content)
+    except BadKeyring as error:
+        raise BackupDamaged(f"the backup opens, and {error}", next_step="take another backup") from None
+
+
+def sha256(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()

@@ -1,0 +1,269 @@
+"""Generates the master secret, makes and verifies its backups, restores it, and distributes it to the other servers."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import OrderedDict
+from collections.abc import Collection
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from ssod.access.authorizer import Authority
+from ssod.common.executor import Offload
+from ssod.common.ports import Audit, Call, Noticed
+from ssod.core.crypto.keyring import Keyring, Random, generate
+from ssod.core.ha.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign
+from ssod.core.ha.rollback import ledger_of_keyring
+from ssod.db.environment import EnvironmentRepository
+from ssod.db.records import BackupRecord, Environment, KeyRecord
+from ssod.errors import (
+    BackupOfAnotherEnvironment,
+    BackupTooOld,
+    InvalidValue,
+    NoSecret,
+    RestoreRefused,
+    SecretExists,
+    ServerNotFound,
+)
+from ssod.node.keyring_store import as_the_database_says
+from ssod.node.state import Node
+from ssod.node.sync import Membership
+from ssod.secret import backup as backups
+from ssod.secret.backup import About, Opener
+from ssod.system import audit_barrier
+
+TRIALS_KEPT = 8
+
+
+class Verified(NamedTuple):
+    keyring: Keyring
+    sha256: str
+
+
+class Compared(NamedTuple):
+    """The result of comparing a backup with the database. `reasons` say why the backup does not fit. `recorded`: the database names
+    this file as its verified backup.
+    """
+
+    keyring: Keyring
+    sha256: str
+    recorded: bool
+    reasons: list[str]
+
+
+def _lacks(keyring: Keyring, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
+    """A sentence for each secret that the database needs and this keyring lacks."""
+    if failed := keyring.failed_canaries(environment.canaries, pruned):
+        return failed
+    is_current = environment.current_key_id in {keyring.current.id, *pruned}
+    return [] if is_current else ["its current key is not the database's current key"]
+
+
+def instant_text(moment: object) -> str:
+    """A time as text: RFC 3339, UTC, in whole seconds."""
+    return f"{moment:%Y-%m-%dT%H:%M:%SZ}"
+
+
+class Secret:
+    def __init__(
+        self,
+        node: Node,
+        membership: Membership,
+        repository: EnvironmentRepository,
+        authority: Authority,
+        audit: Audit,
+        offload: Offload,
+        random: Random,
+    ) -> None:
+        self._node = node
+        self._membership = membership
+        self._repository = repository
+        self._authority = authority
+        self._audit = audit
+        self._offload = offload
+        self._random = random
+        self._trials: OrderedDict[str, str] = OrderedDict()
+        self._one_at_a_time = asyncio.Lock()
+
+    def _may(self, call: Call) -> None:
+        self._authority.everywhere(call.caller, "manage secret")
+
+    async def show(self, call: Call) -> Environment:
+        self._may(call)
+        return await self._offload(self._repository.read)
+
+    async def generate(self, call: Call) -> Environment:
+        """Generate the first master secret of the environment. Raises NotMaster, SecretExists."""
+        self._may(call)
+        async with self._one_at_a_time:
+            self._node.require_master()
+            await self._membership.observe_whole()
+            self._node.rollback.require_repair(self._node.keyring)
+            environment = await self._offload(self._repository.read)
+            if environment.current_key_id is not None:
+                raise SecretExists(
+                    f"the environment has the master secret {environment.current_key_id.hex()}",
+                    next_step="nothing to do; to change it, rotate it",
+                )
+            now = self._node.clock.now().utc
+            secret = generate(self._random, instant_text(now))
+            self._audit.record(call, "generate secret", "", secret.id.hex())
+            # An earlier, interrupted attempt to generate a secret may have left one in the sealed copy. Keep that secret, because
+            # the database may record it later.
+            sealed = await self._membership.sealing.read()
+            earlier = sealed.keys.values() if sealed is not None and sealed.environment == environment.id else ()
+            keyring = Keyring(environment.id, self._node.state.epoch, secret, earlier, backed_up=False)
+            # First store the secret on this host's disk, then record it in the database, and then distribute it. So a crash in
+            # between loses no secret that the database names.
+            await self._membership.sealing.seal(keyring)
+            key = KeyRecord(secret.id, secret.canary(self._random), now)
+            await self._offload(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
+            self._node.adopt(keyring)
+            await self._membership.observe()
+            return await self._offload(self._repository.read)
+
+    def _held(self) -> Keyring:
+        if self._node.keyring is None:
+            raise NoSecret("this server holds no keyring", next_step="generate the secret first, or restore a backup")
+        return self._node.keyring
+
+    async def backup(self, call: Call, passphrase: str | None, recipients: list[str], reminder: str | None) -> tuple[bytes, About]:
+        """Return the whole keyring as an encrypted age file. This file counts as a backup only after somebody has verified it."""
+        self._may(call)
+        keyring = self._held()
+        if passphrase is not None and reminder is not None and passphrase in reminder:
+            raise InvalidValue(
+                "the reminder holds the passphrase", next_step="the reminder is readable by everyone: hint, do not tell"
+            )
+        self._audit.record(call, "backup secret", "", keyring.current.id.hex())
+        content, identity = await backups.seal(keyring, passphrase, recipients)
+        digest = backups.sha256(content)
+        if identity is not None:
+            self._trials[digest] = identity
+            while len(self._trials) > TRIALS_KEPT:
+                self._trials.popitem(last=False)
+        return content, About(
+            backups.FORMAT,
+            keyring.environment,
+            keyring.current.id.hex(),
+            sorted(key.hex() for key in keyring.keys),
+            instant_text(self._node.clock.now().utc),
+            self._node.state.server,
+            "passphrase" if passphrase is not None else "recipients",
+            reminder,
+            digest,
+        )
+
+    async def verify(self, call: Call, content: bytes, opener: Opener, place: str, *, record: bool) -> Verified:
+        """Verify a backup that was read back: decrypt it, and check that it has all secrets. With `record`, the database then
+        counts it as verified.
+        """
+        self._may(call)
+        held = self._held()
+        digest = backups.sha256(content)
+        protection = "passphrase" if opener.passphrase is not None else "recipients"
+        if opener == Opener() and digest in self._trials:
+            opener = Opener(identity=self._trials[digest])
+        self._audit.record(call, "verify backup", place, held.current.id.hex())
+        keyring = await backups.open_backup(content, opener)
+        if keyring.environment != held.environment:
+            raise BackupOfAnotherEnvironment(f"the backup belongs to environment {keyring.environment}, this is {held.environment}")
+        missing = sorted(key.hex() for key in held.keys.keys() - keyring.keys.keys())
+        if missing:
+            raise BackupTooOld(
+                f"the backup of {keyring.current.id.hex()} lacks {len(missing)} of the keys of this server's keyring",
+                next_step="make a new backup",
+                conditions=[f"key id {key} is not in the backup" for key in missing],
+            )
+        if record:
+            self._node.require_master()
+            self._node.rollback.require_repair(held)
+            moment = self._node.clock.now().utc
+            entry = BackupRecord(digest, held.current.id, moment, place, protection)
+            await self._offload(
+                self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
+            )
+            await self._membership.observe()
+        return Verified(keyring, digest)
+
+    async def compare(self, call: Call, content: bytes, opener: Opener) -> Compared:
+        """Decrypt a backup, and check whether it has the secrets that this database needs. Raises the errors of `open_backup`."""
+        self._may(call)
+        environment = await self._offload(self._repository.read)
+        self._audit.record(call, "compare backup", "")
+        keyring = await backups.open_backup(content, opener)
+        digest = backups.sha256(content)
+        reasons = [f"it is of environment {keyring.environment}, and this is {environment.id}"]
+        if keyring.environment == environment.id:
+            keyring = as_the_database_says(keyring, environment)
+            reasons = _lacks(keyring, environment)
+        recorded = environment.backup is not None and environment.backup.sha256 == digest
+        return Compared(keyring, digest, recorded, reasons)
+
+    async def restore(self, call: Call, content: bytes, opener: Opener, *, dry_run: bool) -> tuple[bool, Keyring]:
+        """Let this server use the keyring from a backup, if it fits the database. Returns whether anything changed, and the
+        keyring.
+
+        If an error is raised, nothing has changed. Raises WrongPassphrase, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld.
+        """
+        self._may(call)
+        if not self._node.may_become_master:
+            raise RestoreRefused(
+                "this server may not become master, so it keeps no keyring of its own",
+                next_step="restore on the master or on a standby (server.may_become_master)",
+            )
+        environment = await self._offload(self._repository.read)
+        self._audit.record(call, "restore secret", "dry run" if dry_run else "")
+        keyring = await backups.open_backup(content, opener)
+        if keyring.environment != environment.id:
+            raise BackupOfAnotherEnvironment(
+                f"the backup belongs to environment {keyring.environment}; this database is environment {environment.id}",
+                next_step="look for the backup of this environment: FILE.about.json names its environment",
+            )
+        protection = "passphrase" if opener.passphrase is not None else "recipients"
+        verified = LedgerBackup(
+            self._node.clock.now().utc, backups.sha256(content), f"restored on {self._node.state.server}", protection
+        )
+        rotation = ledger_of_keyring(
+            keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired}
+        )
+        keyring, held = as_the_database_says(keyring, environment), self._node.keyring
+        new = keyring.keys.keys() - (held.keys.keys() if held is not None else set())
+        whole, changed = as_the_database_says(keyring.with_secrets_of(held), environment), bool(new)
+        # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
+        brings_back = new & (self._node.rollback.needed | self._node.ledger.pruned)
+        if lacks := _lacks(whole if brings_back else keyring, environment, self._node.ledger.pruned):
+            raise BackupTooOld(
+                f"the backup was made on {keyring.current.created_at} or later, and lacks a key that the database needs",
+                next_step="restore a newer backup",
+                conditions=lacks,
+            )
+        if changed and not dry_run:
+            await self._adopt(whole.at(environment.epoch).with_backup(environment.backup is not None), keyring.keys, rotation)
+        return changed, keyring
+
+    async def _adopt(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
+        """Use the keyring. If one of the `restored` secrets was pruned, cancel the prune, so that no server drops it again."""
+        await self._membership.sealing.update(keyring.with_secrets_of)
+        await self._membership.observe_whole()  # with the keyring, this server can check the records of prunes
+        prunes = [each for each in self._node.ledger.prunes if bytes.fromhex(each.subject) in restored]
+        if records := [LedgerRecord(CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
+            await self._offload(self._repository.add_records, sign(records, self._held(), self._random))
+        await self._membership.add_to_ledger(replace(rotation, records=tuple(records)))
+        await self._membership.sealing.update(keyring.with_secrets_of)
+        await self._membership.refresh()
+
+    async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[Noticed]:
+        """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""
+        self._may(call)
+        self._node.require_master()
+        await self._membership.observe()
+        enrolled = self._membership.enrolled
+        unknown = sorted(set(names or ()) - enrolled.keys())
+        if unknown:
+            raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="enrol them, or name only enrolled servers")
+        self._audit.record(call, "distribute secret", ",".join(names or ["all"]), self._node.key_id or "")
+        await audit_barrier.written()
+        wanted = names or sorted(enrolled)
+        return await self._membership.notices.ask(wanted, timeout)

@@ -1,0 +1,1 @@
+"""The enrolled servers: their states, their removal, and the revocation of certificates."""

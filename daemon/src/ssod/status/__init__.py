@@ -1,0 +1,1 @@
+"""Status, health checks, metrics and the status page."""

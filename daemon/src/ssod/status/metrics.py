@@ -1,0 +1,189 @@
+"""Creates the Prometheus metrics of this server. Each request reads the present state."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
+
+from prometheus_client import CollectorRegistry, Counter, generate_latest
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, InfoMetricFamily
+from prometheus_client.exposition import CONTENT_TYPE_PLAIN_0_0_4
+from prometheus_client.openmetrics import exposition as openmetrics
+from prometheus_client.registry import Collector
+
+from ssod import __version__
+from ssod.core.ha.health_messages import days_left
+from ssod.core.ha.takeover import news
+from ssod.errors import SsodError
+from ssod.node.state import Node
+from ssod.rotation.progress import PHASES, Tally
+
+
+class _NodeCollector(Collector):
+    def __init__(self, node: Node, certificate_expires: Callable[[], float]) -> None:
+        self._node = node
+        self._certificate_expires = certificate_expires
+
+    def collect(self) -> Iterator[GaugeMetricFamily | InfoMetricFamily]:
+        node, state = self._node, self._node.state
+        now = node.clock.monotonic()
+        for name, text, value in (
+            ("ssod_attached", "Whether this server reached the master within its last refresh.", node.attached),
+            ("ssod_can_encrypt", "Whether this server may encrypt now.", node.can_encrypt),
+            ("ssod_can_decrypt", "Whether this server may decrypt now.", node.can_decrypt),
+            ("ssod_audit_writable", "Whether the audit log can be written: without it nothing is done.", not node.is_unaudited),
+            ("ssod_may_become_master", "Whether this server may become the master.", node.may_become_master),
+            (
+                "ssod_fit_as_master",
+                "Whether this server is the active master, or could be promoted now.",
+                node.mastership == "active" or not node.unfit,
+            ),
+            (
+                "ssod_sealed_copy_current",
+                "Whether the sealed copy on this server's disk holds the current secret.",
+                node.key_id is not None and node.sealed_key_id == node.key_id,
+            ),
+            ("ssod_master_active", "Whether this server is the active master.", node.mastership == "active"),
+            ("ssod_epoch", "Newest epoch that this server has seen.", state.epoch),
+            ("ssod_database_reachable", "Whether the SSO database answered last.", state.database_lost is None),
+            ("ssod_database_losses", "How many changes the SSO database has lost in a rollback.", len(node.rollback.losses)),
+            ("ssod_secrets_missing", "How many master secrets this server lacks.", len(node.rollback.missing(node.keyring))),
+            (
+                "ssod_backed_up",
+                "Whether the current secret has a verified backup.",
+                bool(node.keyring and node.keyring.backed_up),
+            ),
+            (
+                "ssod_certificate_expiry_timestamp_seconds",
+                "When this server's certificate expires, or a CA above it that expires earlier.",
+                self._certificate_expires(),
+            ),
+            (
+                "ssod_certificate_days_left",
+                "Whole days until this server's certificate expires, or a CA above it that expires earlier; negative when it has.",
+                days_left(datetime.fromtimestamp(self._certificate_expires(), UTC), node.clock.now()),
+            ),
+            (
+                "ssod_certificate_expires_soon",
+                "Whether this server's certificate is overdue for its renewal.",
+                node.certificate_warning() is not None,
+            ),
+            ("ssod_certificate_revoked", "Whether this server was removed: its certificate is refused.", node.removed is not None),
+        ):
+            yield GaugeMetricFamily(name, text, value=float(value))
+        yield from _of_takeovers(node)
+        if node.keyring is not None:
+            yield GaugeMetricFamily(
+                "ssod_secret_created_timestamp_seconds",
+                "When the current master secret was generated.",
+                value=datetime.fromisoformat(node.keyring.current.created_at).timestamp(),
+            )
+        if node.environment is not None and node.environment.backup is not None:
+            yield GaugeMetricFamily(
+                "ssod_backup_verified_timestamp_seconds",
+                "When the newest backup of the current secret was verified.",
+                value=node.environment.backup.verified_at.timestamp(),
+            )
+        if state.last_seen is not None:
+            age = now - state.last_seen.monotonic
+            yield GaugeMetricFamily("ssod_last_refresh_age_seconds", "Seconds since the master last answered.", value=age)
+        certificate = "Always 1. The label names the CA that expires before this server's certificate; it is empty if none does."
+        yield InfoMetricFamily("ssod_certificate", certificate, {"expiring_authority": node.expiring_authority or ""})
+        this = {"server": state.server, "version": __version__, "key_id": node.key_id or "", "master": state.master or ""}
+        yield InfoMetricFamily("ssod", "This server: always 1.", this)
+
+
+def _of_takeovers(node: Node) -> Iterator[GaugeMetricFamily]:
+    # Data about takeovers is read regularly only on servers that can become the master. On other servers, it may be days old, so do
+    # not show it.
+    situation = node.situation if node.may_become_master else None
+    takeovers = news(situation)
+    last = situation.takeovers[0] if situation is not None and situation.takeovers else None
+    took_over = last is not None and last.server == node.state.server
+    for name, text, value in (
+        ("ssod_takeover_automatic", "Whether standbys replace a lost master by themselves.", node.promotion.is_automatic),
+        ("ssod_takeover_paused", "Whether somebody has paused takeovers.", takeovers.paused),
+        ("ssod_takeover_stopped", "Whether there were too many takeovers, so that a person has to look first.", takeovers.stopped),
+        ("ssod_takeover_timestamp_seconds", "When a standby last took over; 0 if none did.", last.at if last else 0),
+        ("ssod_took_over", "Whether this server was the last one that took over.", took_over),
+        ("ssod_takeover_duration_seconds", "For how long no master acted then.", (last.seconds or 0) if last else 0),
+    ):
+        yield GaugeMetricFamily(name, text, value=float(value))
+
+
+class _ValuesCollector(Collector):
+    def __init__(self, values: dict[str, int]) -> None:
+        self._values = values
+
+    def collect(self) -> Iterator[CounterMetricFamily]:
+        family = CounterMetricFamily("ssod_values", "Values encrypted and decrypted.", labels=["operation"])
+        for operation, count in self._values.items():
+            family.add_metric([operation], count)
+        yield family
+
+
+class _RotationCollector(Collector):
+    def __init__(self, tally: Tally) -> None:
+        self._tally = tally
+
+    def collect(self) -> Iterator[GaugeMetricFamily | CounterMetricFamily]:
+        tally = self._tally
+        re_encrypted = "Values that this server has re-encrypted under another master secret."
+        yield CounterMetricFamily("ssod_rotation_values_renewed", re_encrypted, value=tally.re_encrypted)
+        if tally.phase is not None:
+            phase = GaugeMetricFamily("ssod_rotation_phase", "Which step a rotation is in: 1 for that one.", labels=["phase"])
+            for each in PHASES:
+                phase.add_metric([each], float(each == tally.phase))
+            yield phase
+        if tally.left is not None:
+            yield GaugeMetricFamily("ssod_rotation_values_remaining", "Values under a retired master secret.", value=tally.left)
+            damaged = "Values that did not open when this server last went through them, and were left as they were."
+            yield GaugeMetricFamily("ssod_rotation_values_damaged", damaged, value=tally.damaged)
+
+
+class Metrics:
+    def __init__(self, node: Node, certificate_expires: Callable[[], float], tally: Tally) -> None:
+        self._registry = CollectorRegistry()
+        self._registry.register(_NodeCollector(node, certificate_expires))
+        self._registry.register(_RotationCollector(tally))
+        # Use plain numbers, because only one thread counts. A Counter has a lock, and takes ten times as long.
+        self._values = {"encrypt": 0, "decrypt": 0}
+        self._registry.register(_ValuesCollector(self._values))
+        self._refusals = Counter("ssod_refusals", "Requests refused, by problem.", ["problem"], registry=self._registry)
+        self._sent = Counter("ssod_events_told", "Events delivered to the webhook or the program.", registry=self._registry)
+        self._failed = Counter("ssod_events_failed", "Events that could not be delivered.", registry=self._registry)
+
+    def count(self, operation: str, values: int) -> None:
+        self._values[operation] += values
+
+    def observe(self, _path: str, error: SsodError | None) -> None:
+        if error is not None:
+            self._refusals.labels(error.problem).inc()
+
+    def count_event(self, delivered: bool) -> None:
+        (self._sent if delivered else self._failed).inc()
+
+    def render(self, accepted: str) -> tuple[bytes, str]:
+        """The metrics as text, and their content type. `accepted` is the `Accept` header of the request."""
+        if prefers_openmetrics(accepted):
+            content: bytes = openmetrics.generate_latest(self._registry)  # type: ignore[no-untyped-call]
+            return content, openmetrics.CONTENT_TYPE_LATEST
+        return generate_latest(self._registry), CONTENT_TYPE_PLAIN_0_0_4
+
+
+def prefers_openmetrics(accepted: str) -> bool:
+    """Whether the client wants the format OpenMetrics 1.0.0. Otherwise, it gets Prometheus' text format."""
+    weights = {"application/openmetrics-text": 0.0, "text/plain": 0.0}
+    for each in accepted.lower().split(","):
+        kind, *rest = (part.strip() for part in each.split(";"))
+        parameters = dict(part.replace('"', "").split("=", 1) for part in rest if "=" in part)
+        if kind in weights and (kind == "text/plain" or parameters.get("version", "1.0.0") == "1.0.0"):
+            weights[kind] = max(weights[kind], _weight(parameters.get("q", "1")))
+    return weights["application/openmetrics-text"] > 0 and weights["application/openmetrics-text"] >= weights["text/plain"]
+
+
+def _weight(text: str) -> float:
+    try:
+        return float(text)
+    except ValueError:
+        return 0.0

@@ -1,0 +1,1 @@
+"""Talks to the operating system: logs, clock, DNS, users, TLS and threads."""

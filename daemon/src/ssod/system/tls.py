@@ -1,0 +1,166 @@
+"""TLS 1.3 with verification on both sides, by the CAs in one file. No option reduces the verification."""
+
+from __future__ import annotations
+
+import hashlib
+import ssl
+from contextlib import suppress
+from datetime import UTC, datetime
+from functools import lru_cache
+from pathlib import Path
+from typing import NamedTuple
+
+from cryptography import x509
+from cryptography.hazmat.primitives.serialization import Encoding
+
+from ssod.config import TlsConfig
+from ssod.core.crypto.cert_chain import Expiry, chain_of, name_problem, time_problem
+from ssod.core.crypto.x509 import key_of, serial_of
+from ssod.errors import ConfigurationRefused
+from ssod.system.tls_files import load, read_certificates
+
+# The time limit for a handshake, on both sides (seconds). After a restart of the master, all servers connect at once. If they gave
+# up early, they would reconnect, and the master would repeat the same work for nothing.
+HANDSHAKE_SECONDS = 30.0
+
+
+def _context(protocol: int, files: TlsConfig) -> ssl.SSLContext:
+    context = ssl.SSLContext(protocol)
+    context.minimum_version = ssl.TLSVersion.TLSv1_3
+    context.verify_mode = ssl.CERT_REQUIRED
+    # Trust each CA in the file by itself, so that an issuing CA is enough without its root.
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    load(context, files)
+    return context
+
+
+def server_context(files: TlsConfig) -> ssl.SSLContext:
+    """The context for the listener. Raises ConfigurationRefused if a file is missing or wrong."""
+    context = _context(ssl.PROTOCOL_TLS_SERVER, files)
+    context.num_tickets = 0  # no resumption, so that each new connection is checked against the present CA
+    return context
+
+
+def client_context(files: TlsConfig) -> ssl.SSLContext:
+    """The context for the client. It also checks the name of the other server."""
+    return _context(ssl.PROTOCOL_TLS_CLIENT, files)
+
+
+class Identity(NamedTuple):
+    """This server's own certificate, and the CAs that it uses to check others. Hashes are SHA-256 in hex.
+
+    `key` is the hash of the public key. `issuer` is the hash of the CA among `authorities` that issued the certificate, directly or
+    through other CAs; None if there is none. `expires_at` is when the certificate itself expires. `expiry` is the earliest time at
+    which the certificate or one of its CAs expires.
+    """
+
+    key: str
+    serial: str
+    expires_at: datetime
+    issuer: str | None
+    authorities: tuple[str, ...]
+    expiry: Expiry
+
+
+def identity(files: TlsConfig) -> Identity:
+    """Read the identity from the files. Raises ConfigurationRefused."""
+    own, sent, authorities = read_certificates(files)
+    chain = chain_of(own, sent, authorities)
+    return Identity(
+        key_of(own),
+        serial_of(own),
+        own.not_valid_after_utc,
+        _fingerprint(chain.anchor) if chain is not None else None,
+        tuple(map(_fingerprint, authorities)),
+        chain.expiry if chain is not None else Expiry(own.not_valid_after_utc),
+    )
+
+
+class Loaded(NamedTuple):
+    """The content of the files, for both ends of a connection."""
+
+    server: ssl.SSLContext
+    client: ssl.SSLContext
+    identity: Identity
+
+
+def read(files: TlsConfig) -> Loaded:
+    """Blocks. Raises ConfigurationRefused."""
+    return Loaded(server_context(files), client_context(files), identity(files))
+
+
+def certificate_of_peer(tls: ssl.SSLObject) -> x509.Certificate:
+    shown = tls.getpeercert(binary_form=True)
+    assert shown is not None  # noqa: S101  because of CERT_REQUIRED, there is no handshake without a certificate
+    return x509.load_der_x509_certificate(shown)
+
+
+def key_of_peer(tls: ssl.SSLObject) -> str:
+    """The SHA-256 of the public key in the peer's verified certificate, in hex. Revocations use it."""
+    return key_of(certificate_of_peer(tls))
+
+
+def _fingerprint(certificate: x509.Certificate) -> str:
+    return hashlib.sha256(certificate.public_bytes(Encoding.DER)).hexdigest()
+
+
+def certificate_problem(files: TlsConfig, name: str) -> str | None:
+    """Why other servers could not connect to this one over TLS, or None."""
+    try:
+        own, sent, authorities = read_certificates(files)
+        problem = name_problem(own, name)
+    except (ConfigurationRefused, ValueError) as error:
+        return f"its certificate cannot be read: {error}"
+    if problem is not None:
+        return problem
+    chain = chain_of(own, sent, authorities)
+    if chain is None:
+        return "its certificate was not issued by the CA of this environment"
+    return time_problem(chain, datetime.now(UTC)) or _refusals(files, name, _stamps(files)).as_server
+
+
+def client_problem(files: TlsConfig, name: str) -> str | None:
+    """Why other servers would refuse this one, or None."""
+    refusals = _refusals(files, name, _stamps(files))
+    return refusals.as_server or refusals.as_client
+
+
+def _stamps(files: TlsConfig) -> tuple[tuple[int, int, int], ...]:
+    """Values that change when one of the files is written or replaced."""
+    found = []
+    for path in (files.certificate, files.key, files.ca):
+        with suppress(OSError):
+            status = Path(path).stat()
+            found.append((status.st_ino, status.st_mtime_ns, status.st_size))
+    return tuple(found)
+
+
+class _Refusals(NamedTuple):
+    as_server: str | None = None
+    as_client: str | None = None
+
+
+@lru_cache(maxsize=1)
+def _refusals(files: TlsConfig, name: str, _stamps: tuple[tuple[int, int, int], ...]) -> _Refusals:
+    """OpenSSL's errors when this server connects to itself. This takes some 10 ms, so the result is cached for the same files."""
+    to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
+    try:
+        client = client_context(files).wrap_bio(to_client, to_server, server_hostname=name)
+        server = server_context(files).wrap_bio(to_server, to_client, server_side=True)
+        for side in (client, server, client):  # in the third step the client verifies the server's certificate
+            with suppress(ssl.SSLWantReadError):
+                side.do_handshake()
+    except ssl.SSLCertVerificationError as error:
+        return _Refusals(as_server=_refusal(error, "serverAuth"))
+    except (ConfigurationRefused, OSError, ValueError) as error:  # ValueError: the name is not a valid DNS name
+        return _Refusals(as_server=f"its certificate cannot be used: {error}")
+    try:
+        server.do_handshake()
+    except ssl.SSLError as error:
+        return _Refusals(as_client=_refusal(error, "clientAuth"))
+    return _Refusals()
+
+
+def _refusal(error: ssl.SSLError, usage: str) -> str:
+    reason = getattr(error, "verify_message", None) or str(error)
+    return f"others refuse its certificate: {reason}{f'; it must allow {usage}' if 'purpose' in reason else ''}"

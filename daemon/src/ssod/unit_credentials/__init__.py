@@ -1,0 +1,1 @@
+"""Gives values to systemd units through `LoadCredential=`."""

@@ -1,0 +1,105 @@
+"""When rights change, a server reads only the changed ones."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection
+from typing import TypeVar
+
+import pytest
+from simulation import ADMIN, World
+
+from ssod.access.authorizer import Authority
+from ssod.access.repository import StandingRepository
+from ssod.applications.plan import Wanted
+from ssod.applications.service import Applications
+from ssod.common.executor import Offload
+from ssod.core.access import Grants
+from ssod.db.records import Application, Standing
+from ssod.errors import ApplicationNotFound
+
+T = TypeVar("T")
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+class Counted(StandingRepository):
+    """Counts the applications that are read."""
+
+    read_ones = 0
+
+    def read(self, names: Collection[str] | None = None) -> Standing:
+        standing = super().read(names)
+        self.read_ones += len(standing.applications)
+        return standing
+
+
+def test_changing_an_application_reads_no_other_application(run: Run) -> None:
+    """Each application is read when it is created, and when this server or another one changes it. A change to a role reads
+    none.
+    """
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        reads, offload = Counted(m1.database), Offload(1)
+        authority = Authority(reads, offload, Grants(frozenset({"group:admins"})))
+        await authority.reload()
+        use, before = Applications(m1.applications, authority, m1.audit, offload), reads.read_ones
+        for contact in ("x", "y"):
+            for number in range(20):
+                wanted = Wanted(f"a{number}", "", contact, ("user:a",), (), (), True, None, {})
+                await use.put(ADMIN, wanted, None, accept_loss=False, dry_run=False)
+        assert reads.read_ones - before == 40
+        m1.applications.put(Application("theirs", "", "", True, (), (), (), 0), None)
+        assert (await authority.find("theirs")).enabled
+        await authority.reload([])
+        assert reads.read_ones - before == 41
+        m1.applications.delete("theirs", with_data=False)
+        await authority.reload(["theirs", "a1"])
+        with pytest.raises(ApplicationNotFound):
+            await authority.find("theirs")
+        assert (await authority.find("a1")).contact == "y"
+        offload.close()
+
+    run(story)
+
+
+class Slow(Offload):
+    """Reads at once, but returns each answer only when its event is set."""
+
+    def __init__(self) -> None:
+        self.reads: asyncio.Queue[asyncio.Event] = asyncio.Queue()
+
+    async def __call__(self, function: Callable[..., T], *arguments: object, **named: object) -> T:
+        found, told = function(*arguments, **named), asyncio.Event()
+        self.reads.put_nowait(told)
+        await told.wait()
+        return found
+
+
+@pytest.mark.parametrize(("first", "second"), [(None, ["app"]), (["app"], None), (["app"], ["app"])])
+def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | None, second: list[str] | None) -> None:
+    """This also holds if one of the two reads covers everything. An application that was deleted meanwhile does not reappear."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.applications.put(Application("app", "", "", True, (), (), (), 0), None)
+        offload = Slow()
+        authority = Authority(m1.standing, offload, Grants())
+
+        async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
+            return asyncio.create_task(authority.reload(names)), await offload.reads.get()
+
+        async def end(task: asyncio.Task[None], told: asyncio.Event) -> None:
+            told.set()
+            await task
+
+        await end(*await begin(None))
+        assert authority.known("app") is not None
+        earlier = await begin(first)
+        m1.applications.delete("app", with_data=False)
+        await end(*await begin(second))
+        assert authority.known("app") is None
+        await end(*earlier)
+        assert authority.known("app") is None
+
+    run(story)

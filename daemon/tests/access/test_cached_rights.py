@@ -1,0 +1,40 @@
+"""The cache never replaces the check of a caller's rights."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+import pytest
+from simulation import ADMIN, APP, NOBODY, World
+
+from ssod.applications.configs import Configuration
+from ssod.db.records import Field
+from ssod.errors import Forbidden
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def shape(found: Configuration) -> bytes:
+    return found.properties["host"].encode()
+
+
+@pytest.mark.parametrize("reveal", [False, True])
+def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Run, reveal: bool) -> None:
+    """Every way of reading refuses, and does not even confirm an ETag."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.applications.put(APP._replace(fields=(Field("host"),)), 1)
+        await m1.authority.reload()
+        configurations = m1.configurations
+        await configurations.put(ADMIN, "app", "in", {"host": "h"}, 0, dry_run=False)
+        first = await configurations.answer(ADMIN, "app", "in", (), shape, reveal=reveal)
+        for known in ((), (first.etag,)):
+            with pytest.raises(Forbidden):
+                configurations.at_hand(NOBODY, "app", "in", known, reveal=reveal)
+            with pytest.raises(Forbidden):
+                await configurations.answer(NOBODY, "app", "in", known, shape, reveal=reveal)
+        with pytest.raises(Forbidden):
+            await configurations.get(NOBODY, "app", "in", reveal=reveal)
+
+    run(story)

@@ -1,0 +1,131 @@
+"""When several servers see the beginning or end of an event, the database lets only one report it. Tested on both engines."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import UTC, datetime
+from functools import partial
+
+import pytest
+from concurrently import at_once
+from keys import secret
+from sqlalchemy import update
+
+from ssod.alerts.repository import KEPT, EventRepository
+from ssod.core.alerts.conditions import Reported
+from ssod.core.alerts.kinds import HOLD_OFF, KINDS, SentEvent
+from ssod.db import schema as t
+from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.records import BackupRecord, KeyRecord, ServerReport
+
+LOST = ("SsoMasterLost", "", "")
+NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
+
+
+@pytest.fixture
+def events(database: Database) -> EventRepository:
+    return EventRepository(database)
+
+
+def age(database: Database, seconds: float) -> None:
+    """Move the end of all ended events back by this many seconds."""
+    with database.transaction() as connection:
+        connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - seconds))
+
+
+def begun(events: EventRepository) -> SentEvent:
+    told = events.begin(*LOST)
+    assert told is not None
+    return told
+
+
+def test_only_one_of_twenty_servers_reports_an_event(open_database: Callable[[], Database]) -> None:
+    """This holds for its beginning and for its end, and also for an event that was reported before and still has a row."""
+    databases = [open_database() for _ in range(20)]
+    every = [EventRepository(each) for each in databases]
+    for _ in range(3):
+        began = [told for told in at_once([partial(each.begin, *LOST) for each in every]) if told is not None]
+        assert len(began) == 1
+        assert isinstance(began[0], SentEvent), began
+        ended = [told for told in at_once([partial(each.end, began[0]) for each in every]) if told is not None]
+        assert len(ended) == 1
+        assert isinstance(ended[0], SentEvent), ended
+        assert ended[0].began_at == began[0].began_at <= (ended[0].ended_at or 0)
+        age(databases[0], HOLD_OFF)
+
+
+def test_event_is_reported_only_once_until_it_ends(events: EventRepository) -> None:
+    told = begun(events)
+    assert events.begin(*LOST) is None
+    assert events.look(False).sent == (told,)
+    ended = events.end(told)
+    assert ended is not None
+    assert events.end(told) is None
+    assert events.look(False).sent == (ended,)
+
+
+def test_event_that_returns_at_once_is_reported_after_a_pause(events: EventRepository, database: Database) -> None:
+    """The database's clock measures the pause."""
+    assert events.end(begun(events))
+    assert events.begin(*LOST) is None
+    age(database, HOLD_OFF - 30)
+    assert events.begin(*LOST) is None
+    age(database, 30)
+    assert events.begin(*LOST) is not None
+
+
+def test_late_end_of_an_old_event_does_not_end_a_new_one(events: EventRepository, database: Database) -> None:
+    """The time of the beginning shows that this is a new event."""
+    first = begun(events)
+    assert events.end(first)
+    age(database, HOLD_OFF)
+    second = begun(events)
+    assert events.end(first) is None
+    assert events.look(False).sent == (second,)
+
+
+def test_each_server_has_its_own_events(events: EventRepository) -> None:
+    for name in ("m1", "m2"):
+        assert events.begin("SsoServerDown", name, "")
+    assert events.begin("SsoServerDown", "m1", "") is None
+
+
+def test_events_that_ended_long_ago_are_deleted(events: EventRepository, database: Database) -> None:
+    """Events that have not ended stay."""
+    assert events.end(begun(events))
+    open_one = events.begin("SsoServerDown", "m1", "")
+    age(database, KEPT + 1)
+    assert events.begin("SsoServerDown", "m2", "")
+    told = events.look(False).sent
+    assert {each.subject for each in told} == {"m1", "m2"}
+    assert open_one in told
+
+
+def test_longest_event_names_fit(events: EventRepository) -> None:
+    for event in KINDS:
+        assert events.begin(event, "x" * 253, "-" * 40)
+
+
+def test_one_read_returns_the_state_that_events_depend_on(events: EventRepository, database: Database) -> None:
+    """The result contains the last confirmation, the current secret with its age and backup, and the last report of each server.
+    The time comes from the database's clock.
+    """
+    empty = events.look(True)
+    assert (empty.master, empty.epoch, empty.confirmed_at, empty.key_id, empty.created_at) == (None, 0, None, None, None)
+    assert (empty.backed_up, empty.servers, empty.sent) == (False, (), ())
+    environment, servers = EnvironmentRepository(database), ServerRepository(database)
+    servers.enrol("m1", "m1:7443", True, NOW)
+    servers.report("m1", ServerReport(True, "1" * 32, None, 1, "1"), NOW)
+    environment.activate("m1", 0, None)
+    key = secret(1).id
+    environment.add_first_secret("m1", 1, KeyRecord(key, b"canary", NOW))
+    unconfirmed = events.look(False)
+    assert (unconfirmed.master, unconfirmed.epoch, unconfirmed.confirmed_at) == ("m1", 1, None)
+    assert (unconfirmed.backed_up, unconfirmed.servers) == (False, None)
+    environment.confirm("m1", 1)
+    environment.record_backup("m1", 1, BackupRecord("a" * 64, key, NOW, "m1:/backup", "passphrase"))
+    seen = events.look(True)
+    assert seen.confirmed_at is not None
+    assert 0 <= seen.now - seen.confirmed_at < 30
+    assert (seen.key_id, seen.created_at, seen.backed_up) == (key.hex(), NOW, True)
+    assert seen.servers == (Reported("m1", True, "1" * 32, None, NOW, 1),)

@@ -1,0 +1,303 @@
+"""Several servers see the same event, but only one reports it. The database chooses this server. Without the database, only the
+former master reports.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime, timedelta
+
+from simulation import ADMIN, Host, World
+from sqlalchemy import event, update
+
+from ssod.alerts.repository import EventRepository
+from ssod.alerts.service import Events
+from ssod.common.executor import Offload
+from ssod.core.alerts.alertmanager import Occurrence
+from ssod.core.alerts.kinds import HOLD_OFF, Thresholds
+from ssod.core.ha.staleness import SILENT_SECONDS
+from ssod.db import schema as t
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+class Teller:
+    """One server's events, and its messages."""
+
+    def __init__(self, host: Host) -> None:
+        self.host = host
+        self.news: list[Occurrence] = []
+        host.node.certificate_expires = host.node.clock.now().utc + timedelta(days=100)
+        repository = EventRepository(host.database)
+        self.events = Events(host.membership, repository, Offload(1), Thresholds(), self.news.append)
+
+    @property
+    def told(self) -> list[tuple[str, str, bool]]:
+        return [(each.event, each.subject, each.ended_at is None) for each in self.news]
+
+
+async def tellers(world: World, *names: str) -> list[Teller]:
+    """The servers' clock is that of the database until a test moves it."""
+    world.clock.began = datetime.now(UTC) - timedelta(seconds=world.clock.seconds)
+    made = [Teller(host) for host in await world.servers(*names)]
+    for teller in made:
+        await teller.events.look()
+    return made
+
+
+async def all_look(tellers: list[Teller]) -> None:
+    for teller in tellers:
+        await teller.host.membership.refresh()
+        await teller.events.look()
+
+
+def told_by_all(tellers: list[Teller]) -> list[tuple[str, str, bool]]:
+    return [each for teller in tellers for each in teller.told]
+
+
+LOST = ("SsoMasterLost", "", True)
+FOUND = ("SsoMasterLost", "", False)
+
+
+def test_loss_and_return_of_the_master_are_each_reported_by_one_server(run: Run) -> None:
+    """The loss is reported after 15 seconds, and not again while it lasts."""
+
+    async def story(world: World) -> None:
+        every = await tellers(world, "m1", "m2", "s1")
+        m1, m2, _ = (each.host for each in every)
+        await m1.mastership.deactivate(ADMIN, dry_run=False)
+        await all_look(every)
+        world.clock.seconds += 14
+        await all_look(every)
+        assert told_by_all(every) == []
+        world.clock.seconds += 1
+        for _ in range(3):
+            await all_look(every)
+        assert told_by_all(every) == [LOST]
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        for _ in range(3):
+            await all_look(every)
+        assert sorted(told_by_all(every)) == [FOUND, LOST]
+
+    run(story)
+
+
+def test_repeated_loss_of_the_master_is_reported_after_a_pause(run: Run) -> None:
+    """Events that come and go quickly do not cause many messages. The event is reported after a minute, if it still holds then."""
+
+    async def story(world: World) -> None:
+        (one,) = every = await tellers(world, "m1")
+
+        async def lose() -> None:
+            await one.host.mastership.deactivate(ADMIN, dry_run=False)
+            await all_look(every)
+            world.clock.seconds += 15
+            await all_look(every)
+
+        await lose()
+        await one.host.mastership.activate(ADMIN, None, dry_run=False)
+        await all_look(every)
+        await lose()
+        assert one.told == [LOST, FOUND]
+        with one.host.database.transaction() as connection:
+            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF))
+        await all_look(every)
+        assert one.told == [LOST, FOUND, LOST]
+
+    run(story)
+
+
+def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
+    """The master's connections stay open, but it confirms nothing between two checks."""
+
+    async def story(world: World) -> None:
+        _, two = await tellers(world, "m1", "m2")
+        m2 = two.host
+        with m2.database.transaction() as connection:
+            connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 20))
+        await m2.membership.observe()
+        await two.events.look()
+        assert two.told == []
+        world.clock.seconds += 15
+        for expected in ([], [LOST]):
+            await m2.membership.observe()
+            await two.events.look()
+            assert m2.node.attached
+            assert two.told == expected
+            world.clock.seconds += 5
+
+    run(story)
+
+
+def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
+    """The database may be lost for up to a minute without a report. Other servers cannot know whether the loss was reported."""
+
+    async def story(world: World) -> None:
+        every = await tellers(world, "m1", "m2", "s1")
+        for teller in every:
+            teller.host.database.lost = True
+        await all_look(every)
+        world.clock.seconds += 59
+        await all_look(every)
+        assert told_by_all(every) == []
+        world.clock.seconds += 1
+        for _ in range(3):
+            await all_look(every)
+        assert every[0].told == told_by_all(every) == [("SsoDatabaseUnreachable", "m1", True)]
+        for teller in every:
+            teller.host.database.lost = False
+        for _ in range(3):
+            await all_look(every)
+        assert every[0].told == told_by_all(every) == [("SsoDatabaseUnreachable", "m1", holds) for holds in (True, False)]
+        assert every[0].news[0].began_at == every[0].news[1].began_at
+
+    run(story)
+
+
+def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
+    """The master reports a server after SILENT_SECONDS and one more minute. It waits this long because the master itself may have
+    just come back.
+    """
+
+    async def story(world: World) -> None:
+        one, two = await tellers(world, "m1", "s1")
+        with one.host.database.transaction() as connection:
+            silent = datetime.now(UTC) - timedelta(seconds=SILENT_SECONDS + 1)
+            connection.execute(update(t.server).where(t.server.c.name == "s1").values(last_seen=silent))
+        await all_look([one])
+        world.clock.seconds += 59
+        await all_look([one])
+        assert one.told == []
+        world.clock.seconds += 1
+        await all_look([one])
+        assert one.told == [("SsoServerDown", "s1", True)]
+        await all_look([two, one])
+        assert one.told == [("SsoServerDown", "s1", True), ("SsoServerDown", "s1", False)]
+        assert two.told == []
+
+    run(story)
+
+
+def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None:
+    """No server could report or confirm anything during the outage. So the first one to check must not treat the others as lost."""
+
+    async def story(world: World) -> None:
+        every = await tellers(world, "m1", "m2", "s1")
+        for teller in every:
+            teller.host.database.lost = True
+        await all_look(every)
+        world.clock.seconds += SILENT_SECONDS + 1
+        for teller in every:
+            teller.host.database.lost = False
+        with every[0].host.database.transaction() as connection:
+            long_ago = datetime.now(UTC) - timedelta(hours=1)
+            connection.execute(update(t.server).values(last_seen=long_ago))
+            connection.execute(update(t.environment).values(confirmed_at=long_ago.timestamp()))
+        # The master is the last one to reach the database. None of the others has reported by then.
+        for teller in every[1:]:
+            await teller.events.look()
+            await teller.host.membership.observe()
+            await teller.events.look()
+        for _ in range(3):
+            await all_look(every)
+            world.clock.seconds += 60
+        assert told_by_all(every) == []
+
+    run(story)
+
+
+def test_master_lost_with_the_database_is_reported_after_a_delay(run: Run) -> None:
+    """The master gets time to return. Its last confirmation may have any age, because it could not write a new one."""
+
+    async def story(world: World) -> None:
+        _, two = await tellers(world, "m1", "m2")
+        two.host.database.lost = True
+        await all_look([two])
+        two.host.database.lost = False
+        with two.host.database.transaction() as connection:
+            connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 3600))
+        world.network.cut.add("m1")
+        for _ in range(3):
+            await all_look([two])
+            assert two.told == []
+            world.clock.seconds += 5
+        await all_look([two])
+        assert two.told == [LOST]
+
+    run(story)
+
+
+def test_database_outage_of_less_than_a_minute_is_not_reported(run: Run) -> None:
+    async def story(world: World) -> None:
+        every = await tellers(world, "m1")
+        host = every[0].host
+        for _ in range(3):
+            host.database.lost = True
+            await all_look(every)
+            world.clock.seconds += 50
+            host.database.lost = False
+            await all_look(every)
+        assert every[0].told == []
+
+    run(story)
+
+
+def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> None:
+    """It may be healthy, or have reported its problem. So only the regular checks cause load on the database."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await tellers(world, "m1", "s1")
+        asked: list[str] = []
+        event.listen(s1.host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: asked.append(statement))
+
+        async def look(seconds: float) -> int:
+            world.clock.seconds += seconds
+            for host in (m1.host, s1.host):
+                await host.membership.refresh()
+            asked.clear()
+            await s1.events.look()
+            return len(asked)
+
+        assert await look(0) == 0
+        expires = s1.host.node.certificate_expires = world.clock.now().utc + timedelta(days=3, hours=1)
+        await look(0)
+        assert await look(299) == 0
+        assert await look(1) > 0
+        assert [(each.event, each.subject, each.value) for each in s1.news] == [("SsoCertificateExpires", "s1", "3")]
+        await look(0)
+        assert await look(0) == 0
+        s1.host.node.certificate_expires = expires + timedelta(days=300)
+        assert await look(0) > 0
+        assert s1.told == [("SsoCertificateExpires", "s1", True), ("SsoCertificateExpires", "s1", False)]
+        assert s1.news[1].value == "3", "what is over is the same that was told"
+        await look(0)
+        assert await look(0) == 0
+        s1.host.node.certificate_expires = expires
+        for seconds in (0, 300, 5):
+            await look(seconds)
+        assert len(s1.told) == 2, "it is held off"
+        with s1.host.database.transaction() as connection:
+            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF))
+        assert await look(5) > 0, "and not forgotten"
+        assert len(s1.told) == 3
+        assert m1.told == []
+
+    run(story)
+
+
+def test_only_the_master_reads_the_reports_of_other_servers(run: Run) -> None:
+    async def story(world: World) -> None:
+        every = await tellers(world, "m1", "s1")
+        asked: dict[str, list[str]] = {}
+        for teller in every:
+            name = teller.host.node.state.server
+            asked[name] = []
+            listen = asked[name].append
+            engine = teller.host.database.engine
+            event.listen(engine, "before_cursor_execute", lambda _c, _k, statement, *_, listen=listen: listen(statement))
+        for teller in every:
+            await teller.events.look()
+        assert any("FROM server" in each for each in asked["m1"])
+        assert not any("FROM server" in each for each in asked["s1"])
+
+    run(story)

@@ -1,0 +1,242 @@
+"""A large body is read only from callers with a suitable role, while there is memory for it, and while data keeps arriving."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import selectors
+from collections.abc import Awaitable, Callable, Coroutine
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from api_requests import Files
+from servers import Server
+from uvicorn.server import ServerState
+
+from ssod.api import requests as d
+from ssod.api.app import App, Route
+from ssod.api.listeners import speaking
+from ssod.api.protocol import PeerProtocol, UnixPeer
+from ssod.api.request_body import ROOM_SECONDS, Upload, Uploads
+from ssod.api.response import answer
+from ssod.api.route_spec import ENROLLED, Description
+from ssod.api.shapes import sealed_values
+from ssod.core.access import Caller
+from ssod.core.limits import BODY_BYTES, LARGE_BODIES_BYTES, SMALL_BODY_BYTES, STALL_BYTES, STALL_SECONDS
+from ssod.errors import BodyTooLarge, Busy, Forbidden, Malformed, SsodError
+
+ALICE, BOB = Caller("user:alice", frozenset()), Caller("user:bob", frozenset())
+BATCH = Description("Encrypt", "encrypt", d.Ciphertexts, d.EncryptBatchBody)
+JSON = (b"content-type", b"application/json")
+
+
+class Quick(selectors.DefaultSelector):
+    """Skips all waiting times in which nothing else happens."""
+
+    passed = 0.0
+
+    def select(self, timeout: float | None = None) -> Any:
+        assert timeout is not None, "nothing will ever happen"
+        self.passed += timeout
+        return super().select(0)
+
+
+def run(story: Callable[[], Coroutine[Any, Any, None]]) -> float:
+    """Returns the simulated duration in seconds. Nobody really waits for it."""
+    quick = Quick()
+
+    def make() -> asyncio.AbstractEventLoop:
+        loop = asyncio.SelectorEventLoop(quick)
+        loop.time = lambda: quick.passed  # type: ignore[method-assign]
+        return loop
+
+    with asyncio.Runner(loop_factory=make) as runner:
+        runner.run(story())
+    return quick.passed
+
+
+def upload(*parts: bytes, size: int | None = None, ends: bool = True) -> Upload:
+    """A body that arrives in these parts. `size` is the size that the client has announced."""
+    left = list(parts)
+
+    async def receive() -> dict[str, Any]:
+        part = left.pop(0)
+        return {"type": "http.request", "body": part, "more_body": bool(left) or not ends}
+
+    length = (b"transfer-encoding", b"chunked") if size is None else (b"content-length", b"%d" % size)
+    return Upload([JSON, length], receive)
+
+
+async def admit(caller: Caller, act: str) -> None:
+    if caller != ALICE:
+        raise Forbidden(f"{caller.name} may not {act}")
+
+
+async def whole(uploads: Uploads, body: Upload, caller: Caller = ALICE, about: Description = BATCH) -> bytes:
+    await body.read_small()
+    uploads.free(await uploads.read(body, caller, about))
+    return body.take()
+
+
+def refused(error: type[SsodError], body: Callable[[], Awaitable[object]]) -> None:
+    async def story() -> None:
+        with pytest.raises(error):
+            await body()
+
+    run(story)
+
+
+@pytest.mark.parametrize("is_announced", [True, False])
+@pytest.mark.parametrize("size", [1, SMALL_BODY_BYTES, SMALL_BODY_BYTES + 1, BODY_BYTES])
+def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
+    async def story() -> None:
+        sent = bytes(range(256)) * (size // 256) + b"x" * (size % 256)
+        half = size // 2
+        assert await whole(Uploads(admit), upload(sent[:half], sent[half:], size=size if is_announced else None)) == sent
+
+    run(story)
+
+
+@pytest.mark.parametrize("size", [SMALL_BODY_BYTES + 1, None])
+def test_large_body_is_refused_from_a_caller_without_a_role(size: int | None) -> None:
+    """Such a caller may send only a small body. A path for which no role is needed accepts no large body from anybody."""
+    body = upload(bytes(SMALL_BODY_BYTES + 1), ends=False, size=size)
+    refused(Forbidden, lambda: whole(Uploads(admit), body, BOB))
+    refused(BodyTooLarge, lambda: whole(Uploads(admit), body, about=Description("x", ENROLLED, dict, d.NoticeBody)))
+
+
+def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
+    """Otherwise ssod could store values that can be exported, but not imported."""
+    request: Any = SimpleNamespace(body=bytes(BODY_BYTES + 1))
+    assert sealed_values(request, {"host": "hf1.AAAA"}, "properties", None) is not None
+    with pytest.raises(BodyTooLarge):
+        sealed_values(request, None, "properties", {"host": "x"})
+
+
+def test_large_body_waits_until_there_is_memory_for_it() -> None:
+    async def story() -> None:
+        uploads, size = Uploads(admit), LARGE_BODIES_BYTES // 8
+        taken = [await uploads.read(upload(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
+        with pytest.raises(Busy):
+            await whole(uploads, upload(bytes(size), size=size))
+        waiting = asyncio.create_task(whole(uploads, upload(bytes(size), size=size)))
+        await asyncio.sleep(ROOM_SECONDS / 2)
+        assert not waiting.done()
+        assert await whole(uploads, upload(b"small", size=5)) == b"small"
+        uploads.free(taken.pop())
+        assert len(await waiting) == size
+
+    assert run(story) == pytest.approx(1.5 * ROOM_SECONDS)
+
+
+class Client(asyncio.Transport):
+    """A connection to a server with one route, and the received data."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.received = b""
+        self._is_closing = False
+        route = Route("POST", "/", lambda request: answer(len(request.body)), BATCH)
+        app = App([route], CALLERS, "t", None, lambda *_: None, lambda *_: None, admit)  # type: ignore[arg-type]
+        self.server = OfAlice(speaking(app, OfAlice), ServerState(), {})
+        self.server.connection_made(self)
+
+    def write(self, data: Any) -> None:
+        self.received += data
+
+    def is_closing(self) -> bool:
+        return self._is_closing
+
+    def close(self) -> None:
+        self._is_closing = True
+        asyncio.get_running_loop().call_soon(self.server.connection_lost, None)
+
+    def pause_reading(self) -> None:
+        pass
+
+    resume_reading = pause_reading
+
+    async def send(self, part: bytes, seconds: float) -> None:
+        self.server.data_received(part)
+        await asyncio.sleep(seconds)
+
+
+class OfAlice(PeerProtocol):
+    def peer_of(self, _transport: asyncio.Transport) -> UnixPeer:
+        return UnixPeer(1, 1)
+
+
+CALLERS = SimpleNamespace(of=lambda _: ALICE)
+HEAD = b"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+
+
+def test_slow_body_is_accepted_while_data_keeps_arriving() -> None:
+    async def story() -> None:
+        client = Client()
+        await client.send(HEAD % (10 * STALL_BYTES), 1)
+        for _ in range(10):
+            assert client.received == b""
+            await client.send(bytes(STALL_BYTES), STALL_SECONDS - 2)
+        assert client.received.endswith(b"\r\n\r\n%d" % (10 * STALL_BYTES))
+
+    assert run(story) == pytest.approx(10 * (STALL_SECONDS - 2) + 1)
+
+
+@pytest.mark.parametrize("begun", [b"POST / HTTP/1.1\r\nHost: ", HEAD % 100, HEAD % (10 * STALL_BYTES)])
+def test_stalled_request_times_out(begun: bytes) -> None:
+    """This includes a request that arrives one byte at a time."""
+
+    async def story() -> None:
+        client = Client()
+        await client.send(begun, 1)
+        while not client.is_closing():
+            await client.send(b"x", 1)
+        assert client.received.startswith(b"HTTP/1.1 408 ")
+        assert client.received.count(b"HTTP/1.1") == 1
+
+    assert run(story) == pytest.approx(STALL_SECONDS, abs=1)
+
+
+def test_memory_is_released_when_a_client_disconnects() -> None:
+    async def gone() -> dict[str, Any]:
+        return {"type": "http.disconnect"}
+
+    async def story() -> None:
+        uploads = Uploads(admit, room=BODY_BYTES)
+        for _ in range(3):
+            with pytest.raises(Malformed):
+                await whole(uploads, Upload([JSON, (b"content-length", b"%d" % BODY_BYTES)], gone))
+
+    assert run(story) == 0
+
+
+def test_caller_without_a_role_is_refused_before_sending_a_large_body(m1: Server, issued: Callable[[str], Files]) -> None:
+    """The caller gets the answer before sending the whole body."""
+    connection = m1.connection(issued("stranger"))
+    connection.putrequest("POST", "/v1/encrypt-batch")
+    connection.putheader("Content-Type", "application/json")
+    connection.putheader("Content-Length", str(BODY_BYTES))
+    connection.endheaders(b"{")
+    response = connection.getresponse()
+    assert (response.status, json.loads(response.read())["type"]) == (403, "urn:holdfast:problem:forbidden")
+    connection.close()
+
+
+def test_application_user_may_send_a_large_batch(m1: Server, issued: Callable[[str], Files]) -> None:
+    """The user has a role only in this application, and can decrypt everything again. This includes the largest possible value."""
+    for number, size in ((1000, 200), (1, 11 << 20)):
+        value = "QUJD" * (size // 3)
+        about = {"application": "app", "context": "c"}
+        files, headers = issued("job"), {"Content-Type": "application/json"}
+        body = json.dumps({**about, "plaintexts": [value] * number}).encode()
+        response, answer = m1.exchange("POST", "/v1/encrypt-batch", body, headers, files=files)
+        assert response.status == 200
+        ciphertexts = json.loads(answer)["ciphertexts"]
+        response, answer = m1.exchange(
+            "POST", "/v1/decrypt-batch", json.dumps({**about, "ciphertexts": ciphertexts}).encode(), headers, files=files
+        )
+        assert json.loads(answer) == {"plaintexts": [value] * number}
+        body = json.dumps({**about, "ciphertext": ciphertexts[0]}).encode()
+        response, answer = m1.exchange("POST", "/v1/decrypt", body, headers, files=files)
+        assert json.loads(answer) == {"plaintext": value}

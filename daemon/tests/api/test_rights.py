@@ -1,0 +1,299 @@
+"""Every operation with every role, on both interfaces: the result must match the table of rights.
+
+The callers are real: Unix users of this host, and certificates of the environment's CA.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import pwd
+import re
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from functools import cache, partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+from api_requests import Files, acting_as
+from api_tables import documented
+from databases import create_schema
+from openapi_spec import operation
+from pki import Authority
+from servers import OWN_GROUP, OWN_USER, Fleet, Server
+from waiting import wait_for
+
+from ssod.core.access import RIGHTS, Role
+
+# For each role: a user that every Debian system has. The certificate has the same name.
+USERS = {
+    Role.SSO_ADMINISTRATOR: "daemon",
+    Role.SSO_AFFILIATE_ADMINISTRATOR: "bin",
+    Role.APPLICATION_ADMINISTRATOR: "sys",
+    Role.APPLICATION_USER: "games",
+    Role.SSO_AUDITOR: "mail",
+}
+PEOPLE = {
+    "administrators": ["group:sys", "certificate:sys"],
+    "users": ["user:games", "certificate:games"],
+    "enabled": True,
+    "fields": [{"name": "host"}],
+}
+MORE_USERS = PEOPLE | {"users": ["user:man"]}
+ACCOUNT = {"principal": "user:x", "external_id": "x"}
+VALUE = {"application": "app", "context": "c"}
+
+# Action, method, path and body. No operation affects the others, and allowed callers never get the answer "forbidden".
+OPERATIONS: list[tuple[str, str, str, Any]] = [
+    ("encrypt", "POST", "/v1/encrypt", VALUE | {"plaintext": ""}),
+    ("encrypt", "POST", "/v1/encrypt-batch", VALUE | {"plaintexts": [""]}),
+    ("decrypt", "POST", "/v1/decrypt", VALUE | {"ciphertext": "hf1."}),
+    ("decrypt", "POST", "/v1/decrypt-batch", VALUE | {"ciphertexts": ["hf1."]}),
+    ("encrypt", "POST", "/v1/transit/app/encrypt/c", {"plaintext": ""}),
+    ("encrypt", "POST", "/v1/transit/encrypt/app", {"plaintext": ""}),
+    ("encrypt", "GET", "/v1/sys/internal/ui/mounts/transit%2Fapp", None),
+    ("decrypt", "POST", "/v1/transit/app/decrypt/c", {"ciphertext": "vault:v1:hf1."}),
+    ("decrypt", "POST", "/v1/transit/decrypt/app", {"ciphertext": "vault:v1:hf1."}),
+    ("list configuration", "GET", "/v1/applications/app/config", None),
+    ("list configuration", "GET", "/v1/applications/app/unit-credentials", None),
+    ("list configuration", "GET", "/v1/applications/app/unit-credentials/u.service/id", None),
+    ("list configuration", "GET", "/v1/watch?application=app", None),
+    ("list configuration", "GET", "/v1/sys/internal/ui/mounts/kv%2Fapp%2Fin", None),
+    ("list configuration", "GET", "/v1/secret/metadata/app", None),
+    ("list configuration", "GET", "/v1/secret/metadata/app/in", None),
+    ("list configuration", "POST", "/v1/secret/metadata/app/in", {}),
+    ("list configuration", "GET", "/v1/kv/app/metadata", None),
+    ("list configuration", "GET", "/v1/kv/app/metadata/in", None),
+    ("list configuration", "POST", "/v1/kv/app/metadata/in", {}),
+    ("read configuration", "GET", "/v1/applications/app/config/in", None),
+    ("reveal configuration", "GET", "/v1/applications/app/config/in?reveal=true", None),
+    ("reveal configuration", "GET", "/v1/secret/data/app/in", None),
+    ("reveal configuration", "GET", "/v1/kv/app/data/in", None),
+    ("change configuration", "POST", "/v1/secret/data/app/in", {"data": {"host": "h"}}),
+    ("change configuration", "POST", "/v1/kv/app/data/in", {"data": {"host": "h"}}),
+    ("change configuration", "PATCH", "/v1/secret/data/app/in", {"data": {"host": "h"}}),
+    ("change configuration", "PATCH", "/v1/kv/app/data/in", {"data": {"host": "h"}}),
+    ("change configuration", "DELETE", "/v1/secret/data/app/absent", None),
+    ("change configuration", "DELETE", "/v1/secret/metadata/app/absent", None),
+    ("change configuration", "DELETE", "/v1/kv/app/data/absent", None),
+    ("change configuration", "DELETE", "/v1/kv/app/metadata/absent", None),
+    ("change configuration", "PUT", "/v1/applications/app/config/in?dry_run=true", {"properties": {"host": "x"}}),
+    ("change configuration", "DELETE", "/v1/applications/app/config/in?dry_run=true", None),
+    ("read application", "GET", "/v1/applications/app", None),
+    ("change application", "PUT", "/v1/applications/new?dry_run=true", PEOPLE),
+    ("change application", "PUT", "/v1/applications/app?dry_run=true", PEOPLE | {"contact": "x"}),
+    ("change application", "PUT", "/v1/applications/app?dry_run=true", MORE_USERS | {"enabled": False}),
+    ("change application", "PUT", "/v1/applications/app?dry_run=true", MORE_USERS | {"administrators": ["group:sys"]}),
+    ("change application", "DELETE", "/v1/applications/app?dry_run=true", None),
+    ("change application users", "PUT", "/v1/applications/app?dry_run=true", MORE_USERS),
+    ("list mappings", "GET", "/v1/applications/accounts/mappings", None),
+    ("read mapping", "GET", "/v1/applications/accounts/mappings/user:x", None),
+    ("manage mappings", "POST", "/v1/applications/accounts/mappings/load?dry_run=true", {"mappings": [ACCOUNT]}),
+    ("manage mappings", "PUT", "/v1/applications/accounts/mappings/user:x?dry_run=true", {"external_id": "x"}),
+    ("manage mappings", "DELETE", "/v1/applications/accounts/mappings/user:x", None),
+    ("manage own mapping", "GET", "/v1/applications/accounts/mapping", None),
+    ("manage own mapping", "PUT", "/v1/applications/accounts/mapping", {"enabled": True}),
+    ("manage own mapping", "DELETE", "/v1/applications/accounts/mapping", None),
+    ("look up own credentials", "GET", "/v1/applications/accounts/credentials", None),
+    ("issue ticket", "POST", "/v1/applications/accounts/tickets", {}),
+    ("redeem ticket", "POST", "/v1/applications/accounts/tickets/redeem", {"ticket": "hft1.AAAA", "sender": None}),
+    (
+        "manage unit credentials",
+        "PUT",
+        "/v1/applications/app/unit-credentials/x/id?dry_run=true",
+        {"config": "in", "field": "host"},
+    ),
+    ("manage unit credentials", "DELETE", "/v1/applications/app/unit-credentials/u.service/id?dry_run=true", None),
+    ("read roles", "GET", "/v1/roles", None),
+    ("manage roles", "PUT", "/v1/roles/sso_auditor?dry_run=true", {"members": []}),
+    ("enable SSO", "PUT", "/v1/sso", {"enabled": True}),
+    ("read audit", "GET", "/v1/audit/head", None),
+    ("export store", "GET", "/v1/export", None),
+    ("import store", "POST", "/v1/import?dry_run=true", {"format": "holdfast store 1"}),
+    ("manage secret", "GET", "/v1/secret", None),
+    ("manage secret", "POST", "/v1/secret/generate", {}),
+    ("manage secret", "POST", "/v1/secret/backup", {"recipients": ["nobody"]}),
+    ("manage secret", "POST", "/v1/secret/backup/verify", {"backup": "", "place": "p", "identity": "x", "record": False}),
+    ("manage secret", "POST", "/v1/secret/backup/compare", {"backup": "", "shares": ["x"]}),
+    ("manage secret", "POST", "/v1/secret/restore", {"backup": "", "identity": "x", "dry_run": True}),
+    ("manage secret", "POST", "/v1/secret/distribute", {"servers": []}),
+    ("manage secret", "GET", "/v1/secret/rotation", None),
+    ("manage secret", "POST", "/v1/secret/rotation/prepare", {}),
+    ("manage secret", "POST", "/v1/secret/rotation/switch", {"without": ["s"], "timeout": 1, "dry_run": True}),
+    ("manage secret", "POST", "/v1/secret/rotation/renew", {"after": None, "limit": 1}),
+    ("manage secret", "POST", "/v1/secret/prune", {"days": 400, "count": 2, "dry_run": True}),
+    ("manage master", "POST", "/v1/master/activate", {"dry_run": True}),
+    ("manage master", "POST", "/v1/master/deactivate", {"dry_run": True}),
+    ("manage master", "GET", "/v1/master/candidates", None),
+    ("manage master", "POST", "/v1/master/pause", {"reason": "x", "seconds": 1}),
+    ("manage master", "POST", "/v1/master/resume", {}),
+    ("manage master", "POST", "/v1/master/repair", {}),
+    ("manage servers", "GET", "/v1/servers", None),
+    ("manage servers", "PUT", "/v1/servers/s9", {"address": "nowhere.example:1"}),
+    ("manage servers", "DELETE", "/v1/servers/s9", None),
+    ("manage servers", "GET", "/v1/revocations", None),
+    (
+        "manage servers",
+        "PUT",
+        f"/v1/revocations/{'a1' * 32}",
+        {"name": "job", "serial": "1f", "expires_at": "2100-01-01T00:00:00Z"},
+    ),
+    ("manage servers", "DELETE", f"/v1/revocations/{'a1' * 32}", None),
+    ("manage servers", "POST", "/v1/selftest", {}),
+    ("manage servers", "POST", "/v1/refresh", {}),
+    ("manage servers", "POST", "/v1/look", {}),
+]
+# These require no role. Some are open to every known caller, lists show only what the caller may see, and some are only for
+# enrolled servers.
+WITHOUT_A_ROLE = {
+    ("GET", "/"),
+    ("GET", "/v1/health"),
+    ("GET", "/v1/page"),
+    ("GET", "/v1/status"),
+    ("GET", "/v1/master"),
+    ("GET", "/v1/master/fitness"),
+    ("GET", "/v1/sso"),
+    ("GET", "/v1/openapi.json"),
+    ("GET", "/metrics"),
+    ("GET", "/v1/applications"),
+    ("GET", "/v1/sys/health"),
+    ("GET", "/v1/sys/init"),
+    ("GET", "/v1/sys/seal-status"),
+    ("GET", "/v1/sys/leader"),
+    ("GET", "/v1/auth/token/lookup-self"),
+    ("POST", "/v1/auth/token/lookup-self"),
+    ("POST", "/v1/auth/token/renew-self"),
+    ("POST", "/v1/auth/token/revoke-self"),
+    ("POST", "/v1/auth/approle/login"),
+    ("POST", "/v1/auth/cert/login"),
+    ("GET", "/v1/secret/metadata"),
+    ("GET", "/v1/secret/data/*"),
+    ("GET", "/v1/peer/keyring"),
+    ("POST", "/v1/peer/notice"),
+    ("POST", "/v1/peer/look"),
+    ("POST", "/v1/peer/ledger"),
+}
+
+
+def set_up(fleet: Fleet, rename: Callable[[Any], Any] = lambda body: body) -> Server:
+    """Start a server with one member of each role for both interfaces. The roles come from the configuration file, the database and
+    the application. `rename` may replace principals in the body of each request.
+    """
+    create_schema(fleet.url)
+    fleet.add("m1", administrators=rename(["user:daemon", "certificate:daemon"]))
+    fleet.make_ready()
+    m1 = fleet["m1"]
+    for path, body in (
+        ("/v1/roles/sso_affiliate_administrator", {"members": ["group:bin", "certificate:bin"]}),
+        ("/v1/roles/sso_auditor", {"members": ["user:mail", "certificate:mail"]}),
+        ("/v1/applications/app", PEOPLE),
+        ("/v1/applications/app/config/in", {"properties": {"host": "h"}}),
+        ("/v1/applications/accounts", PEOPLE | {"type": "individual"}),
+    ):
+        m1.ok("PUT", path, rename(body))
+    return m1
+
+
+@pytest.fixture(scope="module")
+def new_fleet(
+    tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
+) -> Iterator[Callable[[], Fleet]]:
+    def make() -> Fleet:
+        root = tmp_path_factory.mktemp("rights")
+        fleet = Fleet(root, authority, any_database(root))
+        stack.callback(fleet.stop)
+        return fleet
+
+    with ExitStack() as stack:
+        yield make
+
+
+@pytest.fixture(scope="module")
+def m1(new_fleet: Callable[[], Fleet]) -> Server:
+    return set_up(new_fleet())
+
+
+def with_own_user(role: Role, body: Any) -> Any:
+    """The body with the user that runs the tests instead of the Unix user or group that has this role."""
+    text = json.dumps(body).replace(f'"user:{USERS[role]}"', json.dumps(OWN_USER))
+    return json.loads(text.replace(f'"group:{USERS[role]}"', json.dumps(OWN_GROUP)))
+
+
+@pytest.fixture(scope="module")
+def where_own_user_is(new_fleet: Callable[[], Fleet]) -> Callable[[Role], Server]:
+    """For each role, a server on which the user that runs the tests has only this role."""
+
+    @cache
+    def server(role: Role) -> Server:
+        m1 = set_up(new_fleet(), partial(with_own_user, role))
+        m1.stop()
+        m1.config.write_text(m1.config.read_text().replace(f"{json.dumps(OWN_GROUP)}, ", ""))
+        m1.start()
+        wait_for(lambda: m1.status()["can_encrypt"], "m1 is the master again")
+        return m1
+
+    return server
+
+
+@pytest.fixture(scope="module")
+def issued(m1: Server) -> dict[str, Files]:
+    directory = m1.root / "callers"
+    directory.mkdir()
+    return {name: m1.authority.issue(directory, name) for name in USERS.values()}
+
+
+def is_forbidden(server: Server, method: str, path: str, body: Any, uid: int, files: Files | None) -> bool:
+    """Returns whether the caller lacks the role. ssod checks the role first, so any other error means that the caller has it."""
+    connection = server.connection(files)
+    if files is None:
+        with acting_as(uid):
+            connection.connect()
+    try:
+        content = None if body is None else json.dumps(body)
+        connection.request(method, path, content, {"Content-Type": "application/json"} if content else {})
+        response = connection.getresponse()
+        document = json.loads(response.read() or "{}")
+        assert response.status < 500, document
+        assert document.get("type") not in ("urn:holdfast:problem:no-such-path", "urn:holdfast:problem:malformed-request"), document
+        return response.status == 403 and document["type"] == "urn:holdfast:problem:forbidden"
+    finally:
+        connection.close()
+
+
+each_operation = pytest.mark.parametrize(
+    ("act", "method", "path", "body"), OPERATIONS, ids=[f"{act}-{method} {path}" for act, method, path, _ in OPERATIONS]
+)
+
+
+@pytest.mark.parametrize("role", Role)
+@pytest.mark.parametrize("face", [pytest.param("unix", marks=pytest.mark.needs("root")), "tls"])
+@each_operation
+def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
+    m1: Server, issued: dict[str, Files], act: str, method: str, path: str, body: Any, face: str, role: Role
+) -> None:
+    """Callers with any other role get the error `forbidden`."""
+    user = USERS[role]
+    forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if face == "tls" else None)
+    assert forbidden == (role not in RIGHTS[act])
+
+
+@each_operation
+@pytest.mark.parametrize("role", Role)
+def test_own_user_has_only_the_rights_of_its_role_at_the_socket(
+    where_own_user_is: Callable[[Role], Server], act: str, method: str, path: str, body: Any, role: Role
+) -> None:
+    """This needs no second Unix user, and so no root."""
+    forbidden = is_forbidden(where_own_user_is(role), method, path, with_own_user(role, body), os.getuid(), None)
+    assert forbidden == (role not in RIGHTS[act])
+
+
+def test_every_action_has_a_tested_operation() -> None:
+    """If you add an action to the table of rights, add an operation for it to OPERATIONS."""
+    assert {act for act, *_ in OPERATIONS} == RIGHTS.keys()
+
+
+def test_every_documented_path_is_tested_or_needs_no_role() -> None:
+    """If you add a path to docs/api.md, add it to OPERATIONS or to WITHOUT_A_ROLE."""
+    asked = {(method, operation(method, path.partition("?")[0]) or path) for _, method, path, _ in OPERATIONS}
+    assert documented() - WITHOUT_A_ROLE == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in asked}

@@ -1,0 +1,180 @@
+"""A slow or unavailable user directory delays only the callers who must be looked up."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import subprocess
+import sys
+import threading
+from collections.abc import Awaitable, Callable, Mapping
+from pathlib import Path
+
+import pytest
+from simulation import FakeClock
+from waiting import LIMIT
+
+from ssod.api.callers import FRESH_SECONDS, PATIENCE, Callers, Found, NotAtHand, look_up
+from ssod.api.protocol import UnixPeer
+from ssod.errors import UnknownCaller
+from ssod.system.peer_process import began
+
+ALICE, BOB = UnixPeer(1, 1), UnixPeer(2, 2)
+
+
+class Directory:
+    """The name service with its data about all users. It can hang or fail."""
+
+    def __init__(self) -> None:
+        self.groups = {1: "staff"}
+        self.answers = threading.Event()
+        self.answers.set()
+        self.down = False
+
+    def __call__(self, uid: int, _gid: int | None, held: frozenset[int], _before: Mapping[int, str]) -> Found | None:
+        assert self.answers.wait(LIMIT)
+        if self.down:
+            raise ConnectionRefusedError
+        return Found(f"user{uid}", dict(self.groups), {group: f"held{group}" for group in held - self.groups.keys()})
+
+
+Story = Callable[[Callers, Directory, FakeClock], Awaitable[None]]
+
+
+def play(story: Story) -> None:
+    clock, directory = FakeClock(), Directory()
+
+    async def live() -> None:
+        try:
+            await story(Callers(clock, lambda _: None, directory), directory, clock)
+        finally:
+            directory.answers.set()
+
+    asyncio.run(live())
+
+
+def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
+    """The first request waits for a moment, and later ones are served at once. A new caller must wait for the answer."""
+
+    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
+        with pytest.raises(NotAtHand):
+            callers.of(ALICE)
+        known = await callers.ask(ALICE)
+        assert known.principals == {"user:user1", "group:staff"}
+        directory.answers.clear()
+        clock.seconds += FRESH_SECONDS
+        assert await callers.ask(ALICE) == known
+        clock.seconds += PATIENCE
+        assert callers.of(ALICE) == known
+        new = asyncio.create_task(callers.ask(BOB))
+        done, _ = await asyncio.wait({new}, timeout=PATIENCE / 10)
+        assert not done
+        directory.answers.set()
+        assert (await new).name == "user:user2"
+
+    play(story)
+
+
+def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
+    """A failed lookup changes nothing for known callers. New callers are refused in the meantime."""
+
+    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
+        known = await callers.ask(ALICE)
+        directory.down = True
+        clock.seconds += FRESH_SECONDS
+        assert await callers.ask(ALICE) == known
+        with pytest.raises(UnknownCaller):
+            await callers.ask(BOB)
+
+    play(story)
+
+
+def test_group_changes_take_effect_within_seconds() -> None:
+    """This holds when a user is added to a group, and when the user is removed from it."""
+
+    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
+        assert "group:admins" not in (await callers.ask(ALICE)).principals
+        directory.groups[9] = "admins"
+        clock.seconds += FRESH_SECONDS
+        assert "group:admins" in (await callers.ask(ALICE)).principals
+        del directory.groups[9]
+        clock.seconds += FRESH_SECONDS
+        assert "group:admins" not in (await callers.ask(ALICE)).principals
+
+    play(story)
+
+
+def test_group_that_only_the_process_has_is_accepted() -> None:
+    """An example is the group of a unit with `SupplementaryGroups=`. If the user has left the group since the process started, it
+    no longer counts. It counts again for a process that started later.
+    """
+
+    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
+        session = UnixPeer(1, 1, frozenset({9}), began=clock.seconds - 1)
+        assert "group:held9" in (await callers.ask(session)).principals
+        directory.groups[9] = "admins"
+        clock.seconds += FRESH_SECONDS
+        assert "group:admins" in (await callers.ask(session)).principals
+        del directory.groups[9]
+        clock.seconds += FRESH_SECONDS
+        assert (await callers.ask(session)).principals == {"user:user1", "group:staff"}
+        unit = session._replace(began=clock.seconds + 1)
+        assert "group:held9" in (await callers.ask(unit)).principals
+
+    play(story)
+
+
+def test_local_users_and_their_groups_are_found() -> None:
+    """The result is the same as from the standard library."""
+    found = look_up(os.getuid(), os.getgid(), frozenset(), {})
+    assert found is not None
+    assert found.listed.keys() == set(os.getgrouplist(found.name, os.getgid()))
+    assert look_up(54321, 54321, frozenset(), {}) is None
+
+
+def test_start_time_is_known_only_for_existing_processes() -> None:
+    """A child does not start before its parent. A process that has ended has no start time."""
+    child = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE)
+    mine, theirs = began(os.getpid()), began(child.pid)
+    child.communicate(b"\n")
+    assert mine is not None
+    assert theirs is not None
+    assert mine <= theirs
+    assert began(child.pid) is None
+    assert began(0) is None
+
+
+# Replaces an NSS module whose directory does not answer. The lookup ends when the test writes to the pipe.
+HANGING = """
+#include <stdlib.h>
+#include <unistd.h>
+static void hang(void) { char byte; if (read(atoi(getenv("PIPE")), &byte, 1) != 1) abort(); }
+int getgrouplist(const char *user, unsigned gid, unsigned *groups, int *count) { hang(); *count = 1; groups[0] = gid; return 1; }
+int getpwuid_r(unsigned uid, void *entry, char *buffer, size_t size, void **found) { hang(); *found = 0; return 0; }
+int getgrgid_r(unsigned gid, void *entry, char *buffer, size_t size, void **found) { hang(); *found = 0; return 0; }
+"""
+ASK = """
+import os, sys, threading
+from ssod.transport import directory
+for ask in (lambda: directory.groups_of("root", 0), lambda: directory.user_of(0), lambda: directory.name_of_group(0)):
+    asking = threading.Thread(target=ask)
+    asking.start()
+    os.write(int(sys.argv[1]), b"x")
+    asking.join()
+"""
+
+
+@pytest.mark.needs("cc")
+def test_other_threads_continue_while_the_directory_hangs(tmp_path: Path) -> None:
+    """One of them is the event loop. Python's own os.getgrouplist would stop all threads."""
+    (tmp_path / "hanging.c").write_text(HANGING)
+    command = ["cc", "-shared", "-fPIC", "-o", "hanging.so", "hanging.c"]
+    subprocess.run(command, cwd=tmp_path, check=True)
+    ours, theirs = os.pipe()
+    try:
+        environment = os.environ | {"LD_PRELOAD": str(tmp_path / "hanging.so"), "PIPE": str(ours)}
+        command = [sys.executable, "-c", ASK, str(theirs)]
+        subprocess.run(command, env=environment, pass_fds=(ours, theirs), timeout=LIMIT, check=True)
+    finally:
+        os.close(ours)
+        os.close(theirs)

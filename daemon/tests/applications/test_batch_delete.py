@@ -1,0 +1,187 @@
+"""Large amounts of data are deleted in parts. The data is unavailable from the beginning, deleted at the end, and the deletion
+continues after any interruption.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import UTC, datetime
+
+import pytest
+from keys import secret
+from query_plans import planned
+from sqlalchemy import func, select
+
+from ssod.applications.batch_delete import BEGINNING, Place
+from ssod.applications.repository import ApplicationRepository
+from ssod.db import schema as t
+from ssod.db.environment import Database, EnvironmentRepository, read_environment
+from ssod.db.records import (
+    EVERYTHING,
+    Application,
+    ApplicationType,
+    ConfigRecord,
+    Field,
+    KeyRecord,
+    Mapping,
+    MappingChange,
+    SealedMapping,
+    UnitCredential,
+)
+from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue
+from ssod.export.export_repository import StorePages
+from ssod.export.import_repository import OwnedMapping, Rows, StoreRepository
+from ssod.mappings.repository import MappingRepository
+
+NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
+KEY = secret(1).id
+FIELDS = (Field("host"), Field("password", masked=True))
+# The number of entries of each kind, and the number that is deleted at a time.
+COUNT, PART = 5, 2
+
+
+@pytest.fixture
+def repository(database: Database) -> ApplicationRepository:
+    """Two applications with mappings, and two with configurations and unit credentials."""
+    environment = EnvironmentRepository(database)
+    environment.activate("m1", 0, None)
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    rows, values = Rows.none(), {"host": b"h", "password": b"p"}
+    for name in ("store", "other store"):
+        rows.applications.append(Application(name, "", "", True, (), ("user:a",), FIELDS, 1))
+        rows.configs.extend(ConfigRecord(name, f"c{number}", 1, NOW, values) for number in range(COUNT))
+        rows.unit_credentials.append(UnitCredential(f"{name[:5]}.service", "key", name, "c1", "password"))
+    for name in ("people", "others"):
+        rows.applications.append(Application(name, "", "", True, (), ("user:a",), FIELDS, 1, ApplicationType.GROUP))
+        for number in range(COUNT):
+            mapping = Mapping(f"group:{number}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
+            rows.mappings.append(OwnedMapping(name, SealedMapping(mapping, values if number else {})))
+    StoreRepository(database).add(rows, KEY, NOW, [])
+    return ApplicationRepository(database, PART)
+
+
+def counts(database: Database, application: str) -> list[int]:
+    """The numbers of rows: the application itself, its configurations and their values, its mappings and their values, and its unit
+    credentials.
+    """
+    owned = (t.config, t.config_value, t.mapping, t.mapping_value, t.unit_credential)
+    columns = [t.application.c.name, *(table.c.application for table in owned)]
+    with database.reads() as connection:
+        return [connection.execute(select(func.count()).where(column == application)).scalar_one() for column in columns]
+
+
+def clear(repository: ApplicationRepository, name: str, steps: int = 1000) -> bool:
+    """Delete parts until nothing is left or `steps` are done. Returns whether everything was deleted."""
+    place: Place | None = BEGINNING
+    for _ in range(steps):
+        if place is None:
+            break
+        place = repository.clear(name, place)
+    return place is None
+
+
+def write(database: Database, name: str) -> None:
+    if name == "people":
+        mapping = Mapping("group:new", "x", 0, False, False, 0, NOW, {"password": KEY})
+        MappingRepository(database).put(name, [MappingChange(mapping, {"password": b"p"})], KEY, NOW)
+    else:
+        ApplicationRepository(database).put_config(ConfigRecord(name, "new", 0, NOW, {"password": b"p"}), KEY, 0)
+
+
+@pytest.mark.parametrize("name", ["store", "people"])
+def test_interrupted_deletion_can_be_continued(repository: ApplicationRepository, database: Database, name: str) -> None:
+    """From the beginning of the deletion, nobody can write to the application or export it. Other applications keep their data."""
+    others = {other: counts(database, other) for other in ("store", "people", "other store", "others") if other != name}
+    with pytest.raises(ApplicationInUse):
+        repository.delete(name, with_data=False)
+    assert repository.find(name).served is not None
+    parts = 0
+    while not repository.delete(name, with_data=True):
+        assert repository.find(name).served is None
+        with pytest.raises(ApplicationNotFound):
+            write(database, name)
+        exported, _ = StorePages(database).page(None, 1000)
+        assert name not in {each.name for each in exported.applications}
+        assert name not in {each.application for each in (*exported.configs, *exported.mappings, *exported.unit_credentials)}
+        clear(repository, name, parts)
+        parts += 1
+    assert parts > 1
+    assert counts(database, name) == [0] * 6
+    assert {other: counts(database, other) for other in others} == others
+
+
+def test_deletion_does_not_affect_a_new_application_of_the_same_name(repository: ApplicationRepository, database: Database) -> None:
+    """If two callers delete at the same time, the slower one finds no application, or a new one."""
+    assert not repository.delete("store", with_data=True)
+    assert clear(repository, "store")
+    assert repository.delete("store", with_data=True, begun=True)
+    assert repository.delete("store", with_data=True, begun=True)
+    repository.put(Application("store", "", "", True, (), (), FIELDS, 0), 0)
+    write(database, "store")
+    assert repository.clear("store", BEGINNING) is None
+    assert repository.delete("store", with_data=True, begun=True)
+    assert counts(database, "store") == [1, 1, 1, 0, 0, 0]
+
+
+@pytest.mark.parametrize("name", ["store", "people"])
+def test_removed_field_cannot_be_written_while_its_values_are_deleted(
+    repository: ApplicationRepository, database: Database, name: str
+) -> None:
+    """The field stays declared while values are left, so that the same request can be repeated. Configurations and mappings that
+    lose a value get a new version.
+    """
+    before = repository.find(name)
+    without = before._replace(fields=FIELDS[:1])
+    for steps in (1, 2, 1000):
+        marked = repository.put(without, 1, repository.stored(name, ["password"]))
+        assert marked == before._replace(leaving=("password",)) == repository.find(name)
+        assert marked.served is not None
+        assert marked.served.fields == FIELDS[:1]
+        with pytest.raises(InvalidValue, match="password"):
+            write(database, name)
+        clear(repository, name, steps)
+    assert repository.put(without, 1, cleared=marked.leaving) == without._replace(version=2) == repository.find(name)
+    owners = [1, COUNT, COUNT, 0, 0, 0] if name == "store" else [1, 0, 0, COUNT, COUNT - 1, 0]
+    assert counts(database, name) == owners
+    table = t.config if name == "store" else t.mapping
+    with database.reads() as connection:
+        versions = (
+            connection.execute(select(table.c.version).where(table.c.application == name).order_by(table.c[1])).scalars().all()
+        )
+    assert versions == ([2] * COUNT if name == "store" else [1, *[2] * (COUNT - 1)])
+
+
+def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepository, database: Database) -> None:
+    wanted = repository.find("people")._replace(type=ApplicationType.INDIVIDUAL)
+    marked = repository.put(wanted, 1)
+    assert marked.leaving == (EVERYTHING,)
+    assert clear(repository, "people")
+    assert repository.put(wanted, 1, cleared=marked.leaving) == wanted._replace(version=2)
+    assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
+
+
+@pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
+def test_deletion_does_not_block_other_transactions(
+    repository: ApplicationRepository, open_database: Callable[[], Database], database: Database
+) -> None:
+    """The deletion does not wait for a transaction that has locked the environment. So that transaction need not wait for the
+    deletion either.
+    """
+    assert not repository.delete("people", with_data=True)
+    with open_database().transaction() as connection:
+        read_environment(connection, lock=True)
+        assert clear(repository, "people")
+    assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
+
+
+@pytest.mark.parametrize("field", [False, True])
+def test_no_part_of_a_deletion_reads_a_whole_table(repository: ApplicationRepository, database: Database, field: bool) -> None:
+    """So each part costs as much as the first. No part sorts a whole table either, whatever statistics the database has."""
+    if field:
+        repository.put(repository.find("people")._replace(fields=FIELDS[:1]), 1)
+    else:
+        repository.delete("people", with_data=True)
+    with planned(database) as plans:
+        assert clear(repository, "people")
+    assert plans.seen > 10
+    assert plans.growing == []

@@ -1,0 +1,157 @@
+"""No request continues before its audit line is in the file. A hanging disk stops only requests that need a line."""
+
+from __future__ import annotations
+
+import asyncio
+import shutil
+import threading
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+
+from ssod.audit.async_log import AuditLog
+from ssod.audit.writer import FileAudit
+from ssod.common.executor import Offload
+from ssod.common.ports import Call
+from ssod.core.access import Caller
+from ssod.core.audit import AuditLine, Trouble
+from ssod.errors import AuditUnavailable
+from ssod.system import audit_barrier
+
+CALL = Call(Caller("user:admin", frozenset()), "t-1")
+
+
+class SlowFile(FileAudit):
+    """A log on a disk that answers when `answers` is set. `writes` contains the number of lines in each write."""
+
+    def __init__(self, directory: Path) -> None:
+        super().__init__(str(directory / "audit.log"), directory / "anchor", reserve=0)
+        self.answers = threading.Event()
+        self.writes: list[int] = []
+
+    def write(self, lines: Sequence[AuditLine]) -> None:
+        self.answers.wait()
+        super().write(lines)
+        self.writes.append(len(lines))
+
+    def look(self) -> Trouble | None:
+        self.answers.wait()
+        return super().look()
+
+
+class Log:
+    def __init__(self, directory: Path, patience: float = 60.0) -> None:
+        self.path = directory / "audit.log"
+        self.file = SlowFile(directory)
+        self.told: asyncio.Queue[Trouble | None] = asyncio.Queue()
+        self.audit = AuditLog(self.file, self.told.put_nowait, self.file.findings.append, patience)
+
+    async def act(self, subject: str) -> str:
+        """Do something that changes the database, as a request or as a loop of the server."""
+        self.audit.record(CALL, "change", subject)
+        return await Offload(1)(self.lines)
+
+    def lines(self) -> str:
+        return self.path.read_text()
+
+
+async def turns() -> None:
+    """Give all other tasks time to continue."""
+    for _ in range(20):
+        await asyncio.sleep(0)
+
+
+def test_requests_wait_until_their_audit_line_is_written(tmp_path: Path) -> None:
+    """The lines of simultaneous requests are written together, in their order."""
+
+    async def story() -> None:
+        log = Log(tmp_path)
+        acts = [asyncio.create_task(log.act(f"subject {number}")) for number in range(5)]
+        await turns()
+        assert not any(act.done() for act in acts)
+        assert log.lines() == ""
+        log.file.answers.set()
+        for number, seen in enumerate(await asyncio.gather(*acts)):
+            assert f"subject {number}" in seen
+        assert log.file.writes == [5]
+        assert [line.subject for line in log.audit.newest] == [f"subject {number}" for number in range(5)]
+
+    asyncio.run(story())
+
+
+def test_cancelled_request_does_not_cancel_a_shared_write(tmp_path: Path) -> None:
+    """Several requests wait for the same write. Cancelling one of them must not cancel the write."""
+
+    async def story() -> None:
+        log = Log(tmp_path)
+        gone, stays = (asyncio.create_task(log.act(name)) for name in ("gone", "stays"))
+        await turns()
+        gone.cancel()
+        await turns()
+        log.file.answers.set()
+        assert "stays" in await stays
+
+    asyncio.run(story())
+
+
+def test_requests_are_refused_while_the_disk_hangs(tmp_path: Path) -> None:
+    """This includes requests that arrive during a write for others. When the disk answers again, everything continues by itself."""
+
+    async def story() -> None:
+        log = Log(tmp_path, patience=0.05)
+        first = asyncio.create_task(log.act("first"))
+        await turns()
+        second = asyncio.create_task(log.act("second"))
+        for waiting in (first, second):
+            with pytest.raises(AuditUnavailable, match="has not answered"):
+                await waiting
+        with pytest.raises(AuditUnavailable):
+            log.audit.record(CALL, "change", "third")
+        assert log.audit.trouble == await log.told.get()
+        log.file.answers.set()
+        assert await log.told.get() is None
+        assert "fourth" in await log.act("fourth")
+        assert [line.subject for line in log.audit.newest] == ["first", "fourth"]
+
+    asyncio.run(story())
+
+
+def test_idle_server_reports_a_hanging_disk(tmp_path: Path) -> None:
+    """The status reports the problem even if no request writes anything."""
+
+    async def story() -> None:
+        log = Log(tmp_path, patience=0.05)
+        looking = asyncio.create_task(log.audit.look())
+        assert await log.told.get() == Trouble(
+            "the audit log cannot be written: this host's disk has not answered for 0.05 s", True
+        )
+        assert not await log.audit.look()  # without waiting
+        log.file.answers.set()
+        await looking
+        assert log.audit.trouble is None
+
+    asyncio.run(story())
+
+
+def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> None:
+    """Code that ignores the error cannot continue, unless it says explicitly that it may."""
+
+    folder = tmp_path / "log"
+    folder.mkdir()
+
+    async def story() -> None:
+        log = Log(folder)
+        log.file.answers.set()
+        shutil.rmtree(folder)
+        audit_barrier.begin()
+        log.audit.record(CALL, "change", "subject")
+        with suppress(AuditUnavailable):
+            await Offload(1)(list)
+        with pytest.raises(AuditUnavailable, match="No such file"):
+            await Offload(1)(list)
+        audit_barrier.forget()
+        assert await Offload(1)(list) == []
+
+    asyncio.run(story())

@@ -1,0 +1,370 @@
+"""The audit log's chain continues after restarts, rotations and incomplete lines. It also shows missing lines."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import os
+import tracemalloc
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from disks import fill, small_disk
+
+from ssod.audit.files import files_of, lines_of
+from ssod.audit.reserved_file import STEP
+from ssod.audit.writer import RESUMED, FileAudit, line_of
+from ssod.common.ports import Call
+from ssod.core.access import Caller
+from ssod.core.audit import BEGINNING, CUT, TORN, AuditLine, Checker, Head, Trouble, write_line
+from ssod.errors import AuditUnavailable
+
+CALL = Call(Caller("user:admin", frozenset()), "t-1")
+Open = Callable[[], FileAudit]
+
+
+@pytest.fixture
+def log(tmp_path: Path) -> Path:
+    return tmp_path / "audit.log"
+
+
+@pytest.fixture
+def opened(tmp_path: Path, log: Path) -> Open:
+    """Open the log in the same way as ssod does when it starts."""
+    return lambda: FileAudit(str(log), tmp_path / "anchor", reserve=0)
+
+
+def record(audit: FileAudit, times: int = 3) -> None:
+    for _ in range(times):
+        audit.record(CALL, "encrypt", "app", "a1" * 16)
+
+
+def findings(log: Path, **anchors: Head) -> list[str]:
+    """The result of a check of the log and its rotated files, with file names instead of paths."""
+    checker = Checker(anchors)
+    found = []
+    for path in files_of(log):
+        for number, raw in enumerate(lines_of(path), 1):
+            found += checker.read(f"{path.name}:{number}", raw.removesuffix(b"\n"))
+    return found + checker.end()
+
+
+def acts(log: Path) -> list[str]:
+    return [json.loads(raw)["act"] for path in files_of(log) for raw in lines_of(path)]
+
+
+def test_line_contains_the_action_and_its_place_in_the_chain(opened: Open, log: Path) -> None:
+    """The line contains everything that is known about the action. The first line of a file says which line came before it."""
+    audit = opened()
+    record(audit, 2)
+    first, second = (json.loads(line) for line in log.read_bytes().splitlines())
+    assert first.pop("time") <= second.pop("time")
+    assert first == {
+        "sequence": 1,
+        "tracking_id": "t-1",
+        "caller": "user:admin",
+        "act": "encrypt",
+        "subject": "app",
+        "key_id": "a1" * 16,
+        "outcome": "allowed",
+        "after": BEGINNING.chain,
+        "chain": first["chain"],
+    }
+    assert second["sequence"] == 2
+    assert audit.head == Head(2, second["chain"])
+    audit.close()
+
+
+@pytest.mark.parametrize("anchored", [True, False])
+def test_chain_continues_after_a_restart(opened: Open, log: Path, anchored: bool) -> None:
+    """This also works after a process was killed and could not record the log's end."""
+    for _ in range(3):
+        audit = opened()
+        record(audit)
+        if anchored:
+            audit.anchor()
+        audit.close()
+    assert audit.head.sequence == 9
+    assert audit.findings == []
+    assert findings(log, ssod=audit.head) == []
+
+
+def test_chain_continues_after_a_rotation(opened: Open, log: Path, tmp_path: Path) -> None:
+    """Lines that are written between the rotation and the reload stay in the old file. Numbers and chain continue through all
+    files.
+    """
+    audit = opened()
+    record(audit)
+    for name in ("audit.log-20261123", "audit.log-20261124"):
+        log.rename(tmp_path / name)
+        record(audit, 1)
+        audit.reopen()
+        record(audit)
+    packed = gzip.compress((tmp_path / "audit.log-20261123").read_bytes())
+    (tmp_path / "audit.log-20261123").unlink()
+    (tmp_path / "audit.log-20261123.gz").write_bytes(packed)
+    assert [path.name for path in files_of(log)] == ["audit.log-20261123.gz", "audit.log-20261124", "audit.log"]
+    assert findings(log, ssod=audit.head) == []
+    assert audit.head.sequence == 11
+    audit.close()
+
+
+@pytest.mark.parametrize("names", [("audit.log.2.gz", "audit.log.1"), ("audit.log.2.gz", "audit.log.1.gz")])
+def test_chain_continues_if_ssod_starts_right_after_a_rotation(opened: Open, log: Path, names: tuple[str, str]) -> None:
+    """The new file is empty, or does not exist yet."""
+    for name in names:
+        audit = opened()
+        record(audit)
+        audit.close()
+        content = log.read_bytes()
+        log.with_name(name).write_bytes(gzip.compress(content) if name.endswith(".gz") else content)
+        log.unlink()
+    audit = opened()
+    record(audit)
+    assert audit.findings == []
+    assert findings(log, ssod=audit.head) == []
+    audit.close()
+
+
+def test_incomplete_line_is_removed_and_reported(opened: Open, log: Path) -> None:
+    """A power failure can leave such a line. Afterwards the log is intact."""
+    audit = opened()
+    record(audit)
+    audit.close()
+    log.write_bytes(log.read_bytes() + b'{"sequence":4,"ti')
+    audit = opened()
+    assert audit.findings == [f"the audit log {log}: 17 bytes of a torn line were taken back"]
+    record(audit)
+    assert acts(log) == ["encrypt"] * 3 + [TORN] + ["encrypt"] * 3
+    assert findings(log, ssod=audit.head) == []
+    audit.close()
+
+
+def test_lines_deleted_while_ssod_was_down_are_reported(opened: Open, log: Path, tmp_path: Path) -> None:
+    """The numbers continue after the recorded end, so the gap is visible as long as the log exists."""
+    audit = opened()
+    record(audit, 5)
+    audit.anchor()
+    audit.close()
+    log.write_bytes(b"".join(log.read_bytes().splitlines(keepends=True)[:3]))
+    audit = opened()
+    record(audit)
+    assert audit.findings == [f"the audit log {log}: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5"]
+    assert acts(log)[3] == CUT
+    assert findings(log) == [
+        "audit.log:4: before it lines 4 to 5 are missing",
+        f"audit.log:4: ssod found lines missing: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5",
+    ]
+    audit.close()
+
+
+def test_deleted_log_is_reported_at_the_next_start(opened: Open, log: Path) -> None:
+    audit = opened()
+    record(audit)
+    audit.anchor()
+    audit.close()
+    log.unlink()
+    audit = opened()
+    assert audit.head.sequence == 4
+    assert len(audit.findings) == len(findings(log)) == 1
+    audit.close()
+
+
+def test_missing_lines_are_found_by_the_record_in_the_database(opened: Open, log: Path) -> None:
+    """This works even if the record on this host is also missing. If the database was restored from an older copy, there is no
+    message.
+    """
+    audit = opened()
+    record(audit, 2)
+    known = audit.head
+    record(audit, 3)
+    assert audit.expect(known, "the SSO database") is None
+    assert audit.expect(audit.head, "the SSO database") is None
+    assert audit.expect(Head(5, "1" * 64), "the SSO database") is not None
+    said = audit.expect(Head(60, "1" * 64), "the SSO database")
+    assert said == f"the audit log {log}: it ends with line 6, and the SSO database knows of line 60"
+    assert audit.head.sequence == 61
+    assert findings(log)[1] == "audit.log:7: before it lines 7 to 60 are missing"
+    audit.close()
+
+
+def test_unreadable_anchor_does_not_prevent_the_start(opened: Open, tmp_path: Path) -> None:
+    """The problem is reported, and the next record is valid again."""
+    for content in (b"", b"\xff", b"[-1,2]", b'["a"]', b"[1,2"):
+        (tmp_path / "anchor").write_bytes(content)
+        audit = opened()
+        assert len(audit.findings) == 1
+        audit.close()
+    audit = opened()
+    record(audit)
+    audit.anchor()
+    assert audit.anchored == audit.head
+    audit.close()
+    assert opened().findings == []
+
+
+def test_failed_write_does_not_change_the_chain(opened: Open, log: Path) -> None:
+    """Number and chain value stay those of the last line in the file."""
+    audit = opened()
+    record(audit)
+    os.close(audit._file._descriptor)
+    with pytest.raises(AuditUnavailable):
+        record(audit, 1)
+    audit._file._descriptor = audit._file._open()
+    record(audit)
+    assert audit.head.sequence == 6
+    assert findings(log, ssod=audit.head) == []
+    audit.close()
+
+
+@pytest.mark.parametrize("by", ["a line", "a look"])
+def test_log_deleted_while_ssod_runs_continues_in_a_new_file(opened: Open, log: Path, by: str) -> None:
+    """The next line, or an earlier check, creates the new file. The gap in the log stays visible for ever."""
+    audit = opened()
+    record(audit)
+    log.unlink()
+    if by == "a look":
+        assert audit.look() is None
+        assert acts(log) == [CUT]
+    record(audit, 2)
+    assert acts(log) == [CUT, "encrypt", "encrypt"]
+    assert audit.findings == [f"the audit log {log}: its file was deleted while ssod wrote to it, and ssod knows of line 3"]
+    assert findings(log, ssod=audit.head) == [
+        "audit.log:1: ssod found lines missing: its file was deleted while ssod wrote to it, and ssod knows of line 3",
+    ]
+    audit.close()
+
+
+def test_log_refuses_lines_while_its_directory_is_missing(tmp_path: Path) -> None:
+    """Otherwise ssod would write to a deleted file that nobody can read."""
+    folder = tmp_path / "log"
+    folder.mkdir()
+    audit = FileAudit(str(folder / "audit.log"), tmp_path / "anchor", reserve=0)
+    (folder / "audit.log").unlink()
+    (folder / "audit.log.reserve").unlink()
+    folder.rmdir()
+    trouble = audit.look()
+    assert trouble is not None
+    assert trouble.refuses
+    with pytest.raises(AuditUnavailable, match="cannot be written: No such file"):
+        record(audit, 1)
+    folder.mkdir()
+    assert audit.look() is None
+    record(audit, 1)
+    assert acts(folder / "audit.log") == [CUT, "encrypt"]
+    audit.close()
+
+
+def test_check_writes_a_line_to_prove_that_the_log_works_again(opened: Open, log: Path) -> None:
+    """Requests may be directed away from an unhealthy server, so the server itself must write the line that proves its recovery."""
+    audit = opened()
+    writable, audit._file._descriptor = audit._file._descriptor, os.open(log, os.O_RDONLY)
+    with pytest.raises(AuditUnavailable):
+        record(audit, 1)
+    trouble = audit.look()
+    assert trouble is not None
+    assert trouble.refuses
+    os.close(audit._file._descriptor)
+    audit._file._descriptor = writable
+    assert [audit.look(), audit.look()] == [None, None]
+    assert acts(log) == [RESUMED]
+    audit.close()
+
+
+@pytest.mark.needs("root")
+def test_full_disk_is_reported_before_lines_are_refused(tmp_path: Path) -> None:
+    """An idle server reports it too. The lines of simultaneous requests are either all in the file, or none is."""
+    with small_disk(tmp_path / "disk") as disk:
+        audit = FileAudit(str(disk / "audit.log"), tmp_path / "anchor", reserve=STEP)
+        filler = fill(disk)
+        said = f"the audit log {disk}/audit.log has little space left: No space left on device"
+        assert audit.look() == Trouble(said, refuses=False)
+        for together in (3, 1):
+            with pytest.raises(AuditUnavailable, match="No space left"):
+                while True:
+                    audit.write([line_of(CALL, "encrypt", "app") for _ in range(together)])
+        trouble = audit.look()
+        assert trouble is not None
+        assert trouble.refuses
+        filler.unlink()
+        assert audit.look() is None
+        assert findings(disk / "audit.log", ssod=audit.head) == []
+        audit.close()
+
+
+def test_line_is_copied_after_it_is_written(tmp_path: Path, log: Path) -> None:
+    copies: list[tuple[AuditLine, str]] = []
+
+    def copy(line: AuditLine, chain: str) -> None:
+        assert chain in log.read_text()
+        copies.append((line, chain))
+
+    audit = FileAudit(str(log), tmp_path / "anchor", copy, reserve=0)
+    record(audit, 2)
+    assert [(line.sequence, line.act, chain) for line, chain in copies][1] == (2, "encrypt", audit.head.chain)
+    audit.close()
+
+
+def test_old_log_without_a_chain_continues_with_one(opened: Open, log: Path) -> None:
+    """The old lines are reported as lines without a chain."""
+    log.write_bytes(b'{"time":1,"tracking_id":"","caller":"","act":"","subject":"","key_id":"","outcome":""}\n')
+    audit = opened()
+    record(audit)
+    assert findings(log) == ["audit.log:1: this is no line of ssod's"]
+    audit.close()
+
+
+def test_audit_line_is_one_line_of_json_with_its_chain_value() -> None:
+    content, chain = write_line(AuditLine(1, 2, "t", "c", 'a"', "sübject\n", "", "allowed"), BEGINNING.chain)
+    assert content.count(b"\n") == 1
+    assert json.loads(content)["chain"] == chain
+
+
+def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, opened: Open) -> None:
+    """These are the last twenty lines, oldest first, including those in rotated files, compressed or not."""
+    audit = opened()
+    record(audit, 12)
+    audit.close()
+    with gzip.open(log.with_name("audit.log-20260101.gz"), "wb") as rotated:
+        rotated.write(log.read_bytes())
+    log.unlink()
+    audit = opened()
+    record(audit, 6)
+    os.rename(log, log.with_name("audit.log-20260102"))
+    audit.reopen()
+    record(audit, 4)
+    wanted = list(range(3, 23))
+    assert [line.sequence for line in audit.newest] == wanted
+    audit.close()
+    audit = opened()
+    assert [line.sequence for line in audit.newest] == wanted
+    record(audit, 1)
+    assert [line.sequence for line in audit.newest] == [*wanted[1:], 23]
+    assert audit.newest[-1].act == "encrypt"
+
+
+@pytest.mark.parametrize("compressed", [False, True])
+def test_file_without_line_ends_is_read_in_small_pieces(opened: Open, log: Path, compressed: bool) -> None:
+    """A power cut can fill a file with more zeros than fit into memory."""
+    record(opened(), 2)
+    if compressed:
+        log.rename(log.with_name("audit.log.1"))
+        with gzip.open(f"{log}.1.gz", "wb") as file:
+            file.write(log.with_name("audit.log.1").read_bytes() + bytes(64 << 20))
+        log.with_name("audit.log.1").unlink()
+    else:
+        with log.open("ab") as file:
+            file.truncate(log.stat().st_size + (64 << 20))
+
+    tracemalloc.start()
+    try:
+        checked = findings(log)
+        audit = opened()
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+
+    assert checked == [f"{next(log.parent.glob('audit.log*')).name if compressed else log.name}:3: this is no line of ssod's"]
+    assert [line.act for line in audit.newest] == ["encrypt", "encrypt"] + ([] if compressed else [TORN])
+    assert peak < 4 << 20

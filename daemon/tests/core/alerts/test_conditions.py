@@ -1,0 +1,188 @@
+"""Which events a server derives from its data. Each row changes one fact, for each server that may judge it."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+import pytest
+
+from ssod.core.alerts.conditions import Own, Reported, Seen, findings
+from ssod.core.alerts.kinds import (
+    AUDIT_UNAVAILABLE,
+    CERTIFICATE_EXPIRES,
+    KEY_IDS_DIFFER,
+    MASTER_LOST,
+    MASTER_REPLACED,
+    NO_KEYRING,
+    NO_STANDBY,
+    NOT_BACKED_UP,
+    ROLLED_BACK,
+    SECRET_OLD,
+    SERVER_DETACHED,
+    SERVER_DOWN,
+    TAKEOVERS_PAUSED,
+    TAKEOVERS_STOPPED,
+    Finding,
+    SentEvent,
+    Thresholds,
+)
+from ssod.core.ha.staleness import REPORT_SECONDS, SILENT_SECONDS
+from ssod.core.ha.state import CONFIRMATION_WINDOW
+from ssod.core.ha.takeover import News, Said, Takeover
+
+NOW = datetime(2026, 7, 1, tzinfo=UTC)
+KEY, OTHER = "1" * 32, "2" * 32
+OWN = Own("m1", is_enrolled=True, attached=True, acts=True, lacks_keyring=False, certificate_days=100)
+PLAIN = OWN._replace(server="s1", acts=False)
+M1 = Reported("m1", True, KEY, KEY, NOW)
+M2 = Reported("m2", True, KEY, KEY, NOW)
+S1 = Reported("s1", False, KEY, None, NOW)
+SEEN = Seen(NOW.timestamp(), "m1", 3, NOW.timestamp() - 1, KEY, NOW - timedelta(days=10), True, (M1, M2, S1), ())
+ALONE = SEEN._replace(servers=None)
+
+
+def found(own: Own, seen: Seen | None) -> dict[tuple[str, str], Finding]:
+    all_of_them = findings(own, seen, Thresholds())
+    by_key = {each.key: each for each in all_of_them}
+    assert len(by_key) == len(all_of_them), "one finding an event"
+    return by_key
+
+
+def holding(own: Own, seen: Seen | None) -> set[tuple[str, str]]:
+    return {key for key, each in found(own, seen).items() if each.holds}
+
+
+def test_healthy_environment_has_no_active_events() -> None:
+    """The master reports explicitly that each of its events is inactive."""
+    assert holding(OWN, SEEN) == set()
+    assert set(found(OWN, SEEN)) == {
+        (NO_KEYRING, "m1"),
+        (AUDIT_UNAVAILABLE, "m1"),
+        (CERTIFICATE_EXPIRES, "m1"),
+        (SERVER_DETACHED, "m1"),
+        (MASTER_LOST, ""),
+        (SERVER_DOWN, "m1"),
+        (SERVER_DOWN, "m2"),
+        (SERVER_DOWN, "s1"),
+        (NOT_BACKED_UP, ""),
+        (KEY_IDS_DIFFER, ""),
+        (NO_STANDBY, ""),
+        (SECRET_OLD, ""),
+        (ROLLED_BACK, ""),
+        (TAKEOVERS_PAUSED, ""),
+        (TAKEOVERS_STOPPED, ""),
+        (MASTER_REPLACED, "m1"),
+        (MASTER_REPLACED, "m2"),
+    }
+
+
+def test_takeover_is_reported_for_the_server_that_took_over() -> None:
+    """The event names both servers, the time, the reason and the duration."""
+    takeover = Takeover(3, "m1", "m2", "m2 was silent", SEEN.now - 22, SEEN.now - 12, SEEN.now - 11)
+    own = OWN._replace(takeovers=News(paused=True, replaced=takeover))
+    assert holding(own, SEEN) == {(TAKEOVERS_PAUSED, ""), (MASTER_REPLACED, "m1")}
+    said = found(own, SEEN)[MASTER_REPLACED, "m1"].detail
+    assert said.startswith("m1 took over from m2 at ")
+    assert said.endswith("; it acted 11.0 s after m2 was last heard of.")
+
+
+def ago(seconds: float) -> datetime:
+    return NOW - timedelta(seconds=seconds)
+
+
+@pytest.mark.parametrize(
+    ("changed", "expected"),
+    [
+        ({"servers": (M1, M2._replace(last_seen=ago(SILENT_SECONDS + 1)), S1)}, {(SERVER_DOWN, "m2"), (NO_STANDBY, "")}),
+        ({"servers": (M1, M2._replace(last_seen=ago(SILENT_SECONDS)), S1)}, set()),
+        ({"servers": (M1, M2._replace(epoch=2), S1)}, {(NO_STANDBY, "")}),
+        ({"servers": (M1._replace(last_seen=ago(10_000)), M2, S1)}, set()),
+        ({"servers": (M1, M2, S1._replace(last_seen=None, key_id=None))}, set()),
+        ({"servers": (M1, M2._replace(sealed_key_id=OTHER), S1)}, {(NO_STANDBY, "")}),
+        ({"servers": (M1._replace(sealed_key_id=None), M2, S1)}, set()),
+        ({"said": (Said("m2", 0, None, ("its disk is full",), SEEN.now),)}, {(NO_STANDBY, "")}),
+        ({"said": (Said("m2", 0, None, ("its disk is full",), SEEN.now - SILENT_SECONDS - 1),)}, set()),
+        ({"servers": (M1, S1)}, set()),
+        ({"servers": (M1, M2, S1._replace(key_id=OTHER))}, {(KEY_IDS_DIFFER, "")}),
+        ({"servers": (M1, M2, S1._replace(key_id=OTHER, last_seen=ago(10_000)))}, {(SERVER_DOWN, "s1")}),
+        ({"backed_up": False}, {(NOT_BACKED_UP, "")}),
+        ({"created_at": NOW - timedelta(days=365, seconds=1)}, {(SECRET_OLD, "")}),
+        ({"created_at": NOW - timedelta(days=365)}, set()),
+        ({"key_id": None, "created_at": None, "backed_up": False}, set()),
+    ],
+)
+def test_only_the_master_reports_problems_of_the_environment(changed: dict[str, Any], expected: set[tuple[str, str]]) -> None:
+    """Only the master judges other servers and the master secret. All others have none of these findings."""
+    seen = SEEN._replace(**changed)
+    assert holding(OWN, seen) == expected
+    assert not {key for key in found(PLAIN, seen) if key[0] in {SERVER_DOWN, NO_STANDBY, KEY_IDS_DIFFER, NOT_BACKED_UP, SECRET_OLD}}
+
+
+def test_one_missed_report_does_not_make_a_server_count_as_down() -> None:
+    assert SILENT_SECONDS >= 2 * REPORT_SECONDS
+
+
+@pytest.mark.parametrize(
+    ("changed", "lost", "held"),
+    [
+        ({"confirmed_at": SEEN.now - CONFIRMATION_WINDOW}, False, 0.0),
+        ({"confirmed_at": SEEN.now - CONFIRMATION_WINDOW - 1}, True, CONFIRMATION_WINDOW + 1),
+        ({"confirmed_at": SEEN.now + 3600}, True, 0.0),
+        ({"confirmed_at": None}, True, 0.0),
+        ({"master": None, "confirmed_at": None}, True, 0.0),
+        ({"master": None, "confirmed_at": None, "epoch": 0}, False, 0.0),
+    ],
+    ids=["confirmed", "not confirmed", "the clock was set back", "stepped down", "none is named", "there never was one"],
+)
+@pytest.mark.parametrize("own", [OWN, PLAIN, PLAIN._replace(attached=False)], ids=["master", "attached", "detached"])
+def test_all_servers_agree_whether_the_master_is_lost(own: Own, changed: dict[str, Any], lost: bool, held: float) -> None:
+    """This depends on the database's clock, and not on which servers can reach each other."""
+    finding = found(own, ALONE._replace(**changed))[MASTER_LOST, ""]
+    assert (finding.holds, finding.held) == (lost, pytest.approx(held))
+
+
+@pytest.mark.parametrize(
+    ("own", "seen", "expected"),
+    [
+        (PLAIN, None, False),
+        (PLAIN._replace(attached=False), ALONE, True),
+        (PLAIN._replace(attached=False), ALONE._replace(confirmed_at=None), None),
+        (PLAIN._replace(attached=False), None, None),
+    ],
+    ids=["attached", "detached", "there is no master", "it has not looked"],
+)
+def test_detached_server_reports_it_only_while_there_is_a_master(own: Own, seen: Seen | None, expected: bool | None) -> None:
+    """Without a master, no server is attached, and this is reported only once."""
+    finding = found(own, seen).get((SERVER_DETACHED, "s1"))
+    assert (finding.holds if finding else None) is expected
+
+
+def test_server_reports_its_own_problems_without_the_database() -> None:
+    own = PLAIN._replace(lacks_keyring=True, certificate_days=20, is_unaudited=True)
+    assert holding(own, None) == {(NO_KEYRING, "s1"), (CERTIFICATE_EXPIRES, "s1"), (AUDIT_UNAVAILABLE, "s1")}
+    assert found(own, None)[CERTIFICATE_EXPIRES, "s1"].value == "20"
+    assert holding(own._replace(certificate_days=21, lacks_keyring=False, is_unaudited=False), None) == set()
+
+
+def test_server_that_is_not_enrolled_reports_nothing() -> None:
+    """It may be about to be added, or it was removed. Neither is an event."""
+    assert found(PLAIN._replace(is_enrolled=False, certificate_days=-1), None) == {}
+
+
+def test_master_ends_the_events_of_a_removed_server() -> None:
+    """A removed server reports nothing any more, so the master ends its events. Events of enrolled servers and of the environment
+    stay.
+    """
+    told = [SentEvent(CERTIFICATE_EXPIRES, name, "3", 1.0, None) for name in ("gone", "s1")]
+    told.append(SentEvent("SsoOfANewerVersion", "gone", "", 1.0, None))
+    ended = found(OWN, SEEN._replace(sent=tuple(told)))
+    assert ("SsoOfANewerVersion", "gone") not in ended
+    assert not ended[CERTIFICATE_EXPIRES, "gone"].holds
+    assert (CERTIFICATE_EXPIRES, "s1") not in ended
+
+
+def test_master_reports_a_rollback_with_what_is_lost() -> None:
+    own = OWN._replace(rollback="it has lost a rotation")
+    assert holding(own, SEEN) == {(ROLLED_BACK, "")}
+    assert found(own, SEEN)[ROLLED_BACK, ""].detail == "it has lost a rotation."

@@ -1,0 +1,144 @@
+"""Which findings become events, after what time, and which events must be reported."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Any
+
+import jinja2
+import pytest
+import yaml
+
+from ssod.core.alerts.kinds import (
+    CERTIFICATE_EXPIRES,
+    HOLD_OFF,
+    KINDS,
+    MASTER_LOST,
+    SECRET_OLD,
+    Finding,
+    SentEvent,
+    Since,
+    Thresholds,
+    due,
+    is_settled,
+    ripen,
+)
+
+ROLE = Path(__file__).parents[4] / "roles" / "monitoring"
+NOW = 1_000_000.0
+HOLDS, OVER = Finding(MASTER_LOST, "", True), Finding(MASTER_LOST, "", False)
+OPEN = SentEvent(MASTER_LOST, "", "", NOW - 100, None)
+
+
+def rules() -> dict[str, Any]:
+    """The alerts of the role `monitoring` with its defaults."""
+    defaults = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
+    environment = jinja2.Environment(variable_start_string="[[", variable_end_string="]]", undefined=jinja2.StrictUndefined)  # noqa: S701  YAML
+    rendered = environment.from_string((ROLE / "templates/rules.yml.j2").read_text()).render(defaults)
+    return {rule["alert"]: rule for rule in yaml.safe_load(rendered)["groups"][0]["rules"]}
+
+
+def seconds(text: str) -> float:
+    return float(text[:-1]) * {"s": 1, "m": 60, "h": 3600}[text[-1]]
+
+
+def words(summary: str) -> str:
+    """A rule's summary in the form that `Kind` uses."""
+    summary = re.sub(r"{{ \$labels\.(\w+) }}", r"{\1}", summary).replace("{{ $value }}", "{value}")
+    return summary.replace("365", "{value}")
+
+
+def test_events_match_the_prometheus_alerts() -> None:
+    """Names, severities, times, texts and runbooks are the same. Only the alert for two masters has no event, because the database
+    cannot show this state.
+    """
+    alerts = rules()
+    assert alerts.keys() - KINDS.keys() == {"SsoTwoMasters"}
+    assert KINDS.keys() <= alerts.keys()
+    for name, kind in KINDS.items():
+        rule = alerts[name]
+        assert rule["labels"]["severity"] == kind.severity
+        assert words(rule["annotations"]["summary"]) == kind.summary
+        assert rule["annotations"]["description"] == kind.description
+        assert rule["annotations"]["runbook_url"].endswith(f"/{kind.runbook}.md")
+        assert kind.held == seconds(rule["for"])
+    defaults = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
+    assert Thresholds() == (
+        defaults["sso_alert_master_lost_seconds"],
+        defaults["sso_alert_certificate_days"],
+        defaults["sso_alert_secret_days"],
+    )
+
+
+def ripe(since: Since, finding: Finding, now: float) -> tuple[Since, bool]:
+    after, found = ripen(since, [finding], now, Thresholds())
+    return after, bool(found)
+
+
+def test_event_starts_after_its_condition_has_lasted_long_enough() -> None:
+    """For a lost master, this is 15 s. The end of an event counts at once."""
+    since, counts = ripe({}, HOLDS, 10.0)
+    assert not counts
+    since, counts = ripe(since, HOLDS, 24.9)
+    assert not counts
+    since, counts = ripe(since, HOLDS, 25.0)
+    assert counts
+    assert ripe(since, OVER, 26.0) == ({}, True)
+
+
+@pytest.mark.parametrize("broken", [[OVER], []], ids=["it did not hold", "it was not known"])
+def test_waiting_time_restarts_after_an_interruption(broken: list[Finding]) -> None:
+    """As in Prometheus, a condition must hold without interruption."""
+    since, _ = ripe({}, HOLDS, 10.0)
+    since, _ = ripen(since, broken, 20.0, Thresholds())
+    since, counts = ripe(since, HOLDS, 24.0)
+    assert not counts
+    assert ripe(since, HOLDS, 39.0)[1]
+
+
+def test_event_starts_sooner_if_its_condition_is_known_to_be_old() -> None:
+    """An event never starts at the first check. After a database outage, the master may confirm itself again at any moment."""
+    known = HOLDS._replace(held=1000.0)
+    since, counts = ripe({}, known, 10.0)
+    assert not counts
+    assert ripe(since, known, 10.1)[1]
+    assert not ripe({HOLDS.key: 10.0}, HOLDS._replace(held=14.9), 15.0)[1]
+    assert ripe({HOLDS.key: 10.0}, HOLDS._replace(held=15.0), 15.0)[1]
+
+
+def test_waiting_time_is_measured_for_each_server() -> None:
+    first, second = Finding(CERTIFICATE_EXPIRES, "m1", True, value="3"), Finding(CERTIFICATE_EXPIRES, "m2", True, value="4")
+    since, _ = ripen({}, [first], 0.0, Thresholds())
+    _, counting = ripen(since, [first, second], 300.0, Thresholds())
+    assert counting == (first,)
+
+
+def test_waiting_time_for_a_lost_master_is_configurable() -> None:
+    for seconds_held, expected in ((15.9, 0), (16.0, 1)):
+        _, counting = ripen({HOLDS.key: 0.0}, [HOLDS], seconds_held, Thresholds(master_lost_after=16))
+        assert len(counting) == expected
+    assert Thresholds(master_lost_after=16).held(SECRET_OLD) == 3600
+
+
+@pytest.mark.parametrize(
+    ("finding", "told", "is_due", "settled"),
+    [
+        (HOLDS, None, True, False),
+        (OVER, None, False, True),
+        (HOLDS, OPEN, False, True),
+        (OVER, OPEN, True, False),
+        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF + 0.1), False, False),
+        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF), True, False),
+        (OVER, OPEN._replace(ended_at=NOW - 1), False, True),
+        (HOLDS._replace(subject="m1"), OPEN, True, False),
+        (OVER._replace(event=SECRET_OLD), OPEN, False, True),
+    ],
+)
+def test_event_is_reported_when_it_begins_and_ends(finding: Finding, told: SentEvent | None, is_due: bool, settled: bool) -> None:
+    """An event that returns soon after its end is reported later. It is settled only after that report."""
+    known = [told] if told is not None else []
+    found = due([finding], known, NOW)
+    assert [each.finding for each in found] == ([finding] if is_due else [])
+    assert all(each.sent == (None if finding.holds else told) for each in found)
+    assert is_settled([finding], known) is settled

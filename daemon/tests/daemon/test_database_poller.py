@@ -1,0 +1,67 @@
+"""The watcher reads the database in time, whatever happened to its earlier reads and whoever changes the server's state."""
+
+from __future__ import annotations
+
+import asyncio
+from types import SimpleNamespace
+from typing import Any
+
+from ssod.core.ha.state import Mastership
+from ssod.daemon.loops import WATCH_AS_MASTER, WATCH_TOLD, Watcher
+
+
+class Watched:
+    """An attached server that gets notifications. Each read of the database lasts until the test ends it."""
+
+    def __init__(self, refresh_interval: float) -> None:
+        self.reads: asyncio.Queue[asyncio.Event] = asyncio.Queue()
+        state = SimpleNamespace(database_lost=None, refresh_interval=refresh_interval)
+        self.node = SimpleNamespace(attached=True, mastership=Mastership.PASSIVE, may_become_master=True, state=state)
+        self.retargeted = asyncio.Event()
+        parts: list[Any] = [
+            SimpleNamespace(node=self.node, observe=self.observe),
+            None,
+            SimpleNamespace(retarget=self.retargeted.set),
+            SimpleNamespace(cut=lambda before: None, replace_connections=lambda: None),
+            SimpleNamespace(environment=asyncio.Event(), note_database=lambda reachable: None, hears=True),
+        ]
+        self.watcher = Watcher(*parts)
+
+    async def observe(self) -> str:
+        end = asyncio.Event()
+        self.reads.put_nowait(end)
+        await end.wait()
+        return "the environment"
+
+
+def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
+    """Otherwise, after a network outage, the watcher would for ever act on the read before the last one."""
+
+    async def story() -> None:
+        server = Watched(refresh_interval=0)
+        first = asyncio.create_task(server.watcher.once())
+        hanging, repeated = await server.reads.get(), await server.reads.get()
+        repeated.set()
+        await first
+        hanging.set()
+        await asyncio.sleep(0)  # let the hanging read end
+        second = asyncio.create_task(server.watcher.once())
+        own = await server.reads.get()
+        done, _ = await asyncio.wait({second}, timeout=0.2)
+        assert not done
+        own.set()
+        await second
+
+    asyncio.run(story())
+
+
+def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> None:
+    async def story() -> None:
+        server = Watched(refresh_interval=60)
+        watching = asyncio.create_task(server.watcher.once())
+        (await server.reads.get()).set()
+        await server.retargeted.wait()
+        server.node.mastership = Mastership.ACTIVE
+        await asyncio.wait_for(watching, (WATCH_AS_MASTER + WATCH_TOLD) / 2)
+
+    asyncio.run(story())

@@ -1,0 +1,86 @@
+"""One thread closes connections while others open new ones. Both happen at the same time when the database has moved."""
+
+from __future__ import annotations
+
+import select
+import sys
+import threading
+import time
+from collections.abc import Iterator
+
+import pytest
+from db_connect import connect_patiently
+from postgres import Postgres
+
+from ssod.db.change_listener import LineLost, PostgresLine
+from ssod.db.engine import connect
+from ssod.db.environment import Database
+
+# ALIVE connections are closed while MADE others are opened. That takes a while. PostgreSQL allows only 100 connections.
+ALIVE, MADE = 60, 40
+
+
+@pytest.fixture
+def database(postgres: Postgres) -> Iterator[Database]:
+    """Threads switch as often as possible."""
+    interval = sys.getswitchinterval()
+    sys.setswitchinterval(1e-6)
+    made = Database(connect_patiently(postgres.scratch_url()))
+    yield made
+    made.dispose()
+    sys.setswitchinterval(interval)
+
+
+@pytest.fixture
+def lines(database: Database) -> Iterator[list[PostgresLine]]:
+    """Each has its own connection."""
+    made = [PostgresLine(database) for _ in range(ALIVE)]
+    yield made
+    for line in made:
+        line.close()
+
+
+def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, lines: list[PostgresLine]) -> None:
+    """Neither thread fails. All older connections are closed, and no new one."""
+    failed: list[Exception] = []
+
+    def make() -> None:
+        try:
+            for _ in range(MADE):
+                PostgresLine(database).close()
+        except Exception as error:
+            failed.append(error)
+
+    before = time.monotonic()
+    maker = threading.Thread(target=make)
+    maker.start()
+    try:
+        while maker.is_alive():
+            database.cut(before)
+    finally:
+        maker.join()
+    assert failed == []
+    database.cut(before)
+    for line in lines:
+        with pytest.raises(LineLost):
+            line.hear()
+
+
+def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgres) -> None:
+    """An event loop may report a broken connection only once. If the reader then read only the last message, it would never notice
+    the loss.
+    """
+    database = Database(connect(postgres.scratch_url()))
+    line = PostgresLine(database)
+    end_those_who_listen = """
+        SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE query LIKE 'LISTEN%%' AND datname = current_database()
+    """
+    with database.transaction() as connection:
+        connection.exec_driver_sql(end_those_who_listen)
+    ended = select.poll()
+    ended.register(line.descriptor(), select.POLLHUP)
+    assert ended.poll(10_000)
+    with pytest.raises(LineLost):
+        line.hear()
+    line.close()
+    database.dispose()

@@ -1,0 +1,123 @@
+"""If PostgreSQL is lost, there is an error instead of a wait. When it is back, the same objects work again."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+
+import psycopg
+import pytest
+from databases import create_schema
+from postgres import Postgres
+from sqlalchemy import text
+from waiting import report_seconds
+
+from ssod.db.database import describe
+from ssod.db.engine import connect
+from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.errors import DatabaseUnavailable
+
+
+@pytest.fixture
+def database(postgres: Postgres) -> Iterator[Database]:
+    url = postgres.scratch_url()
+    create_schema(url)
+    database = Database(connect(url.replace("ssod@", "ssod:canary-password@")))
+    yield database
+    database.dispose()
+
+
+def test_stopped_database_causes_an_error_until_it_is_back(postgres: Postgres, database: Database) -> None:
+    """Every repository reports the lost database at once, without the SQL statement and the password. Afterwards everything works
+    again.
+    """
+    environment, servers = EnvironmentRepository(database), ServerRepository(database)
+    before = environment.read()
+    postgres.stop()
+    try:
+        began = time.monotonic()
+        for use in (environment.read, servers.all, environment.is_writable, database.schema):
+            with pytest.raises(DatabaseUnavailable) as refusal:
+                use()
+            assert "SELECT" not in refusal.value.detail
+            assert "canary" not in refusal.value.detail
+            assert refusal.value.next_step
+        report_seconds("all repositories refuse", time.monotonic() - began, target=3)
+    finally:
+        postgres.start()
+    assert environment.read() == before
+
+
+def test_dropped_connections_are_replaced(postgres: Postgres, database: Database) -> None:
+    """If the database restarts between two requests, there is no error."""
+    environment = EnvironmentRepository(database)
+    before = environment.read()
+    postgres.stop()
+    postgres.start()
+    assert environment.read() == before
+
+
+def test_unfinished_transaction_is_lost_with_the_database(postgres: Postgres, database: Database) -> None:
+    """A change whose commit did not arrive was never made."""
+    with pytest.raises(DatabaseUnavailable), database.transaction() as connection:
+        connection.execute(text("UPDATE environment SET epoch = 9"))
+        postgres.stop()
+    postgres.start()
+    assert EnvironmentRepository(database).read().epoch == 0
+
+
+def test_error_names_every_host_that_failed() -> None:
+    """The driver's first line is only about the last host."""
+    database = Database(connect("postgresql+psycopg://ssod@/sso?host=/nowhere/db1,/nowhere/db2"))
+    with pytest.raises(DatabaseUnavailable, match=r"/nowhere/db1.*/nowhere/db2"):
+        database.schema()
+
+
+def test_error_is_about_the_primary_and_not_about_a_working_standby() -> None:
+    full, standby = "FATAL:  sorry, too many clients already", "server is in hot standby mode"
+    hosts = f"- host: 'db1', port: None, hostaddr: None: {full}\n- host: 'db2', port: None, hostaddr: None: {standby}"
+    error = psycopg.OperationalError(f"{standby}\nMultiple connection attempts failed. All failures were:\n{hosts}")
+    assert describe(error) == f"host: 'db1', port: None, hostaddr: None: {full}"
+
+
+def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) -> None:
+    """A PostgreSQL standby can be read, and reports that it refuses writes."""
+    url = postgres.url()
+    create_schema(url)
+    standby = Database(connect(url))
+    try:
+        postgres.execute(f"ALTER DATABASE {standby.engine.url.database} SET default_transaction_read_only = on")
+        environment = EnvironmentRepository(standby)
+        assert not environment.is_writable()
+        with pytest.raises(DatabaseUnavailable, match="read-only"):
+            environment.activate("m1", 0, None)
+    finally:
+        standby.dispose()
+
+
+@pytest.mark.slow
+def test_waiting_for_a_locked_row_times_out(postgres: Postgres, database: Database) -> None:
+    """A session that has locked the environment's row can delay a server only until the lock's time limit."""
+    other = Database(connect(database.engine.url.render_as_string(hide_password=False)))
+    try:
+        with other.transaction() as connection:
+            connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))  # keep the lock on a slow machine too
+            connection.execute(text("UPDATE environment SET epoch = 9"))
+            began = time.monotonic()
+            with pytest.raises(DatabaseUnavailable, match="lock timeout"):
+                EnvironmentRepository(database).activate("m1", 0, None)
+            report_seconds("the wait for the lock ends", time.monotonic() - began, target=7)
+    finally:
+        other.dispose()
+
+
+def test_error_for_a_missing_database_contains_no_password(postgres: Postgres) -> None:
+    """The message contains the driver's first line, but no secrets from the URL."""
+    database = Database(connect(f"postgresql+psycopg://ssod:canary-password@/nothing?host={postgres.directory}"))
+    try:
+        with pytest.raises(DatabaseUnavailable) as refusal:
+            EnvironmentRepository(database).read()
+    finally:
+        database.dispose()
+    assert "nothing" in refusal.value.detail
+    assert "canary-password" not in refusal.value.detail

@@ -1,0 +1,86 @@
+"""The first read of a value needs a single query. A connection that was lost meanwhile causes no error."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+from databases import create_schema
+from keys import secret
+from postgres import Postgres
+
+from ssod.applications.repository import ApplicationRepository
+from ssod.db.engine import connect
+from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.records import Application, ConfigRecord, Field, KeyRecord
+from ssod.mappings.repository import MappingRepository
+
+NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
+KEY = secret(1).id
+FIELDS = tuple(Field(f"f{number}") for number in range(10))
+
+
+@pytest.fixture
+def database(postgres: Postgres) -> Iterator[Database]:
+    """A database with a configuration of ten fields. PostgreSQL logs every statement."""
+    url = postgres.url()
+    create_schema(url)
+    name = url.partition("@/")[2].partition("?")[0]
+    postgres.execute(f"ALTER DATABASE {name} SET log_statement = 'all'")
+    made = Database(connect(url))
+    environment, applications = EnvironmentRepository(made), ApplicationRepository(made)
+    environment.activate("m1", 0, None)
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    applications.put(Application("app", "", "", True, (), (), FIELDS, 0), None)
+    applications.put_config(ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, 0)
+    yield made
+    made.dispose()
+
+
+def statements(log: Path, act: Callable[[], object]) -> list[str]:
+    """The statements that PostgreSQL got during the call."""
+    before = log.stat().st_size
+    act()
+    lines = log.read_bytes()[before:].decode().splitlines()
+    return [line for line in lines if "statement: " in line or "execute " in line]
+
+
+def test_reading_a_configuration_takes_one_query(database: Database, postgres: Postgres) -> None:
+    """The query returns all fields. The connection was used before."""
+    repository = ApplicationRepository(database)
+    log = postgres.directory / "log"
+    assert len(statements(log, lambda: repository.config("app", "in"))) == 1
+    assert len(repository.config("app", "in").envelopes) == len(FIELDS)
+
+
+def test_reading_credentials_takes_one_query(database: Database, postgres: Postgres) -> None:
+    """This holds no matter which of the caller's principals has credentials."""
+    repository = MappingRepository(database)
+    assert len(statements(postgres.directory / "log", lambda: repository.first("app", ["user:u", "group:g"]))) == 1
+
+
+def test_regular_check_of_the_environment_takes_four_queries(database: Database, postgres: Postgres) -> None:
+    """Each server reads this every few seconds: the environment with its next key, its keys, their backup, and the revocations with
+    the signed records. A fifth query reads the servers, if the list has changed.
+    """
+    log, environment = postgres.directory / "log", EnvironmentRepository(database)
+    ServerRepository(database).enrol("m1", "m1:1", True, NOW)
+
+    def selects(roster: str | None) -> list[str]:
+        # without the check whether the connection still works
+        return [each for each in statements(log, lambda: environment.look(roster)) if "SELECT" in each]
+
+    assert len(selects(None)) == 5
+    known = selects(environment.read().roster)
+    assert len(known) == 4
+    assert not any("FROM server" in each for each in known)
+
+
+def test_read_is_repeated_if_its_connection_was_closed(database: Database, postgres: Postgres) -> None:
+    """The connection is not tested in advance. The second attempt uses another one."""
+    repository = ApplicationRepository(database)
+    repository.config("app", "in")
+    postgres.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'ssod'")
+    assert len(repository.config("app", "in").envelopes) == len(FIELDS)

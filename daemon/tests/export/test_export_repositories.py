@@ -1,0 +1,133 @@
+"""The whole store can be read in pages, whatever order of letters the database uses. Entries are added only if nothing has changed
+since they were checked.
+"""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+import pytest
+from keys import secret
+from query_plans import planned
+from sqlalchemy import insert, text
+
+from ssod.applications.repository import ApplicationRepository, StaleKey
+from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.records import Application, ApplicationType, ConfigRecord, Field, KeyRecord, Mapping, SealedMapping, UnitCredential
+from ssod.db.schema import master_key
+from ssod.errors import VersionConflict
+from ssod.export.export_repository import PAGE_BYTES, Cursor, StorePages
+from ssod.export.import_repository import OwnedMapping, Rows, StoreRepository
+from ssod.mappings.repository import MappingRepository
+
+
+def test_no_application_is_left_out_between_two_pages(database: Database) -> None:
+    """None appears twice either. The English collation sorts B between a and c, but Unicode order puts B before both."""
+    if database.kind == "postgresql":
+        with database.transaction() as connection:
+            connection.execute(text('ALTER TABLE application ALTER COLUMN name TYPE varchar(128) COLLATE "en-x-icu"'))
+    for name in ("a", "B", "c"):
+        ApplicationRepository(database).put(Application(name, "", "", False, (), (), (), 0), None)
+    found: list[str] = []
+    after: Cursor | None = None
+    while True:
+        rows, after = StorePages(database).page(after, 1)
+        found += [each.name for each in rows.applications]
+        if after is None:
+            break
+    assert sorted(found) == ["B", "a", "c"]
+
+
+def test_entries_are_refused_if_their_application_has_changed(database: Database) -> None:
+    """The application may have been changed or deleted after the entries were checked."""
+    applications, store = ApplicationRepository(database), StoreRepository(database)
+    now = datetime(2026, 1, 2, tzinfo=UTC)
+    applications.put(Application("app", "", "", False, (), (), (), 0), None)
+    rows = Rows([], {}, [ConfigRecord("app", "in", 0, now, {})], [], [])
+    judged_by = store.existing(rows).applications
+    changed = applications.put(Application("app", "changed", "", False, (), (), (), 0), None)
+    with pytest.raises(VersionConflict):
+        store.add(rows, None, now, judged_by)
+    applications.delete("app", with_data=False)
+    with pytest.raises(VersionConflict):
+        store.add(rows, None, now, [changed])
+    applications.put(changed, None)
+    store.add(rows, None, now, store.existing(rows).applications)
+    assert [each.name for each in applications.configs("app")] == ["in"]
+
+
+NOW = datetime(2026, 1, 2, tzinfo=UTC)
+KEY = secret(1).id
+
+
+def filled(database: Database, envelope: bytes = b"e") -> Rows:
+    """Two applications of each kind, with three entries each, one of them without values. There are as many unit credentials."""
+    environment, store = EnvironmentRepository(database), StoreRepository(database)
+    environment.activate("m1", 0, None)
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    fields = (Field("a"), Field("b"))
+    envelopes = [{"a": envelope, "b": envelope}, {}, {"b": envelope}]
+    rows = Rows.none()
+    for number in "12":
+        rows.applications.append(Application(f"c{number}", "", "", False, (), (), fields, 1))
+        rows.applications.append(Application(f"m{number}", "", "", False, (), (), fields, 1, ApplicationType.GROUP))
+        for entry, values in zip("123", envelopes, strict=True):
+            rows.configs.append(ConfigRecord(f"c{number}", entry, 1, NOW, values))
+            mapping = Mapping(f"group:{entry}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
+            rows.mappings.append(OwnedMapping(f"m{number}", SealedMapping(mapping, values)))
+            rows.unit_credentials.append(UnitCredential(f"u{number}.service", entry, f"c{number}", entry, "a"))
+    rows.roles["sso_auditor"] = frozenset({"user:eve"})
+    store.add(rows, KEY, NOW, [])
+    return rows._replace(applications=sorted(rows.applications))
+
+
+def test_entries_are_refused_unless_their_key_is_current(database: Database) -> None:
+    """The master secret was changed after the values were encrypted. Nothing is added."""
+    filled(database)
+    store, coming = StoreRepository(database), secret(2).id
+    rows = Rows([], {}, [ConfigRecord("c1", "new", 1, NOW, {"a": b"e"})], [], [])
+    judged_by = store.existing(rows).applications
+    with database.transaction() as connection:
+        connection.execute(insert(master_key).values(key_id=coming, canary=b"canary", created_at=NOW))
+        connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": coming})
+    with pytest.raises(StaleKey):
+        store.add(rows, KEY, NOW, judged_by)
+    assert store.existing(rows).configs == []
+    store.add(rows, coming, NOW, judged_by)
+    assert store.existing(rows).configs == rows.configs
+
+
+@pytest.mark.parametrize("limit", [1, 4, 5, 100])
+def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: int) -> None:
+    """Each entry appears once, with all its values."""
+    wanted, found = filled(database), Rows.none()
+    after: Cursor | None = None
+    while True:
+        rows, after = StorePages(database).page(after, limit)
+        assert sum(map(len, rows)) <= limit
+        for mine, theirs in zip(found, rows, strict=True):
+            mine.update(theirs) if isinstance(mine, dict) else mine.extend(theirs)  # type: ignore[attr-defined]
+        if after is None:
+            break
+    assert found == wanted
+
+
+def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:
+    filled(database, bytes(PAGE_BYTES // 2))
+    rows, after = StorePages(database).page(Cursor(2, ("c1", "1")), 100)
+    assert [config.name for config in rows.configs] == ["2", "3", "1"]
+    assert after == Cursor(2, ("c2", "1"))
+
+
+def test_no_page_reads_a_table_from_its_beginning(database: Database) -> None:
+    """So each page costs as much as the first, even without statistics. The same holds for the check for existing entries."""
+    wanted = filled(database)
+    with planned(database) as plans:
+        StorePages(database).page(None, 100)
+        StorePages(database).page(Cursor(2, ("c1", "2")), 100)
+        StorePages(database).page(Cursor(3, ("m1", "group:2")), 100)
+        MappingRepository(database).page("m1", "group:1", 100)
+        found = StoreRepository(database).existing(wanted._replace(applications=[]))
+    assert plans.seen > 15
+    assert plans.growing == []
+    assert sorted(found.configs, key=lambda each: (each.application, each.name)) == wanted.configs

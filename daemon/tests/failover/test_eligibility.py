@@ -1,0 +1,220 @@
+"""Whether a server is fit to be the master: a score, all reasons, and a quick answer even if other parts hang."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from threading import Event
+
+import pytest
+from keys import keyring_of, secret
+from simulation import ADMIN, BEGAN, Host, World
+from waiting import LIMIT, report_seconds
+
+from ssod.core.crypto.keyring import Keyring
+from ssod.db.records import Look
+from ssod.errors import ActivationRefused, DatabaseUnavailable, InvalidValue
+from ssod.failover.eligibility import LOOK_LIMIT, Verdict
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def test_healthy_standby_gets_the_full_score(run: Run) -> None:
+    """So does the master itself. The mandate does not matter, because a member gets it only when it is promoted."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m2.mandate.gone = True
+        assert await m1.fitness.verdict() == Verdict("active", True, 100, "")  # type: ignore[arg-type]
+        assert await m2.fitness.verdict() == Verdict("passive", False, 100, "")  # type: ignore[arg-type]
+        assert await m2.fitness.takeover_problems() == []
+
+    run(story)
+
+
+def test_server_is_fit_before_the_first_secret_exists(run: Run) -> None:
+    """The first activation needs no keyring."""
+
+    async def story(world: World) -> None:
+        m1 = world.host("m1")
+        m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
+        assert (await m1.fitness.verdict()).score == 100
+
+    run(story)
+
+
+def another_keyring(host: Host) -> None:
+    environment = host.environment.read()
+    host.node.adopt(Keyring(environment.id, 1, secret(9), backed_up=True))
+    (host.root / "m2.sealed").unlink()
+
+
+def no_keyring(host: Host) -> None:
+    host.node.adopt(None)
+    (host.root / "m2.sealed").unlink()
+
+
+def expired(host: Host) -> None:
+    host.certificate_problem = "its certificate expired"
+
+
+def full_disk(host: Host) -> None:
+    host.audit.full = True
+
+
+def removed(host: Host) -> None:
+    host.servers.remove(host.node.state.server, BEGAN)
+
+
+@pytest.mark.parametrize(
+    ("harm", "reason"),
+    [
+        (another_keyring, "the database needs"),
+        (no_keyring, "holds no keyring"),
+        (expired, "certificate expired"),
+        (full_disk, "no space left"),
+        (removed, "not enrolled"),
+    ],
+)
+def test_unfit_server_reports_the_reason(run: Run, harm: Callable[[Host], None], reason: str) -> None:
+    """The score is 0. The reason is in the status, in the answer to the cluster, and in the error of an activation."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        harm(m2)
+        world.network.cut.add("m1")  # otherwise m2 would get a missing secret from it
+        world.clock.seconds += 1
+        verdict = await m2.fitness.verdict()
+        assert verdict.score == 0
+        assert reason in verdict.reason
+        assert any(reason in each for each in await m2.fitness.takeover_problems())
+        with pytest.raises(ActivationRefused) as refusal:
+            await m2.mastership.activate(ADMIN, None, dry_run=True)
+        assert any(reason in each for each in refusal.value.conditions)
+
+    run(story)
+
+
+def test_dry_run_after_a_restore_ignores_a_missing_keyring_and_mandate(run: Run) -> None:
+    """It reports all other reasons. A real activation always needs both."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        no_keyring(m2)
+        m2.mandate.gone = True
+        world.clock.seconds += 1
+        assert await m2.mastership.activate(ADMIN, None, dry_run=True, after_restore=True) == (True, [])
+        expired(m2)
+        removed(m2)
+        with pytest.raises(ActivationRefused) as refusal:
+            await m2.mastership.activate(ADMIN, None, dry_run=True, after_restore=True)
+        assert refusal.value.conditions == ("server m2 is not enrolled", "its certificate expired")
+        with pytest.raises(InvalidValue):
+            await m2.mastership.activate(ADMIN, None, dry_run=False, after_restore=True)
+
+    run(story)
+
+
+def test_unreadable_file_does_not_hide_other_problems(run: Run) -> None:
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        m2.host_checks.insert(0, Path("/dev/null/file").read_text)
+        expired(m2)
+        found = await m2.fitness.takeover_problems()
+        assert found == ["this host's disk cannot be read: Not a directory", "its certificate expired"]
+
+    run(story)
+
+
+def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
+    """The server checks the file on disk, and does not rely on its last write. A secret that only the file has is not lost."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        path = world.root / "m2.sealed"
+        path.unlink()
+        assert (await m2.fitness.verdict()).score == 100
+        assert path.exists()
+        path.write_bytes(b"damaged")
+        assert (await m2.fitness.verdict()).score == 100
+        held = m2.node.for_decryption()
+        m2.sealed.write(keyring_of(9, environment=held.environment))
+        assert (await m2.fitness.verdict()).score == 100
+        kept = m2.kept()
+        assert kept is not None
+        assert (kept.current.id, kept.keys.keys()) == (held.current.id, {held.current.id, secret(9).id})
+
+    run(story)
+
+
+def test_server_is_unfit_if_it_cannot_write_its_sealed_copy(run: Run) -> None:
+    """A member that would have no keyring after a restart gets no score."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        path = world.root / "m2.sealed"
+        path.unlink()
+        path.mkdir()
+        verdict = await m2.fitness.verdict()
+        assert (verdict.score, "missing" in verdict.reason) == (0, True)
+
+    run(story)
+
+
+def test_server_gets_a_low_score_while_the_database_is_lost(run: Run) -> None:
+    """The score is higher than with a wrong keyring. The error of an activation names only the database."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        m2.database.lost = True
+        world.clock.seconds += 1
+        verdict = await m2.fitness.verdict()
+        assert (verdict.score, verdict.reason) == (10, "the cable is pulled")
+        assert await m2.fitness.takeover_problems() == []
+        with pytest.raises(DatabaseUnavailable) as refusal:
+            await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert refusal.value.conditions == ("the SSO database cannot be reached: the cable is pulled",)
+        expired(m2)
+        verdict = await m2.fitness.verdict()
+        assert (verdict.score, verdict.reason) == (0, "its certificate expired; the cable is pulled")
+
+    run(story)
+
+
+def test_server_gets_a_low_score_while_the_database_is_read_only(run: Run) -> None:
+    """Such a database answers, but would refuse the first write."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        m2.database.read_only = True
+        assert await m2.fitness.verdict() == Verdict("passive", True, 10, "the SSO database is read-only")  # type: ignore[arg-type]
+
+    run(story)
+
+
+def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
+    """The server first answers with what it knows. After a while it reports that it has no recent information."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        release = Event()
+        look = m2.environment.look
+
+        def hanging(roster: str | None = None) -> Look:
+            release.wait(LIMIT)
+            return look(roster)
+
+        m2.environment.look = hanging  # type: ignore[method-assign]
+        try:
+            world.clock.seconds += 1
+            began = time.monotonic()
+            assert (await m2.fitness.verdict()).score == 100
+            world.clock.seconds += 10
+            verdict = await m2.fitness.verdict()
+            assert (verdict.score, "has not answered" in verdict.reason) == (10, True)
+            report_seconds("two verdicts", time.monotonic() - began, target=2 * LOOK_LIMIT + 0.5)
+        finally:
+            release.set()
+
+    run(story)

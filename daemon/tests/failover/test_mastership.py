@@ -1,0 +1,331 @@
+"""Activation, deactivation and creation of secrets: all conditions must hold, the audit line comes first, and only one runs at a
+time.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Awaitable, Callable
+
+import pytest
+from simulation import ADMIN, APP, NOBODY, HeldCall, World
+from waiting import timed
+
+from ssod.common.executor import Offload
+from ssod.core.ha.state import HANDOVER_LIMIT, Mastership
+from ssod.db.database import TableLocked
+from ssod.errors import (
+    ActivationRefused,
+    AuditUnavailable,
+    DatabaseUnavailable,
+    Forbidden,
+    MasterLost,
+    NotBackedUp,
+    NotEnrolled,
+    NotMaster,
+    SecretExists,
+)
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def test_promoted_server_replaces_the_old_master_on_every_server(run: Run) -> None:
+    """When the call returns, the notified servers have the new epoch. Activating the master again changes nothing."""
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        changed, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
+        assert changed
+        assert {each.name: (each.attached, each.epoch) for each in noticed} == dict.fromkeys(("m2", "s1"), (True, 2))
+        await m1.membership.refresh()
+        for host in (m1, m2, s1):
+            assert host.node.state.master == "m2"
+            assert host.node.can_encrypt
+        assert [host.node.mastership for host in (m1, m2, s1)] == [Mastership.PASSIVE, Mastership.ACTIVE, Mastership.PASSIVE]
+        assert await m2.mastership.activate(ADMIN, None, dry_run=False) == (False, [])
+
+    run(story)
+
+
+def test_server_that_asks_a_new_master_early_waits_for_the_keyring(run: Run) -> None:
+    """The database announces the new master before it acts."""
+
+    async def story(world: World) -> None:
+        _, m2, _ = await world.servers("m1", "m2", "s1")
+        activation = asyncio.create_task(m2.mastership.activate(ADMIN, 1, dry_run=False))
+        while m2.environment.read().master != "m2":  # noqa: ASYNC110  nothing reports this here
+            await asyncio.sleep(0)
+        epoch, _, document = await m2.mastership.keyring_for(ADMIN, "s1", None, 0)
+        assert (epoch, document is not None) == (2, True)
+        await activation
+
+    run(story)
+
+
+def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> None:
+    async def story(world: World) -> None:
+        _, m2, _, _ = await world.servers("m1", "m2", "s1", "s2")
+        world.network.cut |= {"s1", "s2"}
+        with m2.membership.followers.attached("s1"):
+            _, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
+        assert {each.name: each.attached for each in noticed} == {"m2": True, "s1": True, "s2": False}
+
+    run(story)
+
+
+def test_server_is_attached_only_with_the_current_keyring(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        attaching = asyncio.create_task(m1.membership.followers.attaches("s1", 10))
+        _, etag, document = await m1.mastership.keyring_for(ADMIN, "s1", '"an old one"', 60)
+        await asyncio.sleep(0)
+        assert document is not None
+        assert not attaching.done()
+        waiting = asyncio.create_task(m1.mastership.keyring_for(ADMIN, "s1", etag, 60))
+        assert await attaching
+        waiting.cancel()
+
+    run(story)
+
+
+def test_a_refused_activation_names_every_failed_condition_and_changes_nothing(run: Run) -> None:
+    """So an operator can solve all problems at once."""
+
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "m2")
+        stranger = world.host("s9")
+        stranger.certificate_problem = "its certificate expired"
+        with pytest.raises(ActivationRefused) as refusal:
+            await stranger.mastership.activate(ADMIN, 7, dry_run=False)
+        said = refusal.value.conditions
+        for part in ("may_become_master is false", "certificate expired", "s9 is not enrolled", "holds no keyring", "epoch 7 was"):
+            assert sum(part in each for each in said) == 1
+        assert len(said) == 5
+        found = m1.environment.read()
+        assert (found.master, found.epoch) == ("m1", 1)
+        assert stranger.audit.lines == []
+
+    run(story)
+
+
+def test_dry_run_changes_neither_the_master_nor_the_audit_log(run: Run) -> None:
+    """This holds for an activation and for a deactivation."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        lines = list(m1.audit.lines)
+        assert await m2.mastership.activate(ADMIN, None, dry_run=True) == (True, [])
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=True))[:2] == (True, True)
+        assert (m1.environment.read().master, m1.audit.lines, m2.audit.lines) == ("m1", lines, [])
+
+    run(story)
+
+
+def test_requests_are_refused_while_the_audit_log_is_full(run: Run) -> None:
+    """Encryption, decryption, promotion and requests for the keyring are refused before anything happens."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        for host in (m1, m2):
+            host.audit.full = True
+        with pytest.raises(AuditUnavailable):
+            m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        with pytest.raises(AuditUnavailable):
+            m1.encryption.decrypt(ADMIN, APP, "c", sealed)
+        with pytest.raises(ActivationRefused, match="nothing was changed") as refusal:
+            await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert refusal.value.conditions == ("no space left",)
+        with pytest.raises(AuditUnavailable):
+            await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
+        assert m1.environment.read().master == "m1"
+
+    run(story)
+
+
+def test_two_activations_at_once_leave_one_master(run: Run) -> None:
+    """Both callers learn the result, and the database names only one master."""
+
+    async def story(world: World) -> None:
+        m1, m2, m3 = await world.servers("m1", "m2", "m3")
+        outcomes = await asyncio.gather(
+            *(host.mastership.activate(ADMIN, 1, dry_run=False) for host in (m2, m3)), return_exceptions=True
+        )
+        acting = [host.node.state.server for host in (m1, m2, m3) if host.node.mastership is Mastership.ACTIVE]
+        assert acting == [m1.environment.read().master]
+        assert sum(isinstance(each, tuple) for each in outcomes) == 1
+
+    run(story)
+
+
+@pytest.mark.parametrize(("step", "number"), [("look", 3), ("confirm", 1)], ids=["reads again", "confirms"])
+def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, number: int) -> None:
+    """The restarted master stays the master, and the epoch does not increase. This also holds if another regular check has
+    overtaken the check that the activation started.
+    """
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.close()
+        again = world.host("m1")
+        await again.membership.sealing.open()
+        again.database.hold = first_read = HeldCall()
+        resuming = HeldCall(getattr(again.environment, step), number)
+        setattr(again.environment, step, resuming)
+        activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
+        await first_read.wait_until_held()
+        regular = asyncio.create_task(again.membership.observe())
+        await resuming.wait_until_held()
+        first_read.release()
+        await asyncio.wait([activating], timeout=0.5)  # time enough to begin a new epoch by mistake
+        resuming.release()
+        await regular
+        assert await activating == (False, [])
+        assert (again.node.mastership, again.node.state.epoch) == (Mastership.ACTIVE, 1)
+
+    run(story)
+
+
+def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None:
+    """They encrypt only for a short time, in which the next master is expected. The next activation does not have to wait."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (False, True)
+        with pytest.raises(NotMaster):
+            m1.node.require_master()
+        await m2.membership.refresh()
+        for host in (m1, m2):  # their next master is expected soon
+            assert host.node.can_encrypt
+            assert not host.node.attached
+        world.clock.seconds += HANDOVER_LIMIT
+        for host in (m1, m2):
+            with pytest.raises(MasterLost, match="no server is the master"):
+                host.node.for_encryption()
+        assert m2.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
+        assert m2.environment.read().earlier_master_confirmed is None, "the next master would have to wait"
+        with timed("m2 becomes the master", target=3):
+            await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert m2.node.can_encrypt
+
+    run(story)
+
+
+def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
+    """The master seals it before the database names it. A request for another one is refused."""
+
+    async def story(world: World) -> None:
+        m1 = world.host("m1")
+        m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
+        m1.applications.put(APP, None)
+        with pytest.raises(NotMaster):
+            await m1.secret.generate(ADMIN)
+        await m1.mastership.activate(ADMIN, None, dry_run=False)
+        environment = await m1.secret.generate(ADMIN)
+        kept = m1.kept()
+        assert kept is not None
+        assert kept.current.id == environment.current_key_id
+        await m1.authority.reload()
+        with pytest.raises(NotBackedUp):
+            m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        with pytest.raises(SecretExists):
+            await m1.secret.generate(ADMIN)
+
+    run(story)
+
+
+def test_caller_without_a_role_is_refused(run: Run) -> None:
+    """This happens before the audit log, the database or the keyring is used."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        lines = list(m1.audit.lines)
+        for act in (
+            lambda: m1.mastership.activate(NOBODY, None, dry_run=False),
+            lambda: m1.mastership.deactivate(NOBODY, dry_run=False),
+            lambda: m1.secret.generate(NOBODY),
+            lambda: m1.secret.show(NOBODY),
+            lambda: m1.secret.backup(NOBODY, None, [], None),
+            lambda: m1.secret.distribute(NOBODY, None, 1),
+        ):
+            with pytest.raises(Forbidden):
+                await act()
+        for use in (m1.encryption.encrypt, m1.encryption.decrypt):
+            with pytest.raises(Forbidden):
+                use(NOBODY, APP, "c", [])  # type: ignore[operator]
+        assert m1.audit.lines == lines
+
+    run(story)
+
+
+def test_blocked_database_call_times_out() -> None:
+    """If a database host is frozen, the caller still gets an answer. The thread may hang as long as necessary."""
+    release = threading.Event()
+
+    async def story() -> None:
+        offload = Offload(limit=0.1)
+        with pytest.raises(DatabaseUnavailable, match=r"has not answered for 0\.1 s"):
+            await offload(release.wait)
+        release.set()
+        assert await offload(lambda: "again") == "again"
+        offload.close()
+
+    asyncio.run(story())
+
+
+def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
+    """The database answers, so this does not count as silence, which would close all connections."""
+    release = threading.Event()
+    silent: list[float] = []
+
+    def wait_for_lock() -> None:
+        raise TableLocked("the SSO database is locked", next_step="see who holds the lock")
+
+    def late(seconds: float) -> OSError:
+        silent.append(seconds)
+        return OSError()
+
+    async def story() -> None:
+        offload = Offload(1, 0.1, late)
+        answers = await asyncio.gather(offload(wait_for_lock), offload(release.wait), offload(list), return_exceptions=True)
+        release.set()
+        offload.close()
+        assert [getattr(each, "next_step", None) for each in answers] == ["see who holds the lock"] * 3
+        assert not silent
+
+    asyncio.run(story())
+
+
+def test_slow_database_call_is_reported_while_it_runs() -> None:
+    reported = threading.Event()
+
+    async def story() -> None:
+        offload = Offload(limit=1, slow=reported.set)
+        assert await offload(reported.wait, 1)
+        offload.close()
+
+    asyncio.run(story())
+
+
+@pytest.mark.parametrize("seen", [0, 2], ids=["older", "newer"])
+def test_standby_does_not_take_over_for_another_epoch(run: Run, seen: int) -> None:
+    """The master that the standby has watched is not the master of the present epoch."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        assert await m2.mastership.take_over(ADMIN, seen, "lost", lambda: pytest.fail("m2 writes to the database")) is None
+
+    run(story)
+
+
+def test_master_gives_its_keyring_only_to_enrolled_servers(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        assert (await m1.mastership.keyring_for(ADMIN, "s1", None, 0))[2] is not None
+        with pytest.raises(NotEnrolled):
+            await m1.mastership.keyring_for(ADMIN, "stranger", None, 0)
+
+    run(story)

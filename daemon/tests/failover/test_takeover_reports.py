@@ -1,0 +1,72 @@
+"""What servers know and report about takeovers."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+from simulation import World
+from sqlalchemy import delete
+from timeline import Timeline
+
+from ssod.core.ha.takeover import Promotion
+from ssod.db import schema as t
+from ssod.db.records import ServerReport
+from ssod.failover.master_check import ATTACH_SECONDS, UNREACHED, Serving
+from ssod.status.metrics import Metrics
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def test_plain_server_does_not_report_a_pause_that_has_ended(run: Run) -> None:
+    """It reads pauses only when somebody asks for its status."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        s1.node.promotion = Promotion(is_automatic=True)
+        m1.pauses.pause("upgrade", "user:ann", None)
+        await s1.takeovers.see()
+        assert s1.node.situation is not None
+        assert len(s1.node.situation.pauses) == 1
+        m1.pauses.resume(None)
+        metrics, _ = Metrics(s1.node, lambda: 0.0, s1.tally).render("")
+        assert b"\nssod_takeover_paused 0.0" in metrics
+
+    run(story)
+
+
+def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
+    """The database may have been restored from an older copy that lacks this standby's report. The other standbys would then not
+    wait for this standby.
+    """
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        await m2.takeovers.look()
+        with m2.database.transaction() as connection:
+            connection.execute(delete(t.takeover_standby))
+        m2.database.lost = True
+        await m2.membership.observe()
+        await m2.takeovers.look()
+        m2.database.lost = False
+        await m2.takeovers.look()
+        assert [each.server for each in m2.pauses.said()] == ["m2"]
+
+    run(story)
+
+
+def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
+    async def story(world: World) -> None:
+        timeline = Timeline(world)
+        _, *others = await timeline.begin("m1", "m2", "s1")
+        timeline.stop("m1")
+        for host in others:
+            await timeline.poll(host)
+        m1 = await timeline.start("m1")
+        serving = Serving(m1.membership, m1.fitness)
+        for host in others:
+            host.servers.report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
+        assert await serving.problems(is_new_master=False) == []
+        await timeline.wait(ATTACH_SECONDS)
+        assert await serving.problems(is_new_master=False) == [UNREACHED]
+
+    run(story)

@@ -1,0 +1,80 @@
+"""A new ssod replaces the previous one on its host at once only if that process has certainly ended."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from ssod.core.ha.lease import Instance
+from ssod.node.instance import begin
+
+BEGIN = """
+import sys
+from pathlib import Path
+from ssod.node.instance import begin
+print(begin(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3])).before, flush=True)
+input()
+"""
+
+
+@pytest.fixture
+def boot(tmp_path: Path) -> Path:
+    file = tmp_path / "boot"
+    file.write_text("one\n")
+    return file
+
+
+def run(path: Path, name: str, boot: Path) -> subprocess.Popen[str]:
+    """A running process that has registered itself."""
+    command = [sys.executable, "-c", BEGIN, str(path), name, str(boot)]
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+
+def before(process: subprocess.Popen[str]) -> str:
+    assert process.stdout is not None
+    return process.stdout.readline().strip()
+
+
+def test_start_recognizes_that_the_previous_process_has_ended(tmp_path: Path, boot: Path) -> None:
+    """This is uncertain while the old process runs, for a copy of its directory, and after a reboot, because a clone of the machine
+    may also have booted.
+    """
+    path = tmp_path / "instance"
+    with run(path, "first", boot) as first:
+        assert before(first) == "None"
+        shutil.copy(path, tmp_path / "copy")
+        assert begin(path, "second", boot) == Instance("second")
+        assert begin(tmp_path / "copy", "clone", boot) == Instance("clone")
+        first.kill()
+    with run(path, "third", boot) as third:
+        assert before(third) == "first"
+        third.kill()
+    boot.write_text("two\n")
+    assert begin(path, "fourth", boot) == Instance("fourth")
+
+
+def test_unit_can_give_the_boot_id_that_its_sandbox_hides(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SSOD_BOOT_ID", "one")
+    with run(tmp_path / "instance", "first", tmp_path / "hidden") as first:
+        assert before(first) == "None"
+        first.kill()
+    assert begin(tmp_path / "instance", "second", tmp_path / "hidden") == Instance("second", "first")
+
+
+def test_unreadable_instance_file_is_replaced(tmp_path: Path, boot: Path) -> None:
+    """Nothing is known about the previous process, but the next start can read the new entry."""
+    path = tmp_path / "instance"
+    path.write_text("torn{")
+    with run(path, "first", boot) as first:
+        assert before(first) == "None"
+        first.kill()
+    assert begin(path, "second", boot) == Instance("second", "first")
+
+
+def test_missing_directory_does_not_prevent_the_start(tmp_path: Path, boot: Path) -> None:
+    """Only resuming the role of master takes longer."""
+    assert begin(tmp_path / "nowhere" / "instance", "first", boot) == Instance("first")

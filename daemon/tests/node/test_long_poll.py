@@ -1,0 +1,68 @@
+"""A server keeps a request open at the master, until there is a newer keyring or the refresh interval has passed (promise 2)."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+import pytest
+from simulation import ADMIN, Host, World
+
+from ssod.core.crypto.keyring import Keyring
+from ssod.daemon.loops import Follower
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+# The time limit for something that must happen at once (real seconds). It is far less than the 60 s of a poll.
+PATIENCE = 10
+
+
+async def open_poll(master: Host) -> asyncio.Task[tuple[int, str | None, bytes | None]]:
+    """Let s1 ask for a newer keyring with a wait of 60 s. Returns as soon as the master holds the request open."""
+    assert master.node.keyring is not None
+    poll = asyncio.create_task(master.mastership.keyring_for(ADMIN, "s1", master.node.keyring.etag, 60))
+    assert await master.membership.followers.attaches("s1", PATIENCE)
+    return poll
+
+
+def test_master_answers_a_long_poll_as_soon_as_it_has_a_newer_keyring(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        poll = await open_poll(m1)
+        prepared = await m1.rotation.prepare(ADMIN)
+        _, _, document = await asyncio.wait_for(poll, PATIENCE)
+        assert document is not None
+        assert prepared.coming in Keyring.from_document(document).keys
+
+    run(story)
+
+
+def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> None:
+    """It does not answer earlier, and the answer contains no keyring."""
+
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        poll = await open_poll(m1)
+        world.clock.seconds += 59.99
+        await m1.membership.observe()  # confirms the mastership
+        # The master's timer runs in real time. Wake the request, so that it sets the timer to what is left on the simulated clock.
+        m1.node.release_waiters()
+        done, _ = await asyncio.wait([poll], timeout=0.02)
+        assert not done
+        world.clock.seconds += 0.02
+        _, _, document = await asyncio.wait_for(poll, PATIENCE)
+        assert document is None
+
+    run(story)
+
+
+@pytest.mark.parametrize(("jitter", "wait"), [(0.9, 27), (1.1, 33)])
+def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitter(run: Run, jitter: float, wait: float) -> None:
+    async def story(world: World) -> None:
+        _, s1 = await world.servers("m1", "s1")
+        s1.node.refresh_every(30)
+        world.network.waits.clear()
+        await Follower(s1.membership, lambda: jitter).once()
+        assert world.network.waits == [pytest.approx(wait)]
+
+    run(story)

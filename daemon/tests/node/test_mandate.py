@@ -1,0 +1,169 @@
+"""A server that loses its mandate stops acting as master at once, records this in the database, and acts again only with a
+mandate.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+import pytest
+from simulation import ADMIN, APP, Host, World
+
+from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
+from ssod.errors import ActivationRefused, NotMaster, SsodError
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def encrypt(host: Host) -> object:
+    return host.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+
+
+async def waits(world: World, host: Host) -> bool:
+    """Whether a server that is activated now must wait for the earlier master."""
+    environment = host.environment.read()
+    host.environment.activate(host.node.state.server, environment.epoch, environment.current_key_id)
+    return host.environment.read().earlier_master_confirmed is not None
+
+
+@pytest.mark.parametrize("how", ["an encryption", "an act as master", "a look at the mandate", "a look at the database"])
+def test_master_steps_down_as_soon_as_its_mandate_is_gone(run: Run, how: str) -> None:
+    """It stops acting before it handles the next request. Afterwards this is in the database, and no server has to wait for it."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        m1.mandate.gone = True
+        match how:
+            case "an encryption":
+                encrypt(m1)  # still allowed, because the master has only just stepped down
+            case "an act as master":
+                with pytest.raises(NotMaster, match="does not act as one"):
+                    await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
+            case "a look at the mandate":
+                await m1.membership.mind_mandate()
+            case _:
+                await m1.membership.observe()
+        assert m1.node.state.mastership is Mastership.PASSIVE
+        assert m1.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
+        await m1.membership.mind_mandate()
+        assert not await waits(world, m2)
+
+    run(story)
+
+
+def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
+    """The database names it as the master all the time. The other servers are notified. One that is activated now has to wait for
+    it.
+    """
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        m1.mandate.gone = True
+        await m1.membership.mind_mandate()
+        await s1.membership.refresh()
+        assert not s1.node.attached
+        assert s1.node.can_encrypt  # m1 has reported that it stopped acting, so it does not count as lost
+        await m1.membership.observe()
+        assert m1.node.state.mastership is Mastership.PASSIVE
+        assert "no mandate was given" in m1.node.sentence()
+        m1.mandate.gone = False
+        await m1.membership.mind_mandate()
+        assert m1.node.mastership is Mastership.ACTIVE
+        for notification in m1.membership.notices.last.values():
+            await notification
+        assert s1.node.attached
+        assert await waits(world, m2)
+
+    run(story)
+
+
+def test_restarted_master_without_a_mandate_withdraws_its_confirmation(run: Run) -> None:
+    """The new process does not resume as master. Another server that is activated need not wait for the old process."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m1.close()
+        again = world.host("m1")
+        again.mandate.gone = True
+        await again.membership.sealing.open()
+        await again.membership.observe()
+        assert again.node.mastership is Mastership.PASSIVE
+        assert not await waits(world, m2)
+
+    run(story)
+
+
+def test_an_activation_needs_the_mandate(run: Run) -> None:
+    """This also holds for a dry run. All other failed conditions are reported too."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m2.mandate.gone = True
+        m2.certificate_problem = "its certificate expired"
+        for dry_run in (True, False):
+            with pytest.raises(ActivationRefused) as refusal:
+                await m2.mastership.activate(ADMIN, None, dry_run=dry_run)
+            assert refusal.value.conditions == ("no mandate was given", "its certificate expired")
+            assert "promote_master.yml" in str(refusal.value.next_step)
+        assert m1.environment.read().master == "m1"
+
+    run(story)
+
+
+def test_activation_fails_if_the_mandate_is_lost_meanwhile(run: Run) -> None:
+    """The database may already name this server as the master. It still does not act as master, neither now nor later."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m1.database.lost = True  # it cannot record its step-down, so m2 has to wait
+        world.network.cut.add("m1")
+        record = m2.audit.record
+
+        def taken(*arguments: object, **named: object) -> None:
+            record(*arguments, **named)  # type: ignore[arg-type]
+            m2.mandate.gone = True
+
+        m2.audit.record = taken  # type: ignore[method-assign]
+        with pytest.raises(SsodError, match="no mandate"):
+            await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert m2.node.mastership is Mastership.PASSIVE
+        world.clock.seconds += CONFIRMATION_WINDOW + 1
+        await m2.membership.observe()
+        assert m2.node.mastership is Mastership.PASSIVE
+
+    run(story)
+
+
+def test_master_can_be_deactivated_while_the_audit_log_is_full(run: Run) -> None:
+    """A deactivation does not use any secret, so a line in the journal is enough."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m1.audit.full = True
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
+        assert m1.environment.read().master is None
+        assert any("not audited" in warning and "user:admin" in warning for warning in m1.warnings)
+        assert not await waits(world, m2)
+
+    run(story)
+
+
+def test_master_without_a_mandate_can_be_deactivated_without_the_database(run: Run) -> None:
+    """The server stops acting, and reports that the database does not know this yet. The database learns it later."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m1.database.lost = True
+        m1.mandate.gone = True
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, False)
+        assert m1.node.state.mastership is Mastership.PASSIVE
+        with pytest.raises(NotMaster):
+            m1.node.require_master()
+        m1.database.lost = False
+        await m1.membership.observe()
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
+        assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (False, True)
+        assert not await waits(world, m2)
+
+    run(story)

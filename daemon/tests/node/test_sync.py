@@ -1,0 +1,485 @@
+"""What a server assumes about its master and its keyring, with a simulated clock and interrupted connections."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime, timedelta
+from functools import partial
+
+import pytest
+from keys import keyring_of, secret
+from simulation import ADMIN, APP, BEGAN, HeldCall, World
+from sqlalchemy import event, text
+from waiting import LIMIT
+
+from ssod.applications.encryption import PROBE_PAUSE
+from ssod.common.ports import Fetched
+from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.lease import Instance
+from ssod.core.ha.staleness import REPORT_SECONDS
+from ssod.core.ha.state import ATTACHMENT_SLACK, CONFIRMATION_WINDOW, Mastership
+from ssod.db.records import BackupRecord, ServerReport
+from ssod.errors import ActivationRefused, MasterLost, MastershipUnconfirmed, NotMaster
+from ssod.node.sync import LOOK_PAUSE
+
+REPORT = ServerReport(True, "ab" * 16, None, 1, "9.9.9")
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:
+    """The server is attached, has the same key, and can encrypt. A standby has sealed the keyring, and a plain server has not."""
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        for host in (m2, s1):
+            assert host.node.attached
+            assert host.node.key_id == m1.node.key_id
+            assert host.node.can_encrypt
+        kept = m2.kept()
+        assert kept is not None
+        assert kept.current.id.hex() == m1.node.key_id
+        assert s1.kept() is None
+
+    run(story)
+
+
+def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
+    """A server that has seen epoch 2 neither uses nor seals the keyring of an older master, and reports where it came from."""
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        old = m1.node.keyring
+        assert old is not None
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert s1.node.state.epoch == 2
+        await m1.membership.refresh()
+        held, sealed = s1.node.keyring, m1.kept()
+        world.network.answer = Fetched(1, old)
+        for host in (s1, m1):
+            await host.membership.refresh()
+            assert not host.node.attached
+            assert "epoch 1, older than epoch 2" in host.node.state.reason
+        assert s1.node.keyring is held
+        assert sealed is not None
+        assert m1.kept().epoch == sealed.epoch == 2  # type: ignore[union-attr]
+
+    run(story)
+
+
+@pytest.mark.parametrize("how", ["another environment", "without the canary's key"])
+@pytest.mark.parametrize("database", ["reachable", "lost"])
+def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str, database: str) -> None:
+    """Environment and canaries are checked before the keyring is used."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        held, environment = s1.node.keyring, m1.environment.read()
+        stranger = keyring_of(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
+        world.network.answer = Fetched(1, stranger)
+        s1.database.lost = database == "lost"
+        await s1.membership.refresh()
+        assert not s1.node.attached
+        assert "keyring" in s1.node.state.reason
+        assert s1.node.keyring is held
+
+    run(story)
+
+
+def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        assert m1.node.keyring is not None
+        newer = m1.node.keyring.with_secret(secret(9))
+        world.network.answer = Fetched(1, newer)
+        s1.database.lost = True
+        await s1.membership.refresh()
+        assert s1.node.attached
+        assert s1.node.for_decryption().etag == newer.etag
+
+    run(story)
+
+
+def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
+    """The clock alone shows that its confirmation is too old. With the first check it becomes the master again, or steps down."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        world.clock.seconds += CONFIRMATION_WINDOW + 0.1
+        assert m1.node.mastership is Mastership.UNCONFIRMED
+        assert not m1.node.can_encrypt
+        for use in (m1.node.require_master, m1.node.for_encryption):
+            with pytest.raises(MastershipUnconfirmed):
+                use()
+        with pytest.raises(MastershipUnconfirmed):
+            await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
+        await m1.membership.observe()
+        assert m1.node.mastership is Mastership.ACTIVE
+
+        world.clock.seconds += CONFIRMATION_WINDOW + 0.1
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        with pytest.raises(NotMaster):
+            await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
+        assert m1.node.mastership is Mastership.PASSIVE
+        assert any("It has stepped down" in each.sentence for each in m1.said)
+
+    run(story)
+
+
+def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Run) -> None:
+    """It acts until its last confirmation is too old. After that, it still decrypts, but encryption is refused as unconfirmed. When
+    the database is back, it acts again.
+    """
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        (sealed,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        m1.database.lost = True
+        world.clock.seconds += CONFIRMATION_WINDOW - 1
+        await m1.membership.observe()
+        assert m1.node.can_encrypt
+        world.clock.seconds += 2
+        await m1.membership.observe()
+        assert m1.node.mastership is Mastership.UNCONFIRMED
+        with pytest.raises(MastershipUnconfirmed, match="the cable is pulled"):
+            m1.node.for_encryption()
+        assert m1.encryption.decrypt(ADMIN, APP, "c", [sealed]) == [b"value"]
+        m1.database.lost = False
+        await m1.membership.observe()
+        assert m1.node.can_encrypt
+
+    run(story)
+
+
+def test_server_stops_encrypting_when_a_refresh_is_overdue(run: Run) -> None:
+    """It needs no message from another server for this."""
+
+    async def story(world: World) -> None:
+        _, s1 = await world.servers("m1", "s1")
+        world.clock.seconds += 60 * 1.1 + ATTACHMENT_SLACK
+        assert s1.node.can_encrypt
+        world.clock.seconds += 0.1
+        with pytest.raises(MasterLost, match="master m1 not seen for"):
+            s1.node.for_encryption()
+
+    run(story)
+
+
+def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Run) -> None:
+    """If many callers want to encrypt at the same time, the master gets a single request. All callers are served when it
+    answers.
+    """
+
+    async def story(world: World) -> None:
+        _, s1 = await world.servers("m1", "s1")
+        world.network.cut.add("m1")
+        await s1.membership.refresh()
+        assert not s1.node.attached
+        world.network.fetches.clear()
+        for _ in range(3):
+            with pytest.raises(MasterLost):
+                await s1.encryption.keyring_for_encryption()
+        assert world.network.fetches == ["m1"], "one question within the pause between two"
+
+        world.network.cut.clear()
+        world.clock.seconds += PROBE_PAUSE + 0.01
+        world.network.fetches.clear()
+        keyrings = await asyncio.gather(*(s1.encryption.keyring_for_encryption() for _ in range(20)))
+        assert all(keyring is s1.node.keyring for keyring in keyrings)
+        assert s1.node.attached
+        assert world.network.fetches == ["m1"], "twenty that ask at once share one question"
+
+    run(story)
+
+
+def test_server_attaches_to_the_new_master_while_the_old_one_hangs(run: Run) -> None:
+    """It attaches as soon as it is notified, although it still waits for the old master's answer."""
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        world.network.silent.add("m1")
+        hopeless = asyncio.create_task(s1.membership.refresh())
+        await world.network.in_vain.wait()
+        await m1.mastership.deactivate(ADMIN, dry_run=False)
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert s1.node.attached
+        assert s1.node.state.master == "m2"
+        assert not hopeless.done()
+        hopeless.cancel()
+
+    run(story)
+
+
+def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
+    """Otherwise the load on the database would grow with the square of the number of servers."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        reads: list[str] = []
+        for host in (m1, s1):
+            await host.membership.look(reports=True)
+            event.listen(host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: reads.append(statement))
+
+        def of_servers() -> int:
+            count = sum("FROM server" in each for each in reads)
+            assert reads, "nothing was asked at all"
+            reads.clear()
+            return count
+
+        for _ in range(5):
+            for host in (m1, s1):
+                await host.membership.report_again()
+                await host.membership.refresh()
+        assert of_servers() == 0
+        assert m1.membership.enrolled.keys() == s1.membership.enrolled.keys() == {"m1", "s1"}
+
+        m1.servers.enrol("s2", "s2:7443", False, world.clock.now().utc)
+        for host in (m1, s1):
+            reads.clear()
+            await host.membership.observe()
+            assert of_servers() == 1
+            assert "s2" in host.membership.enrolled
+
+        # The reports of other servers are read only on request.
+        world.clock.seconds += LOOK_PAUSE
+        s1.servers.report("m1", REPORT)
+        await s1.membership.look(reports=True)
+        assert of_servers() == 1
+        assert s1.membership.enrolled["m1"].version == REPORT.version
+
+        s1.database.lost = True
+        await s1.membership.observe()
+        s1.database.lost = False
+        reads.clear()
+        await s1.membership.observe()
+        assert of_servers() == 1, "it may have come back as an older copy"
+
+    run(story)
+
+
+def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
+    """This needs no contact to other servers. The standby also has the epoch, and never accepts an older one. A plain server has no
+    sealed copy.
+    """
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        world.network.cut |= {"m1", "m2", "s1"}
+        again, plain = world.host("m2"), world.host("s1")
+        for old in (m2, s1):
+            old.close()
+        for host in (again, plain):
+            await host.membership.sealing.open()
+            await host.membership.refresh()
+            await host.authority.reload()
+        assert again.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
+        assert again.node.state.epoch == 1
+        assert not again.node.can_encrypt
+        assert plain.node.keyring is None
+
+    run(story)
+
+
+def test_altered_sealed_copy_is_reported_and_not_used(run: Run) -> None:
+    """After a flipped bit, there is a warning, and the server has no keyring."""
+
+    async def story(world: World) -> None:
+        await world.servers("m1", "m2")
+        file = world.root / "m2.sealed"
+        content = bytearray(file.read_bytes())
+        content[-1] ^= 1
+        file.write_bytes(content)
+        again = world.host("m2")
+        await again.membership.sealing.open()
+        assert again.node.keyring is None
+        assert "does not open with this host's sealing key" in again.warnings[0]
+
+    run(story)
+
+
+@pytest.mark.parametrize("how", ["another secret", "an altered canary"])
+def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_canaries(run: Run, how: str) -> None:
+    """The server has read the database before it opens the copy. The copy is undamaged, and names the right environment."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        environment = m1.environment.read()
+        if how == "another secret":
+            m2.sealed.write(Keyring(environment.id, 1, secret(9), backed_up=True))
+        else:
+            (canary,) = environment.canaries.values()
+            with m1.database.transaction() as connection:
+                connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
+        m2.node.adopt(None)
+        await m2.membership.observe()
+        assert m2.kept() is not None
+        assert m2.node.keyring is None
+
+    run(story)
+
+
+def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
+    """It reads the database every second, and the journal must stay readable."""
+
+    async def scenario(world: World) -> None:
+        await world.servers("m1")
+        (world.root / "m1.sealed").unlink()
+        again = world.host("m1")
+        for _ in range(3):
+            await again.membership.observe()
+        assert len(again.warnings) == 1
+        assert "cannot act as one: this host holds no keyring" in again.warnings[0]
+
+    run(scenario)
+
+
+def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run: Run) -> None:
+    """The later read leaves out the reports, because the roster has not changed."""
+
+    async def story(world: World) -> None:
+        m1, _ = await world.servers("m1", "s1")
+        m1.servers.report("s1", REPORT)
+        m1.database.hold = database = HeldCall()
+        slow = asyncio.create_task(m1.membership.observe(reports=True))
+        await database.wait_until_held()
+        await m1.membership.observe()
+        database.release()
+        await slow
+        assert m1.membership.enrolled["s1"].version == REPORT.version
+
+    run(story)
+
+
+def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) -> None:
+    """The caller has recorded a backup, and must be able to encrypt. The later read waits for a slow disk."""
+
+    async def story(world: World) -> None:
+        m1 = world.host("m1")
+        m1.servers.enrol("m1", "m1:7443", True, BEGAN)
+        await m1.mastership.activate(ADMIN, None, dry_run=False)
+        await m1.secret.generate(ADMIN)
+        backup = BackupRecord("a" * 64, m1.node.for_decryption().current.id, BEGAN, "m1:/backup", "passphrase")
+        m1.environment.record_backup("m1", m1.node.state.epoch, backup)
+        m1.database.hold = database = HeldCall()
+        m1.sealed.write = disk = HeldCall(m1.sealed.write)  # type: ignore[method-assign]
+
+        async def read_and_check() -> bool:
+            await m1.membership.observe()
+            return m1.node.can_encrypt
+
+        overtaken = asyncio.create_task(read_and_check())
+        await database.wait_until_held()
+        later = asyncio.create_task(m1.membership.observe())
+        await disk.wait_until_held()
+        database.release()
+        await asyncio.wait([overtaken], timeout=0.3)  # time enough to return too early
+        disk.release()
+        assert await overtaken
+        await later
+
+    run(story)
+
+
+def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        s1.servers.report = database = HeldCall(s1.servers.report)  # type: ignore[method-assign]
+        world.network.cut.add("m1")
+        detaching = asyncio.create_task(s1.membership.noticed())
+        await database.wait_until_held()
+        world.network.cut.clear()
+        attaching = asyncio.create_task(s1.membership.follow(s1.membership.enrolled["m1"], 0))
+        await s1.node.wait_for_change(LIMIT)
+        database.release()
+        await asyncio.gather(detaching, attaching)
+        await m1.membership.observe(reports=True)
+        assert m1.membership.enrolled["s1"].attached
+
+    run(story)
+
+
+def test_every_server_reports_once_a_minute(run: Run) -> None:
+    """This includes the master and a detached server, even if nothing has changed. A server that does not report counts as dead."""
+
+    async def story(world: World) -> None:
+        hosts = await world.servers("m1", "s1")
+        world.network.cut.add("m1")
+        await hosts[1].membership.refresh()
+        assert not hosts[1].node.attached
+
+        reports: list[str] = []
+        for host in hosts:
+            host.servers.report = partial(_noted, host.servers.report, reports)  # type: ignore[method-assign]
+
+        async def look(seconds: float) -> list[str]:
+            """The servers that have reported since the last call."""
+            reports.clear()
+            world.clock.seconds += seconds
+            for host in hosts:
+                await host.membership.observe()
+            return reports
+
+        assert await look(REPORT_SECONDS) == ["m1", "s1"]
+        assert await look(REPORT_SECONDS - 1) == []
+        assert await look(1) == ["m1", "s1"]
+
+    run(story)
+
+
+def _noted(report: Callable[..., None], reports: list[str], name: str, *said: object) -> None:
+    reports.append(name)
+    report(name, *said)
+
+
+@pytest.mark.parametrize("minutes", [-10, 0, 10])
+def test_age_of_a_report_does_not_depend_on_the_clocks_of_servers(run: Run, minutes: int) -> None:
+    """The database's clock decides, and not that of the reporting or of the reading server."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await s1.membership.report_again()
+        world.clock.began = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
+        await m1.membership.observe(reports=True)
+        seen = m1.membership.enrolled["s1"].last_seen
+        assert seen is not None
+        assert abs(world.clock.now().utc - seen) < timedelta(seconds=60)
+
+    run(story)
+
+
+def test_simultaneous_reports_do_not_disturb_each_other(run: Run) -> None:
+    """Each check has something new to report, and waits until another one has finished."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        await asyncio.gather(*(m1.membership.report_again() for _ in range(20)))
+        assert m1.node.state.database_lost is None
+
+    run(story)
+
+
+def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
+    """It does not report with the master's name either, and cannot end its mastership. Both servers report the conflict."""
+
+    async def story(world: World) -> None:
+        original = world.host("m1", Instance("original"))
+        await world.make_ready([original])
+        clone = world.host("m1", Instance("clone"))
+        await clone.membership.sealing.open()
+        for host in (clone, original, clone, original):
+            world.clock.seconds += 1
+            await host.membership.observe()
+        assert original.node.mastership is Mastership.ACTIVE
+        assert clone.node.mastership is Mastership.PASSIVE
+        assert "another running ssod is the master as m1" in clone.node.sentence()
+        assert "another running ssod calls itself m1 too" in original.node.sentence()
+        await clone.authority.reload()
+        assert not (await clone.mastership.deactivate(ADMIN, dry_run=False)).changed
+        with pytest.raises(ActivationRefused):
+            await clone.mastership.activate(ADMIN, None, dry_run=False)
+        await original.membership.observe()
+        assert original.node.mastership is Mastership.ACTIVE
+
+    run(story)

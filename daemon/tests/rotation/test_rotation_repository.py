@@ -1,0 +1,250 @@
+"""A rotation in the database: the switch is a single change, values are re-encrypted in batches, and no key in use is deleted."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import UTC, datetime
+from functools import partial
+
+import pytest
+from concurrently import at_once
+from keys import counting, secret
+from sqlalchemy import text
+
+from ssod.applications.repository import ApplicationRepository
+from ssod.core.ha.ledger import PRUNE, LedgerRecord
+from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.records import (
+    Application,
+    ApplicationType,
+    BackupRecord,
+    ConfigRecord,
+    Environment,
+    Field,
+    KeyRecord,
+    Mapping,
+    MappingChange,
+)
+from ssod.errors import StaleEpoch, VersionConflict
+from ssod.mappings.repository import MappingRepository
+from ssod.rotation.repository import RotationRepository, StoredValue, ValuePlace
+
+NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
+OLD, NEW = secret(1).id, secret(2).id
+
+
+def key(number: int) -> KeyRecord:
+    return KeyRecord(secret(number).id, secret(number).canary(counting()), NOW)
+
+
+def backup(held: bytes) -> BackupRecord:
+    return BackupRecord("b" * 64, held, NOW, "m1:/backup", "passphrase")
+
+
+def stored(environment: EnvironmentRepository) -> Environment:
+    """The environment without the age of the master's confirmation, which always differs."""
+    found = environment.read()
+    return found._replace(holder=found.holder._replace(ago=0.0))
+
+
+@pytest.fixture
+def environment(database: Database) -> EnvironmentRepository:
+    """An environment with the master m1 in epoch 1 and the secret OLD."""
+    environment = EnvironmentRepository(database)
+    environment.activate("m1", 0, None)
+    environment.add_first_secret("m1", 1, key(1))
+    return environment
+
+
+@pytest.fixture
+def rotation(database: Database, environment: EnvironmentRepository) -> RotationRepository:
+    return RotationRepository(database)
+
+
+def rotated(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
+    rotation.prepare("m1", 1, key(2))
+    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    rotation.switch("m1", 1, OLD, NEW, NOW)
+
+
+def test_next_key_is_not_required_before_the_switch(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
+    """A keyring without the next key is complete, because its canary is not checked yet."""
+    rotation.prepare("m1", 1, key(2))
+    found = environment.read()
+    assert found.next_key is not None
+    assert (found.next_key.key_id, found.next_key.backup) == (NEW, None)
+    assert set(found.canaries) == {OLD}
+    rotation.prepare("m1", 1, key(3))
+    assert environment.read().next_key[0] == secret(3).id  # type: ignore[index]
+
+
+def test_backup_counts_for_the_next_key_only_if_it_contains_it(
+    environment: EnvironmentRepository, rotation: RotationRepository
+) -> None:
+    """A backup from before the next key does not count."""
+    rotation.prepare("m1", 1, key(2))
+    environment.record_backup("m1", 1, backup(OLD), {OLD})
+    assert environment.read().next_key.backup is None  # type: ignore[union-attr]
+    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    assert environment.read().next_key.backup == backup(NEW)  # type: ignore[union-attr]
+
+
+def test_switch_makes_the_next_key_current(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
+    """Its backup now counts as that of the current key. The old key is retired, and there is no next key."""
+    rotated(environment, rotation)
+    found = environment.read()
+    assert (found.current_key_id, found.next_key, found.backup) == (NEW, None, backup(NEW))
+    assert {each.key_id: each.retired_at for each in found.keys} == {OLD: NOW, NEW: None}
+
+
+@pytest.mark.parametrize("how", ["no backup", "another current key", "another next key", "nothing next"])
+def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
+    environment: EnvironmentRepository, rotation: RotationRepository, how: str
+) -> None:
+    """Nothing may have changed since the decision, and the new key needs a verified backup."""
+    if how != "nothing next":
+        rotation.prepare("m1", 1, key(2))
+    if how not in {"no backup", "nothing next"}:
+        environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    before = stored(environment)
+    current = secret(9).id if how == "another current key" else OLD
+    coming = secret(9).id if how == "another next key" else NEW
+    with pytest.raises(VersionConflict):
+        rotation.switch("m1", 1, current, coming, NOW)
+    assert stored(environment) == before
+
+
+@pytest.mark.parametrize(("server", "epoch"), [("m2", 1), ("m1", 0), ("m1", 2)])
+def test_only_the_current_master_can_rotate_the_key(
+    environment: EnvironmentRepository, rotation: RotationRepository, server: str, epoch: int
+) -> None:
+    """Each step checks this in its own transaction."""
+    rotation.prepare("m1", 1, key(2))
+    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    before = stored(environment)
+    for step in (
+        partial(rotation.prepare, server, epoch, key(3)),
+        partial(rotation.switch, server, epoch, OLD, NEW, NOW),
+        partial(rotation.replace, server, epoch, OLD, []),
+        partial(rotation.prune, server, epoch, [OLD]),
+    ):
+        with pytest.raises(StaleEpoch):
+            step()
+    assert stored(environment) == before
+
+
+def test_only_one_of_two_simultaneous_switches_succeeds(
+    environment: EnvironmentRepository, rotation: RotationRepository, open_database: Callable[[], Database]
+) -> None:
+    """The slower one finds no next key."""
+    rotation.prepare("m1", 1, key(2))
+    environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
+    both = [RotationRepository(open_database()) for _ in range(2)]
+    outcomes = at_once([partial(each.switch, "m1", 1, OLD, NEW, NOW) for each in both])
+    assert sorted(type(each).__name__ for each in outcomes) == ["NoneType", "VersionConflict"]
+
+
+# 3 configurations with 2 fields and 2 mappings with 1 field: all values to re-encrypt, in their order.
+PLACES = [
+    *(ValuePlace("config", "store", name, field) for name in ("a", "b", "c") for field in ("x", "y")),
+    *(ValuePlace("mapping", "people", f"user:{name}", "x") for name in ("a", "b")),
+]
+
+
+@pytest.fixture
+def filled(database: Database, environment: EnvironmentRepository) -> ApplicationRepository:
+    """There is a value at each of PLACES, encrypted with OLD."""
+    applications, fields = ApplicationRepository(database), (Field("x"), Field("y"))
+    for name, kind in (("store", ApplicationType.CONFIG_STORE), ("people", ApplicationType.INDIVIDUAL)):
+        applications.put(Application(name, "", "", True, (), (), fields, 0, kind), None)
+    for name in ("a", "b", "c"):
+        applications.put_config(ConfigRecord("store", name, 0, NOW, {"x": b"old", "y": b"old"}), OLD, 0)
+    changes = [
+        MappingChange(Mapping(f"user:{name}", name, 0, False, False, 0, None, {"x": OLD}), {"x": b"old"}) for name in ("a", "b")
+    ]
+    MappingRepository(database).put("people", changes, OLD, NOW)
+    return applications
+
+
+def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) -> list[StoredValue]:
+    """Re-encrypt one batch."""
+    values = rotation.under_others(NEW, after, limit)
+    assert {value.envelope for value in values} <= {b"old"}
+    assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == len(values)
+    return values
+
+
+def test_values_left_to_re_encrypt_are_counted_by_key(rotation: RotationRepository, filled: ApplicationRepository) -> None:
+    """Values of configurations and of mappings count. Without any key, the result is 0."""
+    assert [rotation.left(keys) for keys in ([OLD], [NEW], [], [OLD, NEW])] == [len(PLACES), 0, 0, len(PLACES)]
+
+
+@pytest.mark.parametrize("limit", [1, 3, 6, 7, 8, 100])
+def test_all_values_are_re_encrypted_with_any_batch_size(
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository, limit: int
+) -> None:
+    """Each value comes once and in order, and is not returned again afterwards."""
+    rotated(environment, rotation)
+    assert rotation.counts() == {OLD: 8}
+    seen: list[ValuePlace] = []
+    while batch := renew(rotation, seen[-1] if seen else None, limit):
+        seen += [value.place for value in batch]
+    assert seen == PLACES
+    assert rotation.counts() == {NEW: 8}
+    assert filled.config("store", "b").envelopes == {"x": b"new", "y": b"new"}
+    assert rotation.under_others(NEW, None, limit) == []
+
+
+def test_re_encryption_keeps_values_that_were_changed_meanwhile(
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
+) -> None:
+    """All other values are replaced."""
+    rotated(environment, rotation)
+    values = rotation.under_others(NEW, None, 100)
+    filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, 1)
+    assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
+    assert filled.config("store", "b").envelopes == {"x": b"newer"}
+    assert rotation.counts() == {NEW: 7}
+
+
+def test_values_are_re_encrypted_only_with_the_current_key(
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
+) -> None:
+    """A caller that works for an earlier rotation gets an error."""
+    rotated(environment, rotation)
+    with pytest.raises(VersionConflict):
+        rotation.replace("m1", 1, OLD, [(value, b"new") for value in rotation.under_others(NEW, None, 100)])
+    assert rotation.counts() == {OLD: 8}
+
+
+def prunes(*key_ids: bytes) -> dict[LedgerRecord, bytes]:
+    return {LedgerRecord(PRUNE, key_id.hex(), "now"): b"tag" for key_id in key_ids}
+
+
+def test_key_is_not_deleted_while_a_value_uses_it(
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
+) -> None:
+    """An unused secret is deleted with its backups. The current one stays, even if it is named."""
+    rotated(environment, rotation)
+    renew(rotation, None, 7)
+    with pytest.raises(VersionConflict):
+        rotation.prune("m1", 1, prunes(OLD))
+    assert len(environment.read().keys) == 2
+    renew(rotation, None, 7)
+    rotation.prune("m1", 1, prunes(OLD, NEW))
+    found = environment.read()
+    assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
+    assert environment.look().stored.tags == prunes(OLD)
+
+
+@pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
+def test_re_encryption_skips_locked_values(
+    environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository, database: Database
+) -> None:
+    """PostgreSQL locks rows, so nobody has to wait. SQLite allows only one writer at a time."""
+    rotated(environment, rotation)
+    values = rotation.under_others(NEW, None, 100)
+    with database.transaction() as connection:
+        connection.execute(text("SELECT * FROM config_value WHERE name = 'b' FOR UPDATE"))
+        assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
+    assert rotation.counts() == {OLD: 2, NEW: 6}

@@ -1,0 +1,529 @@
+"""Rotation among servers in one event loop: no request is refused, no server is left behind by accident, and any master can
+continue it.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Awaitable, Callable
+from datetime import timedelta
+
+import pytest
+from simulation import ADMIN, APP, BEGAN, NOBODY, Host, World
+
+from ssod.applications.repository import StaleKey
+from ssod.core.crypto.envelope import key_id_of
+from ssod.db.records import BackupRecord, Field
+from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound
+from ssod.rotation.service import Kept
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def backed_up(master: Host) -> None:
+    """Record a verified backup of everything that the master holds."""
+    keyring, environment = master.node.keyring, master.environment.read()
+    assert keyring is not None
+    assert environment.current_key_id is not None
+    record = BackupRecord("b" * 64, environment.current_key_id, BEGAN, "m1:/backup", "passphrase")
+    master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, frozenset(keyring.keys))
+
+
+async def rotate(master: Host, *others: Host) -> bytes:
+    """Rotate the secret, but do not re-encrypt the values. Returns the new current key."""
+    prepared = await master.rotation.prepare(ADMIN)
+    backed_up(master)
+    assert (await master.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
+    for host in others:
+        await host.membership.noticed()
+    return prepared.coming
+
+
+async def written(host: Host, name: str, value: str, version: int = 0) -> None:
+    await host.configurations.put(ADMIN, "app", name, {"x": value}, version, dry_run=False)
+
+
+async def read(host: Host, name: str) -> str:
+    return (await host.configurations.get(ADMIN, "app", name, reveal=True)).properties["x"]
+
+
+async def with_fields(master: Host, *others: Host) -> None:
+    master.applications.put(APP._replace(fields=(Field("x"),)), 1)
+    for host in (master, *others):
+        await host.authority.reload()
+
+
+def test_every_server_decrypts_old_values_after_a_rotation(run: Run) -> None:
+    """This includes values that programs store themselves, which are not re-encrypted. New values use the new secret."""
+
+    async def story(world: World) -> None:
+        m1, m2, s1 = await world.servers("m1", "m2", "s1")
+        (kept,) = s1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
+        coming = await rotate(m1, m2, s1)
+        for host in (m1, m2, s1):
+            assert host.node.key_id == coming.hex()
+            assert host.node.can_encrypt
+            assert host.encryption.decrypt(ADMIN, APP, "c", [kept]) == [b"value"]
+        sealed = m2.kept()
+        assert sealed is not None
+        assert (sealed.current.id, len(sealed.keys)) == (coming, 2)
+
+    run(story)
+
+
+def test_next_secret_is_not_used_before_the_switch(run: Run) -> None:
+    """All keyrings contain it, but no server uses it. Preparing again creates no other secret."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        current = m1.node.key_id
+        prepared = await m1.rotation.prepare(ADMIN)
+        await s1.membership.noticed()
+        for host in (m1, s1):
+            assert host.node.key_id == current
+            assert prepared.coming.hex() in host.node.held_key_ids
+        assert await m1.rotation.prepare(ADMIN) == prepared._replace(changed=False)
+
+    run(story)
+
+
+@pytest.mark.parametrize("who", ["s1 is cut off", "m2 has no sealed copy", "no backup"])
+def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who: str) -> None:
+    """The error names the server or the missing backup, and nothing changes. Afterwards the switch succeeds."""
+
+    async def story(world: World) -> None:
+        m1, m2, _ = await world.servers("m1", "m2", "s1")
+        prepared = await m1.rotation.prepare(ADMIN)
+        if who != "no backup":
+            backed_up(m1)
+        if who == "s1 is cut off":
+            world.network.cut.add("s1")
+        if who == "m2 has no sealed copy":
+            await m2.membership.noticed()
+            m2.node.sealed_key_id = None
+        with pytest.raises(RotationRefused) as refusal:
+            await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+        (condition,) = refusal.value.conditions
+        assert condition.startswith(who.split(maxsplit=1)[0])
+        assert m1.node.key_id == prepared.current.hex() == m1.environment.read().current_key_id.hex()  # type: ignore[union-attr]
+        world.network.cut.clear()
+        backed_up(m1)
+        await m2.membership.sealing.check()
+        assert (await m1.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
+
+    run(story)
+
+
+def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
+    """This server has the old secret until it reaches the master. Only enrolled servers can be named."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        world.network.cut.add("s1")
+        prepared = await m1.rotation.prepare(ADMIN)
+        backed_up(m1)
+        with pytest.raises(ServerNotFound, match="s9"):
+            await m1.rotation.switch(ADMIN, ["s9"], 1, dry_run=False)
+        assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=True)).changed
+        assert m1.node.key_id == prepared.current.hex()
+        assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)).current == prepared.coming
+        assert s1.node.key_id == prepared.current.hex()
+        await s1.membership.noticed()
+        assert s1.node.key_id == prepared.coming.hex()
+
+    run(story)
+
+
+def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
+    """This also works if the master is lost right after the switch, because the server already has the new secret."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        prepared = await m1.rotation.prepare(ADMIN)
+        backed_up(m1)
+        await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+        world.network.cut.add("m1")
+        await s1.membership.observe()
+        assert s1.node.key_id == prepared.coming.hex()
+        assert s1.node.keyring is not None
+        assert s1.node.keyring.backed_up
+
+    run(story)
+
+
+def test_outdated_master_does_not_return_servers_to_the_old_secret(run: Run) -> None:
+    """The master's keyring still has the old secret as the current one, but the database decides."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        before = m1.node.keyring
+        assert before is not None
+        coming = await rotate(m1, s1)
+        held = m1.node.keyring
+        assert held is not None
+        m1.node.adopt(held.with_current(before.current.id).with_backup(True))
+        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        assert s1.node.key_id == coming.hex()
+
+    run(story)
+
+
+def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> None:
+    """A server that has missed the switch first encrypts with the old secret. The database refuses this, and the server encrypts
+    again with the new one.
+    """
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        coming = await rotate(m1)
+        assert s1.node.key_id != coming.hex()
+        await written(s1, "in", "value")
+        assert key_id_of(m1.applications.config("app", "in").envelopes["x"]) == coming
+        assert await read(m1, "in") == "value"
+
+    run(story)
+
+
+def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
+    """The server does not retry for ever."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        world.network.cut.add("s1")
+        await m1.rotation.prepare(ADMIN)
+        backed_up(m1)
+        await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)
+        before = s1.node.keyring
+        assert before is not None
+
+        async def stay(*, join: bool = False) -> None:
+            s1.node.adopt(before)
+
+        s1.membership.refresh = stay  # type: ignore[method-assign]
+        with pytest.raises(StaleKey):
+            await written(s1, "in", "value")
+
+    run(story)
+
+
+def test_re_encrypted_values_stay_readable(run: Run) -> None:
+    """The old values are re-encrypted in batches of one. A second run finds nothing."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        for name in ("a", "b", "c"):
+            await written(s1, name, f"value of {name}")
+        coming = await rotate(m1, s1)
+        assert (await m1.rotation.progress(ADMIN)).left == 3
+        last = None
+        for _ in range(3):
+            batch = await m1.rotation.re_encrypt(ADMIN, last, 1)
+            assert batch.re_encrypted == 1
+            last = batch.last
+        assert (await m1.rotation.re_encrypt(ADMIN, last, 1)).last is None
+        progress = await m1.rotation.progress(ADMIN)
+        assert (progress.left, progress.counts) == (0, {coming: 3})
+        for host in (m1, s1):
+            assert [await read(host, name) for name in ("a", "b", "c")] == ["value of a", "value of b", "value of c"]
+
+    run(story)
+
+
+def test_re_encryption_skips_and_reports_a_damaged_value(run: Run) -> None:
+    """All other values are re-encrypted, and the secret of this value is not deleted."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        for name in ("a", "b"):
+            await written(s1, name, "value")
+        with sqlite3.connect(world.root / "sso.db") as database:
+            database.execute("UPDATE config_value SET envelope = x'01' WHERE name = 'a'")
+        await rotate(m1, s1)
+        batch = await m1.rotation.re_encrypt(ADMIN, None, 100)
+        assert (batch.re_encrypted, [place.owner for place in batch.damaged], m1.tally.damaged) == (1, ["a"], 1)
+        assert (await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)).pruned == []
+        assert ("user:admin", "re-encrypt values", "app/a/x", "ciphertext-rejected") in m1.audit.lines
+
+    run(story)
+
+
+def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
+    """The master updates the number with each step, and reads the database only at the beginning. Other servers do not report
+    it.
+    """
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        for name in ("a", "b", "c"):
+            await written(s1, name, "value")
+        await m1.tally.count()
+        assert (m1.tally.phase, m1.tally.left) == ("idle", 0)
+        await m1.rotation.prepare(ADMIN)
+        assert m1.tally.phase == "prepared"
+        backed_up(m1)
+        await m1.membership.observe()
+        assert m1.tally.phase == "backed_up"
+        await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+        assert (await m1.rotation.progress(ADMIN)).left == m1.tally.left == 3
+        await m1.rotation.re_encrypt(ADMIN, None, 2)
+        assert (m1.tally.phase, m1.tally.left, m1.tally.re_encrypted) == ("re_encrypting", 1, 2)
+        await m1.rotation.re_encrypt(ADMIN, None, 2)
+        assert (m1.tally.phase, m1.tally.left, m1.tally.re_encrypted) == ("idle", 0, 3)
+        await s1.tally.count()
+        assert (s1.tally.phase, s1.tally.left, s1.tally.re_encrypted) == (None, None, 0)
+
+    run(story)
+
+
+def test_new_master_counts_the_values_left_by_an_unfinished_rotation(run: Run) -> None:
+    """The master counts by itself. The result includes a batch that ends during the count."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        await with_fields(m1, m2)
+        for name in ("a", "b"):
+            await written(m1, name, "value")
+        await rotate(m1, m2)
+        await m1.rotation.re_encrypt(ADMIN, None, 1)
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert m2.tally.left is None
+        await m2.tally.count()
+        assert (m2.tally.phase, m2.tally.left) == ("re_encrypting", 1)
+        current = m2.environment.read().current_key_id
+        assert current is not None
+        await m2.rotation.re_encrypt(ADMIN, None, 1)
+        m2.tally.know(current, 1, 0)  # this count began before the batch and ends after it
+        assert m2.tally.left == 0
+
+    run(story)
+
+
+def test_new_master_continues_a_rotation(run: Run) -> None:
+    """The new master has the next secret, and switches to it. The old master comes back as a server that has it too."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        prepared = await m1.rotation.prepare(ADMIN)
+        await m2.membership.noticed()
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        assert await m2.rotation.prepare(ADMIN) == prepared._replace(changed=False)
+        backed_up(m2)
+        await m2.rotation.switch(ADMIN, [], 1, dry_run=False)
+        await m1.membership.noticed()
+        assert m1.node.key_id == m2.node.key_id == prepared.coming.hex()
+        with pytest.raises(NotMaster):
+            await m1.rotation.prepare(ADMIN)
+
+    run(story)
+
+
+def test_new_master_replaces_a_next_secret_that_was_lost(run: Run) -> None:
+    """Nothing is encrypted with it yet, so nothing is lost. A master that does not have the next secret does not switch to it."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        world.network.cut.add("m1")
+        prepared = await m1.rotation.prepare(ADMIN)
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        with pytest.raises(RotationRefused, match="another master made it"):
+            await m2.rotation.switch(ADMIN, ["m1"], 1, dry_run=False)
+        again = await m2.rotation.prepare(ADMIN)
+        assert again.changed
+        assert again.coming != prepared.coming
+
+    run(story)
+
+
+def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
+    """The copy contains the next secret, which has become the current one."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        coming = await rotate(m1, m2)
+        keyring = m1.node.keyring
+        assert keyring is not None
+        before = keyring.with_current(next(key for key in keyring.keys if key != coming))
+        m2.node.adopt(None)
+        m2.sealed.write(before)
+        await m2.membership.observe()
+        assert m2.node.key_id == coming.hex()
+
+    run(story)
+
+
+@pytest.mark.parametrize("moved", [True, False])
+def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -> None:
+    """After a restore from an older copy, the database names the retired secret as the current one. An activation repairs that.
+    The old values stay readable, and no epoch is used twice.
+    """
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        await written(s1, "in", "before")
+        copy = world.root / "copy.db"
+        with sqlite3.connect(world.root / "sso.db") as live, sqlite3.connect(copy) as kept:
+            live.backup(kept)
+        if moved:
+            await m1.mastership.deactivate(ADMIN, dry_run=False)
+            await m1.mastership.activate(ADMIN, None, dry_run=False)
+            await s1.membership.noticed()
+        newest = await rotate(m1, s1)
+        await m1.rotation.re_encrypt(ADMIN, None, 100)
+        await written(s1, "in", "after", 1)
+        with sqlite3.connect(copy) as kept, sqlite3.connect(world.root / "sso.db") as live:
+            kept.backup(live)
+        await m1.membership.observe()
+        assert not m1.node.can_encrypt
+        seen = m1.node.state.epoch
+        if moved:
+            assert (await m1.mastership.deactivate(ADMIN, dry_run=False)).epoch == m1.environment.read().epoch < seen
+        await m1.repair.activate(ADMIN, None, dry_run=False)
+        for host in (m1, s1):
+            assert host.node.key_id == newest.hex()
+            assert await read(host, "in") == "before"
+            assert host.node.state.epoch == (seen + 1 if moved else seen), "no epoch is given out twice"
+        await written(s1, "in", "again", 1)
+
+    run(story)
+
+
+def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
+    """A secret is kept if a stored value uses it, if it is too young, or if it is one of the latest secrets. Each reason is
+    reported. When no reason is left, the secret is removed from every keyring.
+    """
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await with_fields(m1, s1)
+        await written(s1, "in", "value")
+        first = m1.environment.read().current_key_id
+        assert first is not None
+        await rotate(m1, s1)
+        found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)
+        assert found.kept == [Kept(first, "1 values are sealed under it: re-encrypt them first")]
+        await m1.rotation.re_encrypt(ADMIN, None, 100)
+        assert "retired last" in (await m1.rotation.prune(ADMIN, 0, 1, dry_run=False)).kept[0].reason
+        assert "only" in (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).kept[0].reason
+        world.clock.seconds += timedelta(days=2).total_seconds()
+        await m1.membership.observe()
+        assert (await m1.rotation.prune(ADMIN, 1, 0, dry_run=True)).pruned == [first]
+        assert len(m1.environment.read().keys) == 2
+        assert (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).pruned == [first]
+        await s1.membership.noticed()
+        for host in (m1, s1):
+            assert first.hex() not in host.node.held_key_ids
+            assert await read(host, "in") == "value"
+        sealed = m1.kept()
+        assert sealed is not None
+        assert first not in sealed.keys
+
+    run(story)
+
+
+@pytest.mark.parametrize("who", ["cut off", "behind"])
+def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: str) -> None:
+    """Otherwise nobody could decrypt what this server encrypts for programs. The server is named, also in a dry run."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        before = s1.node.keyring
+        await rotate(m1, s1)
+        if who == "cut off":
+            world.network.cut.add("s1")
+        else:
+            s1.node.adopt(before)
+            s1.membership.noticed = nothing  # type: ignore[method-assign]
+        for dry_run in (True, False):
+            found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=dry_run)
+            assert found.pruned == []
+            assert found.kept[0].reason.startswith("s1 cannot be asked" if who == "cut off" else "s1 uses")
+        assert len(m1.node.held_key_ids) == 2
+
+    async def nothing() -> None:
+        """The server gets no notifications."""
+
+    run(story)
+
+
+def test_rotation_is_refused_while_the_database_is_lost(run: Run) -> None:
+    """The error says that the database is the problem, and not a missing secret."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.database.lost = True
+        for step in (m1.rotation.prepare(ADMIN), m1.rotation.switch(ADMIN, [], 1, dry_run=False)):
+            with pytest.raises(DatabaseUnavailable, match="which cannot be reached"):
+                await step
+
+    run(story)
+
+
+def test_rotation_is_refused_if_the_next_secret_cannot_be_sealed(run: Run) -> None:
+    """A full disk only stops the rotation. The database does not get the secret, and the error contains the next step."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        path = world.root / "m1.sealed"
+        path.unlink()
+        path.mkdir()
+        with pytest.raises(RotationRefused, match="cannot be sealed on this master's disk") as refusal:
+            await m1.rotation.prepare(ADMIN)
+        assert refusal.value.next_step
+        assert m1.environment.read().next_key is None
+        assert len(m1.node.held_key_ids) == 1
+
+    run(story)
+
+
+def test_only_sso_administrators_can_rotate_the_secret(run: Run) -> None:
+    """Each step checks the caller's role."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        for step in (
+            m1.rotation.progress(NOBODY),
+            m1.rotation.prepare(NOBODY),
+            m1.rotation.switch(NOBODY, [], 1, dry_run=True),
+            m1.rotation.re_encrypt(NOBODY, None, 1),
+            m1.rotation.prune(NOBODY, 0, 0, dry_run=True),
+        ):
+            with pytest.raises(Forbidden):
+                await step
+
+    run(story)
+
+
+def test_next_secret_does_not_become_current_if_its_canary_fails(run: Run) -> None:
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        await m1.rotation.prepare(ADMIN)
+        backed_up(m1)
+        with m1.database.transaction() as connection:
+            connection.exec_driver_sql("UPDATE next_key SET canary = (SELECT canary FROM master_key)")
+        with pytest.raises(RotationRefused, match="this master does not hold it"):
+            await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+
+    run(story)
+
+
+def test_database_of_an_older_epoch_does_not_change_the_current_secret(run: Run) -> None:
+    """Somebody has restored a copy from before a promotion and a rotation. The server takes nothing from it."""
+
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        old = m1.node.for_decryption().current.id
+        await m1.mastership.deactivate(ADMIN, dry_run=False)
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        coming = await rotate(m2, m1)
+        with m1.database.transaction() as connection:
+            connection.exec_driver_sql("UPDATE environment SET epoch = 1, current_key_id = ?", (old,))
+        await m1.membership.observe()
+        assert m1.node.key_id == coming.hex()
+
+    run(story)

@@ -1,0 +1,237 @@
+"""The sealed copy of the keyring on disk is either complete or missing. Only this host's key opens it, and its mode is 0600."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+
+import pytest
+from concurrently import at_once
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+from keys import counting, keyring_of
+
+from ssod.core.crypto.aead import Xaes256Gcm
+from ssod.core.crypto.secretbytes import SecretBytes
+from ssod.core.ha.cache_expiry import Vouched
+from ssod.errors import ConfigurationRefused
+from ssod.seal.files import destroy
+from ssod.seal.keys import CREDENTIAL, KeyInMemory, SealingKey, SealUnavailable, key_from_file, keys_from_credentials
+from ssod.seal.provider import sealing_keys
+from ssod.seal.sealed_file import MAGIC, MAGIC_2, MAGIC_CACHE, SealBroken, SealedCopy, is_cache
+
+KEY = SecretBytes(b"k" * 32)
+TPM = "sealing-key-tpm2"
+VOUCHED = Vouched(1000.0, 1000.5)
+
+
+def key(name: str = CREDENTIAL, content: SecretBytes = KEY) -> KeyInMemory:
+    return KeyInMemory(name, content, counting())
+
+
+def copy_in(directory: Path, *keys: SealingKey) -> SealedCopy:
+    return SealedCopy(directory / "keyring.sealed", keys or [key()])
+
+
+class Away:
+    """A key whose token is missing."""
+
+    name = "pkcs11"
+
+    def seal(self, plaintext: bytes, associated: bytes) -> bytes:
+        raise SealUnavailable("the token is not there")
+
+    def open(self, sealed: bytes, associated: bytes) -> bytes:
+        raise SealUnavailable("the token is not there")
+
+
+def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> None:
+    """The keyring can be read back. There is only one file, with mode 0600 and without any plain text."""
+    copy = copy_in(tmp_path)
+    assert copy.read() is None
+    keyring = keyring_of(1, 2, epoch=7)
+    copy.write(keyring)
+    found = copy.read()
+    assert found is not None
+    assert found.keyring.document() == keyring.document()
+    assert (found.key, found.vouched) == (CREDENTIAL, None)
+    (file,) = tmp_path.iterdir()
+    assert file.stat().st_mode & 0o777 == 0o600
+    content = file.read_bytes()
+    assert content.startswith(MAGIC)
+    assert b"epoch" not in content
+    assert keyring.current.secret.reveal() not in content
+
+
+def test_key_of_another_host_does_not_open_the_copy(tmp_path: Path) -> None:
+    """On another host, a stolen disk reveals nothing."""
+    copy_in(tmp_path).write(keyring_of(1))
+    with pytest.raises(SealBroken, match="does not open with this host's sealing key"):
+        copy_in(tmp_path, key(content=SecretBytes(b"o" * 32))).read()
+
+
+@settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
+@pytest.mark.parametrize(("name", "vouched"), [(CREDENTIAL, None), (TPM, None), (CREDENTIAL, VOUCHED), (TPM, VOUCHED)])
+@given(st.data())
+def test_altered_or_truncated_copy_is_refused(tmp_path: Path, name: str, vouched: Vouched | None, data: st.DataObject) -> None:
+    """If any part was altered, the whole file is refused. This includes the keyring, its age and the key's name."""
+    copy = copy_in(tmp_path, key(name), key("sealing-key-tpm3"))
+    copy.write(keyring_of(1), vouched)
+    file = tmp_path / "keyring.sealed"
+    content = bytearray(file.read_bytes())
+    at = data.draw(st.integers(0, len(content) * 8 - 1))
+    content[at // 8] ^= 1 << at % 8
+    cut = file.read_bytes()[: data.draw(st.integers(0, len(content) - 1))]
+    for wrong in (bytes(content), cut):
+        file.write_bytes(wrong)
+        with pytest.raises(SealBroken):
+            copy.read()
+
+
+def test_simultaneous_writes_leave_one_complete_copy(tmp_path: Path) -> None:
+    """For example, a refresh and an activation may write at the same time. Both succeed."""
+    copy = copy_in(tmp_path)
+    for _ in range(5):
+        assert at_once([partial(copy.write, keyring_of(1, epoch=epoch)) for epoch in range(8)]) == [(CREDENTIAL, None)] * 8
+        found = copy.read()
+        assert found is not None
+        assert found.keyring.epoch in range(8)
+    assert [file.name for file in tmp_path.iterdir()] == ["keyring.sealed"]
+
+
+def test_failed_write_keeps_the_old_copy(tmp_path: Path) -> None:
+    """The old copy is still complete, and no unfinished file is left."""
+
+    class NoChance(Exception):
+        pass
+
+    def fails(_: int) -> bytes:
+        raise NoChance
+
+    copy_in(tmp_path).write(keyring_of(1))
+    with pytest.raises(NoChance):
+        copy_in(tmp_path, KeyInMemory(CREDENTIAL, KEY, fails)).write(keyring_of(2))
+    found = copy_in(tmp_path).read()
+    assert found is not None
+    assert found.keyring.current.id == keyring_of(1).current.id
+    assert len(list(tmp_path.iterdir())) == 1
+
+
+def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
+    """So the previous release can read it after a downgrade. A cache or another type of key needs a new version, which is in the
+    first line.
+    """
+    file = tmp_path / "keyring.sealed"
+    for name, vouched, magic in (
+        (CREDENTIAL, None, MAGIC),
+        ("file", None, MAGIC),
+        (TPM, None, MAGIC_2),
+        (CREDENTIAL, VOUCHED, MAGIC_CACHE),
+    ):
+        copy_in(tmp_path, key(name)).write(keyring_of(1), vouched)
+        assert file.read_bytes().startswith(magic)
+        assert is_cache(file) is (vouched is not None)
+        found = copy_in(tmp_path, key(name)).read()
+        assert found is not None
+        assert (found.key, found.vouched) == (name, vouched)
+    copy_in(tmp_path).write(keyring_of(1))
+    content = file.read_bytes().removeprefix(MAGIC)
+    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == keyring_of(1).document()
+
+
+def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Path) -> None:
+    old, new = key(), key(TPM, SecretBytes(b"n" * 32))
+    copy_in(tmp_path, old).write(keyring_of(1))
+    changing = copy_in(tmp_path, new, old)
+    found = changing.read()
+    assert found is not None
+    assert found.key == CREDENTIAL
+    assert changing.write(found.keyring) == (TPM, None)
+    alone = copy_in(tmp_path, new).read()
+    assert alone is not None
+    assert alone.key == TPM
+    with pytest.raises(SealBroken, match="was sealed with 'sealing-key-tpm2', and this host has sealing-key"):
+        copy_in(tmp_path, old).read()
+
+
+def test_copy_keeps_the_old_key_while_the_new_one_is_unavailable(tmp_path: Path) -> None:
+    """The sealing is changed to a token that is missing. Meanwhile, changes are sealed with the old key, and the reason is
+    reported.
+    """
+    copy_in(tmp_path).write(keyring_of(1))
+    changing = copy_in(tmp_path, Away(), key())
+    assert changing.write(keyring_of(2)) == (CREDENTIAL, "the token is not there")
+    found = copy_in(tmp_path).read()
+    assert found is not None
+    assert found.keyring.current.id == keyring_of(2).current.id
+
+
+def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
+    """The old key may have been destroyed since. The copy with the new key stays, even if its token is missing."""
+
+    class Token(KeyInMemory):
+        pass
+
+    copy_in(tmp_path, Token("pkcs11", KEY, counting())).write(keyring_of(1))
+    before = (tmp_path / "keyring.sealed").read_bytes()
+    with pytest.raises(SealUnavailable, match="the token is not there"):
+        copy_in(tmp_path, Away(), key()).write(keyring_of(2))
+    assert (tmp_path / "keyring.sealed").read_bytes() == before
+
+
+def test_destroyed_file_is_overwritten_first(tmp_path: Path) -> None:
+    """The test reads the overwritten content through a hard link. A missing file is not an error."""
+    file, other = tmp_path / "keyring.sealed", tmp_path / "other"
+    copy_in(tmp_path).write(keyring_of(1))
+    size = file.stat().st_size
+    other.hardlink_to(file)
+    destroy(file)
+    assert not file.exists()
+    assert other.read_bytes() == bytes(size)
+    destroy(file)
+
+
+def test_sealing_key_file_is_created_only_once(tmp_path: Path) -> None:
+    """The second start uses the key that the first one created, with mode 0600. If another key is configured, no file is
+    created.
+    """
+    path = tmp_path / "sealing.key"
+    assert key_from_file(path, counting(1), make=False) is None
+    assert key_from_file(path, counting(1), make=True) is not None
+    made = path.read_bytes()
+    assert len(made) == 32
+    assert key_from_file(path, counting(2), make=True) is not None
+    assert path.read_bytes() == made
+    assert path.stat().st_mode & 0o777 == 0o600
+
+
+@pytest.mark.parametrize("content", [None, b"", b"k" * 31, b"k" * 33])
+def test_missing_or_invalid_sealing_credential_is_refused(tmp_path: Path, content: bytes | None) -> None:
+    """A missing credential, or one of another length, leads to an error with the next step."""
+    if content is not None:
+        (tmp_path / TPM).write_bytes(content)
+    for directory in (str(tmp_path), None):
+        with pytest.raises(ConfigurationRefused) as refusal:
+            keys_from_credentials(directory, TPM, counting())
+        hint = "ssoctl sealing create" if content is not None and directory is not None else f"LoadCredentialEncrypted={TPM}"
+        assert hint in refusal.value.conditions[0]
+
+
+def test_configured_sealing_key_comes_before_all_others(tmp_path: Path) -> None:
+    """Keys come from systemd and from the state directory. Credentials for other purposes are ignored."""
+    for name in (CREDENTIAL, TPM, "other"):
+        (tmp_path / name).write_bytes(name.encode().ljust(32, b"c"))
+    (tmp_path / "sealing.key").write_bytes(b"f" * 32)
+    none = tmp_path / "token.toml"
+
+    def names(provider: str, credential: str = CREDENTIAL) -> list[str]:
+        return [each.name for each in sealing_keys(provider, credential, none, tmp_path, str(tmp_path), counting())]
+
+    assert names("systemd-creds", TPM) == [TPM, CREDENTIAL, "file"]
+    assert names("systemd-creds") == [CREDENTIAL, TPM, "file"]
+    assert names("file") == ["file", CREDENTIAL, TPM]
+    with pytest.raises(ConfigurationRefused, match=r"token\.toml cannot be read"):
+        names("pkcs11")
+    none.write_text("module = 1")
+    with pytest.raises(ConfigurationRefused, match=r"token\.toml is refused"):
+        names("file")

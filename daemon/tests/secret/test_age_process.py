@@ -1,0 +1,43 @@
+"""A busy machine makes no weak backup. A backup that age cannot open leads to a different error for each cause."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from cheap_age import ITS_PASSPHRASE, SEALED
+
+from ssod.secret.age_process import AgeRequest, _open, strongest
+
+
+def with_work_factor(factor: int) -> bytes:
+    return re.sub(rb"(-> scrypt \S+) \d+", rb"\1 %d" % factor, SEALED, count=1)
+
+
+# A backup from a much faster machine.
+FASTER = with_work_factor(40)
+
+
+@pytest.mark.parametrize(
+    ("chosen", "kept"),
+    [([17], 17), ([12, 16, 18], 18), ([14, 16, 9, 15, 15], 16)],
+    ids=["idle machine", "busy machine", "slow machine"],
+)
+def test_backup_with_a_low_work_factor_is_made_again(chosen: list[int], kept: int) -> None:
+    files = map(with_work_factor, chosen)
+    assert strongest(lambda: next(files)) == with_work_factor(kept)
+    assert list(files) == []
+
+
+@pytest.mark.parametrize(
+    ("content", "passphrase", "failure"),
+    [
+        (SEALED, ITS_PASSPHRASE, None),
+        (SEALED, "another", "wrong-passphrase"),
+        (SEALED[:-1], ITS_PASSPHRASE, "damaged"),
+        (FASTER, ITS_PASSPHRASE, "too-slow"),
+    ],
+    ids=["right", "wrong", "cut off", "too much work for this machine"],
+)
+def test_age_reports_why_a_backup_does_not_open(content: bytes, passphrase: str, failure: str | None) -> None:
+    assert _open(AgeRequest("open", content, passphrase)).failure == failure

@@ -1,0 +1,239 @@
+"""The status page shows the state of each server with the reason, the recommended next step, and the latest actions to those who
+may see them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from simulation import ADMIN, Host, World
+from sqlalchemy import update
+
+from ssod.core.access import Caller
+from ssod.core.ha.hints import CLUSTER
+from ssod.core.ha.staleness import AWAY_SECONDS, SILENT_SECONDS
+from ssod.db import schema as t
+from ssod.db.records import ServerReport
+from ssod.failover.pauses import Pauses
+from ssod.status.page import Page
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def page_of(host: Host) -> Page:
+    return Page(host.node, host.membership, host.authority, host.audit)
+
+
+async def looked(host: Host) -> Page:
+    await host.membership.observe(reports=True)
+    return page_of(host)
+
+
+def states(page: Page) -> dict[str, tuple[str, str]]:
+    return {each.name: (each.position, each.state) for each in page.standings()}
+
+
+def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) -> None:
+    """There is no next step, and no candidates for a promotion are listed while the master works."""
+
+    async def story(world: World) -> None:
+        m1, _, s1 = await world.servers("m1", "m2", "s1")
+        for host in (m1, s1):
+            page = await looked(host)
+            assert states(page) == {"m1": ("master", "attached"), "m2": ("standby", "attached"), "s1": ("server", "attached")}
+            assert (page.level([]), page.concerns(), host.node.next_step, page.candidates()) == ("well", [], None, [])
+            assert page.remembered() is None
+        assert (await looked(m1)).level(["the disk is full"]) == "warning"
+
+    run(story)
+
+
+def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -> None:
+    """Silent standbys are not listed, nor unfit ones if there is a fit one. Those with a sealed copy of the current secret come
+    first.
+    """
+
+    async def story(world: World) -> None:
+        _, m2, a2, s1 = await world.servers("m1", "m2", "a2", "s1")
+        world.network.cut.add("m1")
+        for host in (m2, s1):
+            await host.membership.noticed()
+        a2.servers.report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
+        page = await looked(s1)
+        assert states(page)["m1"] == ("master", "lost")
+        assert states(page)["m2"] == ("standby", "detached")
+        assert states(page)["s1"] == ("server", "detached")
+        lost = next(each for each in page.standings() if each.name == "m1")
+        assert lost.reason == "this server does not reach it: no answer from m1"
+        assert page.level([]) == "alarm"
+        assert "promote_master.yml" in str(s1.node.next_step)
+        assert page.candidates() == ["m2", "a2"]
+        m2.certificate_problem = "its certificate has expired"
+        for host in (m2, a2):
+            await host.takeovers.look()
+        assert page.candidates(await Pauses(s1.node, s1.pauses, s1.authority, s1.audit, s1.offload).fit()) == ["a2"]
+        long_ago = datetime.now(UTC) - timedelta(seconds=SILENT_SECONDS + 60)
+        for host in (m2, a2):
+            host.servers.report(host.node.state.server, ServerReport(False, a2.node.key_id, None, 1, "0"), long_ago)
+        assert (await looked(s1)).candidates() == []
+        assert states(page)["m2"] == ("standby", "silent")
+
+    run(story)
+
+
+def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
+    """A promotion by a person would conflict with the cluster."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        world.network.cut.add("m1")
+        m2.mandate.managed_by = "cluster"
+        await m2.membership.noticed()
+        page = await looked(m2)
+        assert (m2.node.next_step, page.candidates()) == (CLUSTER, [])
+
+    run(story)
+
+
+def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
+    """Its last report belongs to an old epoch."""
+
+    async def story(world: World) -> None:
+        _, m2 = await world.servers("m1", "m2")
+        world.network.cut.add("m1")
+        await m2.membership.noticed()
+        await m2.mastership.activate(ADMIN, None, dry_run=False)
+        page = await looked(m2)
+        assert states(page) == {"m1": ("standby", "behind"), "m2": ("master", "attached")}
+        assert page.level([]) == "warning"
+        assert page.concerns() == ["m1 is behind: it last said that it follows epoch 1, and this is epoch 2"]
+
+    run(story)
+
+
+def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
+    """It reports its state at each refresh, even if nothing has changed. The servers that are attached to it also prove that it
+    works.
+    """
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await m1.membership.observe()
+        for _ in range(3):
+            world.clock.seconds += SILENT_SECONDS / 2
+            await m1.membership.observe()
+            await s1.membership.noticed()
+        before = {each.name: each.last_seen for each in m1.servers.all()}
+        world.clock.seconds += SILENT_SECONDS / 2
+        await m1.membership.observe()
+        assert states(await looked(s1))["m1"] == ("master", "attached")
+        (reported,) = [each for each in m1.servers.all() if each.name == "m1"]
+        assert reported.last_seen != before["m1"]
+
+    run(story)
+
+
+def test_master_shows_a_server_that_has_stopped_asking_as_silent(run: Run) -> None:
+    """A server whose request is open is attached, however long the request lasts."""
+
+    async def story(world: World) -> None:
+        m1, *_ = await world.servers("m1", "m2", "s1")
+        with m1.membership.followers.asking("s1"):
+            world.clock.seconds += AWAY_SECONDS + 1
+            found = states(await looked(m1))
+        assert (found["m2"], found["s1"]) == (("standby", "silent"), ("server", "attached"))
+
+    run(story)
+
+
+def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
+    """Later reads of the database that leave out the reports do not make them look old."""
+
+    async def story(world: World) -> None:
+        _, _, s1 = await world.servers("m1", "m2", "s1")
+        page = await looked(s1)
+        world.clock.seconds += SILENT_SECONDS + 1
+        await s1.membership.observe()
+        assert states(page)["m2"] == ("standby", "attached")
+
+    run(story)
+
+
+def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -> None:
+    """Otherwise, a later loss would count from the earlier pause."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        with m1.database.transaction() as connection:
+            connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 30))
+        world.clock.seconds += 1
+        assert states(await looked(s1))["m1"] == ("master", "lost")
+        world.clock.seconds += 1
+        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        assert states(page_of(s1))["m1"] == ("master", "attached")
+        world.network.cut.add("m1")
+        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        assert "not seen for 0 s" in s1.node.sentence()
+
+    run(story)
+
+
+def test_a_server_that_never_reported_is_unknown(run: Run) -> None:
+    """The server was only enrolled."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        m1.servers.enrol("s9", "s9:1", False, world.clock.now().utc)
+        assert states(await looked(m1))["s9"] == ("server", "unknown")
+
+    run(story)
+
+
+def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -> None:
+    """The page shows the time of the last successful read. A server that has never read the data shows none."""
+
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        await m1.membership.observe()
+        await looked(s1)
+        seen = world.clock.now().utc
+        s1.database.lost = True
+        # If the server could still read reports, it would call the others silent after this time.
+        world.clock.seconds += SILENT_SECONDS + 1
+        page = await looked(s1)
+        remembered = page.remembered()
+        assert remembered is not None
+        assert (remembered.at, remembered.environment.master) == (seen, "m1")
+        assert states(page).keys() == {"m1", "s1"}
+        assert page.concerns() == ["the SSO database cannot be reached: the cable is pulled"]
+        new = world.host("s2")
+        new.database.lost = True
+        page = await looked(new)
+        assert (page.remembered(), page.standings(), page.candidates()) == (None, [], [])
+
+    run(story)
+
+
+@pytest.mark.parametrize("principal", ["user:admin", "certificate:admin"])
+def test_latest_actions_are_shown_only_to_readers_of_the_audit_log(run: Run, principal: str) -> None:
+    """The newest actions come first. Others see why they may not read them. This includes all callers from other hosts, until the
+    list of revoked certificates has been read.
+    """
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        page = page_of(m1)
+        acts, refusal = page.acts(Caller(principal, frozenset({"group:admins"})))
+        assert refusal is None
+        assert acts is not None
+        assert [each.act for each in acts] == [act for _, act, _, _ in reversed(m1.audit.lines)]
+        acts, refusal = page.acts(Caller(principal, frozenset()))
+        assert acts is None
+        assert "may not read audit" in str(refusal)
+        fresh = page_of(world.host("m9"))
+        acts, refusal = fresh.acts(Caller(principal, frozenset({"group:admins"})))
+        assert (acts is None, refusal is None) == ((True, False) if principal.startswith("certificate:") else (False, True))
+
+    run(story)

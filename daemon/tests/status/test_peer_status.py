@@ -1,0 +1,38 @@
+"""One server reports the state of all servers."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+from simulation import ADMIN, World
+
+Run = Callable[[Callable[[World], Awaitable[None]]], None]
+
+
+def test_report_contains_every_server(run: Run) -> None:
+    """One server works, one does not answer, one cannot encrypt, and one has an earlier version."""
+
+    async def story(world: World) -> None:
+        m1, _, _, s3 = await world.servers("m1", "s1", "s2", "s3")
+        world.network.cut.add("s1")
+        world.network.old.add("s2")
+        s3.audit.full = True
+        master, cut, old, full = await m1.looks.all(ADMIN, selftest=True)
+        assert [each.name for each in (master, cut, old, full)] == ["m1", "s1", "s2", "s3"]
+        assert (master.answers, master.proved, master.problem) == (True, True, "")
+        assert (cut.answers, cut.proved, cut.problem) == (False, None, "no answer from s1")
+        assert (old.answers, old.proved, old.state) == (True, None, "attached")
+        assert "earlier version" in old.problem
+        assert (full.answers, full.proved, full.problem) == (True, False, "no space left")
+
+    run(story)
+
+
+def test_report_without_a_self_test_encrypts_nothing(run: Run) -> None:
+    async def story(world: World) -> None:
+        m1, s1 = await world.servers("m1", "s1")
+        lines = [len(host.audit.lines) for host in (m1, s1)]
+        assert [each.proved for each in await m1.looks.all(ADMIN, selftest=False)] == [None, None]
+        assert [len(host.audit.lines) for host in (m1, s1)] == lines
+
+    run(story)

@@ -1,0 +1,51 @@
+"""A pytest plugin: each test of a repository runs on both engines, with its own empty database."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import pytest
+
+if TYPE_CHECKING:
+    from ssod.db.database import Database
+
+
+@pytest.fixture(params=["sqlite", "postgresql"])
+def empty_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
+    """The URL of a database without tables."""
+    if request.param == "postgresql":
+        return str(request.getfixturevalue("postgres").scratch_url())
+    return f"sqlite:///{tmp_path}/sso.db"
+
+
+@pytest.fixture
+def url(empty_url: str) -> str:
+    from databases import create_schema
+
+    create_schema(empty_url)
+    return empty_url
+
+
+@pytest.fixture
+def open_database(url: str) -> Iterator[Callable[[], Database]]:
+    """Opens the database again, as another server would."""
+    from db_connect import connect_patiently
+
+    from ssod.db.database import Database
+
+    with ExitStack() as stack:
+
+        def another() -> Database:
+            database = Database(connect_patiently(url))
+            stack.callback(database.dispose)
+            return database
+
+        yield another
+
+
+@pytest.fixture
+def database(open_database: Callable[[], Database]) -> Database:
+    return open_database()

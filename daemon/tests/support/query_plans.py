@@ -1,0 +1,58 @@
+"""Checks the database's plans for its statements. Plans do not depend on how busy the machine is."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from sqlalchemy import event
+
+from ssod.db.database import Database
+
+# These operations read a whole table or index, or sort what was read.
+_GROWS = re.compile(r"Seq Scan on (\w+)|Bitmap Heap Scan on (\w+)|\bSort\b|^SCAN (\w+)$|TEMP B-TREE", re.MULTILINE)
+# These tables have only a few rows, however large the store is.
+_SMALL = {"environment", "master_key", "next_key", "backup", "role_member"}
+
+
+class Plans:
+    """`growing` contains the statements that take longer with more data, each with the part of the plan that shows it."""
+
+    def __init__(self) -> None:
+        self.seen = 0
+        self.growing: list[tuple[str, str]] = []
+
+
+@contextmanager
+def planned(database: Database) -> Iterator[Plans]:
+    """Reads the plan of each reading statement just before the statement runs."""
+    plans = Plans()
+    explain = "EXPLAIN " if database.kind == "postgresql" else "EXPLAIN QUERY PLAN "
+
+    def look(_connection: Any, cursor: Any, statement: str, parameters: Any, *_: object) -> None:
+        if not statement.startswith(("SELECT", "DELETE", "UPDATE")) or " FROM " not in statement.replace("\n", " "):
+            return
+        plans.seen += 1
+        with cursor.connection.cursor() if database.kind == "postgresql" else _closing(cursor.connection.cursor()) as another:
+            another.execute(explain + statement, parameters)
+            plan = "\n".join(str(row[-1]) for row in another.fetchall())
+        for found in _GROWS.finditer(plan):
+            if not set(found.groups()) & _SMALL:
+                plans.growing.append((statement, plan))
+                break
+
+    event.listen(database.engine, "before_cursor_execute", look)
+    try:
+        yield plans
+    finally:
+        event.remove(database.engine, "before_cursor_execute", look)
+
+
+@contextmanager
+def _closing(cursor: Any) -> Iterator[Any]:
+    try:
+        yield cursor
+    finally:
+        cursor.close()

@@ -1,0 +1,139 @@
+"""Lets a test live through the life of an environment (hosts.World), and put its database or a disk back to an earlier moment."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sqlite3
+from contextlib import closing
+from datetime import timedelta
+from typing import NamedTuple
+
+from simulation import ADMIN, BEGAN, Host, World
+
+from ssod.access.revocation_repository import CertificateRepository
+from ssod.db.records import BackupRecord, Certificate
+from ssod.servers.removal import remove_server
+
+
+class Moment(NamedTuple):
+    """A copy of the database, and the files of all servers by their names."""
+
+    database: bytes
+    files: dict[str, bytes]
+
+
+async def drain() -> None:
+    """Wait until all servers have finished their work in the background."""
+    while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
+        await asyncio.gather(*tasks)
+
+
+class Timeline:
+    """`running` has the servers that are switched on."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+        self.running = world.network.hosts
+
+    async def begin(self, *names: str) -> list[Host]:
+        """Like World.servers. Each server has a certificate, whose key is the server's name."""
+        hosts = await self.world.servers(*names)
+        for name, host in zip(names, hosts, strict=True):
+            CertificateRepository(host.database).note(Certificate(name, name, "1", BEGAN + timedelta(days=9999)), BEGAN)
+        await drain()
+        return hosts
+
+    def _database(self) -> closing[sqlite3.Connection]:
+        return closing(sqlite3.connect(self.world.root / "sso.db"))
+
+    def sql(self, statement: str, *values: object) -> list[tuple[object, ...]]:
+        with self._database() as database, database:
+            return database.execute(statement, values).fetchall()
+
+    def moment(self) -> Moment:
+        copy = self.world.root / "copy.db"
+        with self._database() as live, closing(sqlite3.connect(copy)) as kept:
+            live.backup(kept)
+        paths = [*self.world.root.glob("*.sealed"), *self.world.root.glob("*.ledger")]
+        return Moment(copy.read_bytes(), {path.name: path.read_bytes() for path in paths})
+
+    def restore_database(self, moment: Moment) -> None:
+        copy = self.world.root / "copy.db"
+        copy.write_bytes(moment.database)
+        with closing(sqlite3.connect(copy)) as kept, self._database() as live:
+            kept.backup(live)
+
+    def restore_disk(self, name: str, moment: Moment) -> None:
+        """Switch the server off, and put its files back."""
+        self.stop(name)
+        for file in (f"{name}.sealed", f"{name}.ledger"):
+            (self.world.root / file).unlink(missing_ok=True)
+            if file in moment.files:
+                (self.world.root / file).write_bytes(moment.files[file])
+
+    def stop(self, name: str) -> None:
+        self.world.network.cut.add(name)
+        if name in self.running:
+            self.running.pop(name).close()
+
+    async def start(self, name: str) -> Host:
+        """Start a server as ssod does. If it runs, restart it."""
+        self.stop(name)
+        host = self.world.host(name)
+        self.world.network.cut.discard(name)
+        await host.membership.sealing.open()
+        await self.poll(host)
+        return host
+
+    async def poll(self, host: Host) -> None:
+        """Run each loop of a server once."""
+        await host.membership.refresh()
+        await host.authority.reload()
+        await host.membership.sync.retry()
+        await drain()
+
+    async def settle(self) -> None:
+        """Let enough time pass for all servers to hear of each other."""
+        for _ in range(3):
+            await self.wait(31)
+            for host in self.running.values():
+                await self.poll(host)
+
+    async def wait(self, seconds: float) -> None:
+        """Move the clock. Afterwards, the master confirms its mastership again."""
+        self.world.clock.seconds += seconds
+        for host in self.running.values():
+            if host.node.state.master == host.node.state.server:
+                await host.membership.observe()
+        await drain()
+
+    async def promote(self, host: Host) -> None:
+        """The database has a real clock, so withdraw the earlier master's confirmation instead of waiting until it expires."""
+        self.world.clock.seconds += 10
+        self.sql("UPDATE environment SET confirmed_at = NULL, confirmed_epoch = NULL")
+        await host.repair.activate(ADMIN, None, dry_run=False)
+        await drain()
+
+    async def rotate(self, master: Host) -> bytes:
+        """Rotate without the servers that do not get the next secret. Returns the new key id."""
+        prepared = await master.rotation.prepare(ADMIN)
+        held = master.node.for_decryption().keys.keys()
+        record = BackupRecord(prepared.coming.hex() * 2, prepared.current, BEGAN, "m1:/backup", "passphrase")
+        master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
+        answers = await master.membership.notices.ask(sorted(master.membership.enrolled), 30)
+        without = [each.name for each in answers if prepared.coming.hex() not in each.held_key_ids]
+        await master.rotation.switch(ADMIN, without, 30, dry_run=False)
+        await drain()
+        return prepared.coming
+
+    async def prune(self, master: Host) -> list[bytes]:
+        """Prune every secret that may be pruned."""
+        await self.wait(1)
+        pruned = (await master.rotation.prune(ADMIN, 0, 0, dry_run=False)).pruned
+        await drain()
+        return pruned
+
+    async def remove(self, name: str, by: Host) -> None:
+        await remove_server(name, by.membership, by.servers, by.offload, os.urandom)
+        await self.poll(by)
