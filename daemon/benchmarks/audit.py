@@ -14,9 +14,9 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.audit.journald import JournalCopy
+from ssod.audit.journald import JournalMirror
 from ssod.audit.reserved_file import ReservedFile
-from ssod.audit.writer import FileAudit, no_copy
+from ssod.audit.writer import AuditWriter, no_mirror
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.audit import AuditLine
@@ -49,13 +49,13 @@ def main() -> None:
         print(f"as JSON alone      {best(unchained):6.2f} us a line")
         listening = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         listening.bind(str(root / "journal"))
-        journal = JournalCopy(everything=False, monotonic=time.monotonic, path=str(root / "journal"))
+        journal = JournalMirror(everything=False, monotonic=time.monotonic, path=str(root / "journal"))
         for what, copy, act in (
-            ("chained", no_copy, "decrypt"),
+            ("chained", no_mirror, "decrypt"),
             ("with the journal", journal, "decrypt"),
             ("of a disclosure", journal, "reveal configuration"),
         ):
-            audit = FileAudit(str(root / what), root / "anchor", copy, 0)
+            audit = AuditWriter(str(root / what), root / "anchor", copy, 0)
             print(f"{what:18} {best(lambda audit=audit, act=act: audit.record(CALL, act, 'billing', KEY_ID)):6.2f} us a line")  # type: ignore[misc]
             audit.close()
             (root / "anchor").unlink(missing_ok=True)

@@ -17,8 +17,8 @@ from pathlib import Path
 
 import uvloop
 
-from ssod.api.peer_client import HttpPeers
-from ssod.common.ports import Fetched, PeerFailed
+from ssod.api.peer_client import PeerClient
+from ssod.common.ports import KeyringResponse, PeerFailed
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
 from ssod.system import tls
@@ -34,27 +34,27 @@ def _master(name: str, address: str) -> ServerRecord:
     return ServerRecord(**{**blank, "name": name, "address": address, "may_become_master": True})  # type: ignore[arg-type]
 
 
-def _held(fetched: Fetched) -> str:
+def _held(fetched: KeyringResponse) -> str:
     assert fetched.keyring is not None, "the master has no secret"
     return fetched.keyring.etag
 
 
-async def first(peers: HttpPeers, master: ServerRecord) -> str:
+async def first(peers: PeerClient, master: ServerRecord) -> str:
     while True:
         try:
-            return _held(await peers.fetch(master, None, 0))
+            return _held(await peers.fetch_keyring(master, None, 0))
         except PeerFailed as error:
             print("failed", error, flush=True)
             await asyncio.sleep(1)  # as ssod does, before it asks again
 
 
-async def follow(peers: HttpPeers, master: ServerRecord, etag: str) -> None:
+async def follow(peers: PeerClient, master: ServerRecord, etag: str) -> None:
     # The first wait has a random length. So the requests are spread evenly, like those of servers that were started one by one.
     wait = _uniform(0, REFRESH_SECONDS)
     attached = True
     while True:
         try:
-            fetched = await peers.fetch(master, etag, wait)
+            fetched = await peers.fetch_keyring(master, etag, wait)
         except PeerFailed as error:
             print("failed", error, flush=True)
             attached, wait = False, 0.0
@@ -69,10 +69,10 @@ async def follow(peers: HttpPeers, master: ServerRecord, etag: str) -> None:
         wait = REFRESH_SECONDS * _uniform(0.9, 1.1)
 
 
-def _clients(directory: Path) -> list[HttpPeers]:
+def _clients(directory: Path) -> list[PeerClient]:
     ca = str(directory / "ca.pem")
     files = [TlsConfig(str(each), str(each.with_suffix(".key")), ca) for each in sorted(directory.glob("more*.pem"))]
-    return [HttpPeers(partial(tls.client_context, each)) for each in files]
+    return [PeerClient(partial(tls.client_context, each)) for each in files]
 
 
 async def live(directory: Path, name: str, address: str, attached: Path) -> None:
@@ -80,7 +80,7 @@ async def live(directory: Path, name: str, address: str, attached: Path) -> None
     clients = _clients(directory)
     left = len(clients)
 
-    async def attach(peers: HttpPeers) -> None:
+    async def attach(peers: PeerClient) -> None:
         nonlocal left
         async with gate:
             etag = await first(peers, master)

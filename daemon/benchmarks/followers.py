@@ -32,7 +32,7 @@ import uvloop
 from ssod import __version__
 from ssod.config import TlsConfig
 from ssod.core.crypto.keyring import Keyring
-from ssod.db.changes import CHANNEL, from_payloads
+from ssod.db.changes import CHANNEL, decode_changes
 from ssod.system import tls
 
 WAIT_SECONDS = 60
@@ -72,7 +72,7 @@ class Database:
     async def tell(self, followers: list[Follower]) -> None:
         """Let all servers read the database whenever it announces a change of the environment."""
         async for notification in self._line.notifies():
-            if any(change.kind == "environment" for change in from_payloads([notification.payload])):
+            if any(change.kind == "environment" for change in decode_changes([notification.payload])):
                 await asyncio.gather(*(follower.observe() for follower in followers))
 
 

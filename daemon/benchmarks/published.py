@@ -1,4 +1,5 @@
-"""Compares ratios with those that docs/benchmarks.md publishes. Ratios hold on other machines, absolute figures do not."""
+"""Compares ratios with those that docs/internals/benchmarks.md publishes. Ratios hold on other machines, absolute figures do not.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +9,7 @@ from pathlib import Path
 
 from figures import Figure
 
-PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
+PAGE = Path(__file__).parents[2] / "docs" / "internals" / "benchmarks.md"
 WORSE = 1.2
 Row = tuple[str, str, str]  # what is measured, in which unit, and what it is compared with
 

@@ -1,7 +1,7 @@
 """Compares ssod with an empty handler and with OpenBao, and measures how much ssod slows down pgbench.
 
-docs/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark.json. Exit code 1: a target was missed. 2:
-the measurement failed.
+docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark.json. Exit code 1: a target was
+missed. 2: the measurement failed.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Measures environments with many servers: how soon 50 servers have a new key, how much load 5,000 servers cause on their master,
 and how long a promotion takes.
 
-docs/scaling.md describes the measurement and its results. Prints a table and writes reports/benchmark-scaling.json. Exit code 1: a
-target was missed. 2: the measurement failed.
+docs/operations/scaling.md describes the measurement and its results. Prints a table and writes reports/benchmark-scaling.json. Exit
+code 1: a target was missed. 2: the measurement failed.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from processes import cpu_seconds, resident_mb, running  # noqa: E402
 from servers import OWN_GROUP, Server, back_up  # noqa: E402
 from waiting import wait_for  # noqa: E402
 
-from ssod.core.crypto.envelope import from_text, key_id_of  # noqa: E402
+from ssod.core.crypto.envelope import from_text, read_key_id  # noqa: E402
 from ssod.db.changes import CHANNEL  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
 
@@ -90,7 +90,7 @@ def key_in_use(connection: http.client.HTTPConnection) -> str:
     response = connection.getresponse()
     body = response.read()
     assert response.status == 200, body
-    return key_id_of(from_text(json.loads(body)["ciphertext"])).hex()
+    return read_key_id(from_text(json.loads(body)["ciphertext"])).hex()
 
 
 def switch(servers: list[Server], url: str) -> float:

@@ -1,7 +1,7 @@
 """Measures credential mappings on PostgreSQL: how long it takes to load 100,000, and to find one among few and among very many.
 
-docs/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark-store.json. Exit code 1: a target was
-missed. 2: the measurement failed.
+docs/internals/benchmarks.md describes the measurement. Prints a table and writes reports/benchmark-store.json. Exit code 1: a
+target was missed. 2: the measurement failed.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def microseconds(repository: MappingRepository, principals: Sequence[str]) -> li
     took = []
     for principal in principals:
         began = time.perf_counter()
-        found = repository.first("app", {principal})
+        found = repository.find_first("app", {principal})
         took.append((time.perf_counter() - began) * 1e6)
         assert found is not None and len(found.envelopes) == len(FIELDS)
     return took

@@ -1,4 +1,4 @@
-"""Imports follow the layers of the code, and only one file uses AEAD. The test reads the source files and runs nothing."""
+"""Imports follow the order of the packages, and only one file uses AEAD. The test reads the source files and runs nothing."""
 
 from __future__ import annotations
 
@@ -13,26 +13,38 @@ import pytest
 SOURCE = Path(__file__).parents[1] / "src" / "ssod"
 PLUGINS = Path(__file__).parents[2] / "plugins"
 
-# Which of our parts each part may import, besides itself. `config` contains the types of the configuration file.
-INWARDS = {
-    "errors": set(),
-    "names": set(),
-    "core": {"errors"},
-    "age_process": {"core", "errors"},
-    "recovery_process": {"errors", "service", "storage"},
-    "re_encryption_process": {"core", "errors", "service", "storage"},
-    "audit_files": {"core"},
-    "client": set(),
-    "config": {"core", "errors"},
-    "original": {"core", "errors"},
-    "seal": {"core", "errors"},
-    "storage": {"core", "errors", "names"},
-    "service": {"core", "errors", "seal", "storage", "age_process"},
-    "wire": {"core"},
-    "transport": {"core", "errors", "config", "names", "service", "storage", "wire"},
-    "runtime": {"core", "errors", "audit_files", "re_encryption_process", "service", "storage"},
-}
-WIRING = {"daemon/main.py", "daemon/wiring.py", "daemon/from_config.py", "alerts/monitor.py", "node/own_certificate.py"}
+# A package imports only those before it.
+PACKAGES = [
+    "errors",
+    "core",
+    "config",
+    "seal",
+    "schemas",
+    "system",
+    "db",
+    "common",
+    "audit",
+    "api",
+    "access",
+    "node",
+    "servers",
+    "applications",
+    "mappings",
+    "unit_credentials",
+    "export",
+    "secret",
+    "rotation",
+    "recovery",
+    "failover",
+    "status",
+    "alerts",
+    "openbao",
+    "daemon",
+    "client",
+    "entsso",
+    "cli",
+]
+FILES = sorted(set(SOURCE.rglob("*.py")) - {SOURCE / "__init__.py"})
 
 
 @cache
@@ -53,29 +65,40 @@ def _imports(path: Path) -> Iterator[str]:
             yield from (f"{module}.{alias.name}" for alias in node.names)
 
 
-def part(path: Path) -> str:
+def package_of(path: Path) -> str:
     return path.relative_to(SOURCE).parts[0].removesuffix(".py")
 
 
-def ours(path: Path) -> set[str]:
-    return {name.split(".")[1] for name in imports(path) if name.startswith("ssod.")} - {"__version__", part(path)}
+def imported_packages(path: Path) -> set[str]:
+    return {name.split(".")[1] for name in imports(path) if name.startswith("ssod.")} - {"__version__", package_of(path)}
 
 
-FILES = [path for path in sorted(SOURCE.rglob("*.py")) if part(path) in INWARDS]
+def test_every_package_is_listed() -> None:
+    assert {package_of(path) for path in FILES} == set(PACKAGES)
 
 
-@pytest.mark.parametrize("path", FILES, ids=lambda path: str(path.relative_to(SOURCE)))
-def test_files_import_only_the_parts_allowed_for_them(path: Path) -> None:
-    """A file may import only the parts that are allowed for its own part. Only the files that connect everything may import all
-    parts.
-    """
-    if str(path.relative_to(SOURCE)) not in WIRING:
-        assert ours(path) <= INWARDS[part(path)]
+@pytest.mark.parametrize("package", PACKAGES)
+def test_package_imports_only_those_before_it(package: str) -> None:
+    allowed = set(PACKAGES[: PACKAGES.index(package)])
+    forbidden = {path.name: imported_packages(path) - allowed for path in FILES if package_of(path) == package}
+    assert {name: packages for name, packages in forbidden.items() if packages} == {}
 
 
-def test_every_part_lists_its_allowed_imports() -> None:
-    """A new part of ssod must list its allowed imports."""
-    assert {part(path) for path in SOURCE.rglob("*.py")} == {*INWARDS, "cli", "__init__"}
+def test_routes_use_no_sql() -> None:
+    routes = [path for path in FILES if path.name.endswith("routes.py")]
+    assert routes
+    assert [path for path in routes if any(name.startswith("sqlalchemy") for name in imports(path))] == []
+
+
+def test_services_and_repositories_know_nothing_of_http() -> None:
+    inner = [path for path in FILES if path.name.endswith(("service.py", "repository.py"))]
+    assert inner
+    assert [path for path in inner if "api" in imported_packages(path)] == []
+
+
+def test_client_imports_nothing_of_the_daemon() -> None:
+    """People copy this directory into their own projects."""
+    assert {name for path in FILES if package_of(path) == "client" for name in imported_packages(path)} == set()
 
 
 def test_core_imports_no_module_for_io_time_or_threads() -> None:
@@ -90,7 +113,7 @@ def test_core_imports_no_module_for_io_time_or_threads() -> None:
 def test_only_one_file_imports_ciphers() -> None:
     """Only core/crypto/aead.py imports ciphers."""
     touching = [path for path in SOURCE.rglob("*.py") if any("primitives.ciphers" in name for name in imports(path))]
-    assert touching == [SOURCE / "core" / "aead.py"]
+    assert touching == [SOURCE / "core" / "crypto" / "aead.py"]
 
 
 def test_only_one_file_imports_pkcs11() -> None:
@@ -104,7 +127,7 @@ def test_only_one_file_imports_pkcs11() -> None:
 
 def test_only_seal_and_core_import_aead() -> None:
     """All other code encrypts through the keyring or the sealed copy."""
-    users = {part(path) for path in SOURCE.rglob("*.py") if "ssod.core.crypto.aead" in imports(path)}
+    users = {package_of(path) for path in SOURCE.rglob("*.py") if "ssod.core.crypto.aead" in imports(path)}
     assert users == {"core", "seal"}
 
 
@@ -116,7 +139,7 @@ def test_plugins_never_import_the_daemon() -> None:
 
 
 def test_cli_imports_no_internals_of_the_daemon() -> None:
-    """ssoctl is a client. It imports no services, transport, sealing or keyring of the daemon."""
+    """ssoctl is a client. It imports no services, HTTP code, sealing or keyring of the daemon."""
     for path in (SOURCE / "cli").rglob("*.py"):
-        assert ours(path) <= {"core", "errors", "config", "audit_files", "original", "storage", "wire"}, path
+        assert imported_packages(path) <= {"core", "errors", "config", "audit", "entsso", "db", "schemas"}, path
         assert "ssod.core.crypto.keyring" not in imports(path)

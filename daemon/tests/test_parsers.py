@@ -29,48 +29,48 @@ from mutations import mutated, mutated_json
 from ssod import client, config
 from ssod.api import requests as d
 from ssod.api.app import App, Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.callers import Callers
-from ssod.api.peer_client import _problem, notice_answer
+from ssod.api.bodies import body_decoder
+from ssod.api.callers import CallerResolver
+from ssod.api.peer_client import _decode_problem, decode_notice_answer
 from ssod.api.protocol import UnixPeer
-from ssod.api.response import answer
-from ssod.api.route_spec import ANYBODY, DRY_RUN, WAIT, Description
+from ssod.api.response import json_response
+from ssod.api.route_spec import ANYBODY, DRY_RUN, WAIT, RouteSpec
 from ssod.api.shapes import entity_tags
 from ssod.audit import files
-from ssod.audit.writer import FileAudit
+from ssod.audit.writer import AuditWriter
 from ssod.cli.common.errors import CliError
-from ssod.cli.common.json_input import read_object
-from ssod.cli.formats.csv_reader import rows
-from ssod.cli.formats.export_reader import StoreEntries, opened
-from ssod.cli.formats.import_batches import parts
-from ssod.cli.formats.mapping_reader import BadLine, Format, entries
+from ssod.cli.common.json_input import read_json_object
+from ssod.cli.formats.csv_reader import read_rows
+from ssod.cli.formats.export_reader import ExportFile, open_seekable
+from ssod.cli.formats.import_batches import split_batches
+from ssod.cli.formats.mapping_reader import Format, LineError, read_mappings
 from ssod.cli.server import audit as cli_audit
 from ssod.client.exchange import Response, decrypt, get_config, get_credentials, issue_ticket
-from ssod.common.change_feed import Feed
+from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import Call
 from ssod.core import tickets
 from ssod.core.access import Caller
-from ssod.core.audit import BEGINNING, AuditLine, Checker, read_line, write_line
+from ssod.core.audit import EMPTY_HEAD, AuditLine, ChainVerifier, encode_line, parse_line
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.core.ha.cache_expiry import Vouched
-from ssod.db.changes import Change, from_payloads, payload
-from ssod.errors import UNREADABLE, CiphertextRejected, ConfigurationRefused, Malformed, NoSuchPath, TicketRejected, UnknownKeyId
+from ssod.core.ha.cache_expiry import LastConfirmed
+from ssod.db.changes import Change, decode_changes, encode_change
+from ssod.errors import DECODE_ERRORS, CiphertextRejected, ConfigurationRefused, Malformed, NoSuchPath, TicketRejected, UnknownKeyId
 from ssod.export.document import Store
 from ssod.schemas.status import Status
-from ssod.seal.keys import CREDENTIAL, KeyInMemory
-from ssod.seal.sealed_file import MAGIC, MAGIC_CACHE, SealBroken, SealedCopy
-from ssod.secret.age_process import AgeRequest, _open
+from ssod.seal.keys import CREDENTIAL, InMemoryKey
+from ssod.seal.sealed_file import MAGIC, MAGIC_CACHE, SealedCopy, UnsealError
+from ssod.secret.age_process import AgeRequest, _decrypt
 from ssod.system.clock import SystemClock
-from ssod.unit_credentials.unit_peer import asked_in, unit_in
+from ssod.unit_credentials.unit_peer import parse_address, unit_from_cgroup
 
 EXAMPLES = int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200"))
 
 PLACE = Place("sftp", "config", "inbound", "password")
 KEYRING = keyring_of(1, 2)
-SEALING_KEYS = [KeyInMemory(CREDENTIAL, SecretBytes(b"k" * 32), counting())]
+SEALING_KEYS = [InMemoryKey(CREDENTIAL, SecretBytes(b"k" * 32), counting())]
 SEALED = KEYRING.seal(PLACE, b"value", counting())
 NOBODY = Caller("user:nobody", frozenset())
 CALL = Call(NOBODY, "t-1")
@@ -109,7 +109,7 @@ def in_a_file(parse: Callable[[Path], object], name: str = "file") -> Callable[[
 
 
 def opened_age_file(content: bytes) -> None:
-    answered = _open(AgeRequest("open", content, identity=str(IDENTITY)))
+    answered = _decrypt(AgeRequest("open", content, identity=str(IDENTITY)))
     assert (answered.content is None) == (answered.failure in {"wrong-passphrase", "damaged"})
 
 
@@ -120,7 +120,7 @@ def sealed_copy(content: bytes) -> object:
     return in_a_file(lambda path: SealedCopy(path, SEALING_KEYS).read())(content)
 
 
-def sealed_copy_file(vouched: Vouched | None = None) -> bytes:
+def sealed_copy_file(vouched: LastConfirmed | None = None) -> bytes:
     with TemporaryDirectory() as directory:
         path = Path(directory, "keyring.sealed")
         SealedCopy(path, SEALING_KEYS).write(KEYRING, vouched)
@@ -128,77 +128,77 @@ def sealed_copy_file(vouched: Vouched | None = None) -> bytes:
 
 
 def audit_file() -> bytes:
-    content, chain = b"", BEGINNING.chain
+    content, chain = b"", EMPTY_HEAD.chain
     for number in range(1, 4):
         line = AuditLine(number, 1_800_000_000_000_000_000, f"t-{number}", "user:alice", "decrypt", "app", "0" * 32, "allowed")
-        raw, chain = write_line(line, chain)
+        raw, chain = encode_line(line, chain)
         content += raw
     return content
 
 
 def opened_audit_log(path: Path) -> None:
     """A log can continue after any content of its file, and problems are reported."""
-    log = FileAudit(str(path), path.with_name("anchor"))
+    log = AuditWriter(str(path), path.with_name("anchor"))
     log.record(CALL, "act", "subject")
     log.close()
 
 
 def anchored_audit_log(path: Path) -> None:
-    log = FileAudit(str(path.with_name("audit.log")), path)
+    log = AuditWriter(str(path.with_name("audit.log")), path)
     log.record(CALL, "act", "subject")
     log.close()
 
 
 def checked_audit_log(content: bytes) -> None:
-    checker = Checker({"elsewhere": BEGINNING})
+    checker = ChainVerifier({"elsewhere": EMPTY_HEAD})
     for number, raw in enumerate(content.split(b"\n")):
-        for entry in [read_line(raw)]:
+        for entry in [parse_line(raw)]:
             if entry is not None:
-                cli_audit._text(entry.line)
-        checker.read(str(number), raw)
-    checker.end()
+                cli_audit._format_line(entry.line)
+        checker.check_line(str(number), raw)
+    checker.check_end()
 
 
 def loaded(form: Format) -> Callable[[bytes], object]:
-    return lambda content: list(entries(BytesIO(content), form))
+    return lambda content: list(read_mappings(BytesIO(content), form))
 
 
 ROUTE = Route(
     "GET",
     "/v1/applications/{application}/config/{config}",
-    lambda _: answer({}),
-    Description("Any", ANYBODY, dict, query=(DRY_RUN, WAIT)),
+    lambda _: json_response({}),
+    RouteSpec("Any", ANYBODY, dict, query=(DRY_RUN, WAIT)),
 )
 APP = App([ROUTE], None, "t", None, lambda *_: None, lambda *_: None, None)  # type: ignore[arg-type]
 
 
 def asked(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> Request:
-    return Request(CALL, UnixPeer(0, 0), (), query, headers, b"", Callers(SystemClock(), lambda _: None))
+    return Request(CALL, UnixPeer(0, 0), (), query, headers, b"", CallerResolver(SystemClock(), lambda _: None))
 
 
 def read_query(content: bytes) -> None:
-    request = asked(APP._query(content, ROUTE), [])
+    request = asked(APP._parse_query(content, ROUTE), [])
     request.flag("dry_run")
     assert 0 <= request.seconds("wait", 5.0) <= 5.0
 
 
-def taken(question: client.exchange.Question[Any], status: int) -> Callable[[bytes], object]:
-    return lambda content: question.take(Response(status, {}, content))
+def taken(question: client.exchange.Request[Any], status: int) -> Callable[[bytes], object]:
+    return lambda content: question.parse(Response(status, {}, content))
 
 
 def store_file(path: Path) -> None:
-    with opened(path) as stream:
-        store = StoreEntries(path, stream, lambda *_: None)
+    with open_seekable(path) as stream:
+        store = ExportFile(path, stream, lambda *_: None)
         for is_there in (None, lambda _: False):
-            for part in parts(store, is_there):
+            for part in split_batches(store, is_there):
                 msgspec.json.encode(part.body)
 
 
 def heard(text: str) -> None:
-    feed = Feed(lambda: "session")
-    feed.begin()
-    feed.hear([Change("config", "app", "in")])
-    assert feed.since(text).cursor == "session-1"
+    feed = ChangeFeed(lambda: "session")
+    feed.mark_connected()
+    feed.publish([Change("config", "app", "in")])
+    assert feed.changes_since(text).cursor == "session-1"
 
 
 CONFIGURATION = b"""
@@ -264,7 +264,9 @@ ODD_STORE_FILES = [
     ),
 ]
 
-BODIES = [kind for kind in vars(d).values() if isinstance(kind, type) and issubclass(kind, d.Strict) and kind is not d.Strict]
+BODIES = [
+    kind for kind in vars(d).values() if isinstance(kind, type) and issubclass(kind, d.RequestBody) and kind is not d.RequestBody
+]
 
 
 # Fields whose text must match a pattern.
@@ -289,7 +291,7 @@ def sample(kind: Any) -> Any:
 
 def body_parsers() -> Iterator[Parser]:
     for kind in BODIES:
-        yield Parser(f"body {kind.__name__}", body_as(kind), mutated_json(json.dumps(sample(kind)).encode()), Malformed)
+        yield Parser(f"body {kind.__name__}", body_decoder(kind), mutated_json(json.dumps(sample(kind)).encode()), Malformed)
 
 
 def anything_of(kind: type[Any]) -> Callable[[bytes], object]:
@@ -298,7 +300,7 @@ def anything_of(kind: type[Any]) -> Callable[[bytes], object]:
 
 PARSERS = [
     Parser("envelope", lambda content: KEYRING.open(PLACE, content), mutated(SEALED), CiphertextRejected, UnknownKeyId),
-    Parser("envelope, id", envelope.key_id_of, mutated(SEALED), CiphertextRejected),
+    Parser("envelope, id", envelope.read_key_id, mutated(SEALED), CiphertextRejected),
     Parser(
         "envelope text",
         as_text(lambda text: KEYRING.open(PLACE, envelope.from_text(text))),
@@ -313,12 +315,12 @@ PARSERS = [
         CiphertextRejected,
     ),
     Parser("ticket", tickets.decode, mutated_json(TICKET), TicketRejected),
-    Parser("keyring document", Keyring.from_document, mutated_json(KEYRING.document()), BadKeyring),
-    Parser("sealed copy", sealed_copy, mutated(sealed_copy_file(), MAGIC), SealBroken),
-    Parser("sealed cache", sealed_copy, mutated(sealed_copy_file(Vouched(1.0, 2.0)), MAGIC_CACHE), SealBroken),
+    Parser("keyring document", Keyring.from_document, mutated_json(KEYRING.to_document()), InvalidKeyring),
+    Parser("sealed copy", sealed_copy, mutated(sealed_copy_file(), MAGIC), UnsealError),
+    Parser("sealed cache", sealed_copy, mutated(sealed_copy_file(LastConfirmed(1.0, 2.0)), MAGIC_CACHE), UnsealError),
     Parser("age file", opened_age_file, mutated(pyrage.encrypt(b"content", [IDENTITY.to_public()]))),
     *body_parsers(),
-    Parser("store, imported", body_as(Store), mutated_json(STORE), Malformed),
+    Parser("store, imported", body_decoder(Store), mutated_json(STORE), Malformed),
     Parser(
         "store, in a file",
         in_a_file(store_file),
@@ -326,27 +328,29 @@ PARSERS = [
         CliError,
     ),
     Parser("query", read_query, mutated(b"dry_run=true&wait=5", b"wait=%35"), Malformed),
-    Parser("path", APP._match, mutated(b"/v1/applications/a%2Fb/config/n"), Malformed, NoSuchPath),
-    Parser("url", lambda content: APP.find_prompt(b"GET", content), mutated(b"/v1/applications/a/config/n?wait=1")),
+    Parser("path", APP._match_pattern, mutated(b"/v1/applications/a%2Fb/config/n"), Malformed, NoSuchPath),
+    Parser("url", lambda content: APP.find_fast_route(b"GET", content), mutated(b"/v1/applications/a/config/n?wait=1")),
     Parser("If-None-Match", lambda content: entity_tags(asked({}, [(b"if-none-match", content)])), mutated(b'W/"7", "8"')),
-    Parser("address of a unit", asked_in, mutated(b"\x00f1e2/unit/job.service/password"), Malformed),
-    Parser("control groups", as_text(unit_in), mutated(b"0::/system.slice/job.service\n", b"1:name=systemd:/init.scope\n")),
+    Parser("address of a unit", parse_address, mutated(b"\x00f1e2/unit/job.service/password"), Malformed),
+    Parser(
+        "control groups", as_text(unit_from_cgroup), mutated(b"0::/system.slice/job.service\n", b"1:name=systemd:/init.scope\n")
+    ),
     Parser(
         "notification",
-        as_text(lambda text: from_payloads([text])),
-        mutated_json(payload(Change("config", "app", "in")).encode()),
-        *UNREADABLE,
+        as_text(lambda text: decode_changes([text])),
+        mutated_json(encode_change(Change("config", "app", "in")).encode()),
+        *DECODE_ERRORS,
     ),
     Parser("cursor", as_text(heard), mutated(b"session-1")),
-    Parser("answer to a notice", notice_answer, mutated_json(NOTICE), *UNREADABLE),
-    Parser("another server's problem", _problem, mutated_json(PROBLEM)),
+    Parser("answer to a notice", decode_notice_answer, mutated_json(NOTICE), *DECODE_ERRORS),
+    Parser("another server's problem", _decode_problem, mutated_json(PROBLEM)),
     Parser("configuration file", in_a_file(config.load), mutated(CONFIGURATION), ConfigurationRefused),
     Parser("audit log, opened", in_a_file(opened_audit_log), mutated(audit_file())),
-    Parser("audit log, anchor", in_a_file(anchored_audit_log), mutated_json(msgspec.json.encode(BEGINNING))),
+    Parser("audit log, anchor", in_a_file(anchored_audit_log), mutated_json(msgspec.json.encode(EMPTY_HEAD))),
     Parser("audit log, checked", checked_audit_log, mutated(audit_file())),
     Parser(
         "audit log, compressed",
-        in_a_file(files.last_of, "audit.log.1.gz"),
+        in_a_file(files.read_head, "audit.log.1.gz"),
         mutated(gzip.compress(audit_file())),
         OSError,
         EOFError,
@@ -354,14 +358,14 @@ PARSERS = [
     ),
     Parser(
         "audit show, --since",
-        as_text(lambda text: cli_audit._moment(text, datetime.now(UTC))),
+        as_text(lambda text: cli_audit._parse_time(text, datetime.now(UTC))),
         mutated(b"12h", b"2026-11-23", b"9" * 6 + b"d", b"9" * 12 + b"d"),
         CliError,
     ),
-    Parser("audit verify, --anchor", as_text(cli_audit._anchor), mutated(b"12:" + b"0" * 64), CliError),
-    Parser("mappings in YAML", loaded(Format.YAML), mutated(YAML), BadLine),
-    Parser("mappings in CSV", loaded(Format.CSV), mutated(CSV), BadLine),
-    Parser("object of a file", in_a_file(lambda path: read_object(path, "it")), mutated_json(b'{"host": "h"}'), CliError),
+    Parser("audit verify, --anchor", as_text(cli_audit._parse_anchor), mutated(b"12:" + b"0" * 64), CliError),
+    Parser("mappings in YAML", loaded(Format.YAML), mutated(YAML), LineError),
+    Parser("mappings in CSV", loaded(Format.CSV), mutated(CSV), LineError),
+    Parser("object of a file", in_a_file(lambda path: read_json_object(path, "it")), mutated_json(b'{"host": "h"}'), CliError),
     Parser(
         "client, configuration", taken(get_config("app", "in", reveal=True), 200), mutated_json(CONFIG_ANSWER), client.NotUnderstood
     ),
@@ -373,7 +377,7 @@ PARSERS = [
         "client, ticket", taken(issue_ticket("app"), 200), mutated_json(b'{"ticket": "t", "expires_at": "e"}'), client.NotUnderstood
     ),
     Parser("client, problem", taken(get_credentials("app"), 503), mutated_json(PROBLEM), client.NotUnderstood, client.Problem),
-    Parser("ssoctl, status", anything_of(Status), mutated_json(b'{"server": {}, "database": {}}'), *UNREADABLE),
+    Parser("ssoctl, status", anything_of(Status), mutated_json(b'{"server": {}, "database": {}}'), *DECODE_ERRORS),
 ]
 
 
@@ -403,7 +407,7 @@ def test_store_file_with_values_unknown_to_json_is_refused(content: bytes) -> No
 @pytest.mark.parametrize("kind", BODIES)
 def test_generated_sample_of_a_body_is_valid(kind: type[Any]) -> None:
     """The mutations start from valid input, so that they reach deeper parts of the code."""
-    body_as(kind)(json.dumps(sample(kind)).encode())
+    body_decoder(kind)(json.dumps(sample(kind)).encode())
 
 
 def test_a_huge_file_is_refused_without_reading_all_of_it(tmp_path: Path) -> None:
@@ -414,5 +418,5 @@ def test_a_huge_file_is_refused_without_reading_all_of_it(tmp_path: Path) -> Non
     with pytest.raises(ConfigurationRefused) as refusal:
         config.load(huge)
     assert "1 MiB" in refusal.value.conditions[0]
-    with huge.open(encoding="utf-8") as text, pytest.raises(BadLine, match="too long for a heading"):
-        next(rows(text, list))
+    with huge.open(encoding="utf-8") as text, pytest.raises(LineError, match="too long for a heading"):
+        next(read_rows(text, list))

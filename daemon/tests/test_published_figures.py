@@ -1,4 +1,4 @@
-"""The benchmark lists the results that are worse than those in docs/benchmarks.md."""
+"""The benchmark lists the results that are worse than those in docs/internals/benchmarks.md."""
 
 from __future__ import annotations
 

@@ -12,17 +12,17 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from ssod.core.access import Grants, check_principal, refuse_joined
+from ssod.core.access import Grants, check_principal, reject_joined_principals
 from ssod.core.ha.state import CONFIRMATION_WINDOW
 from ssod.core.text import NotText, text_of
-from ssod.core.validation_messages import PORT, in_words, odd_character
-from ssod.errors import UNREADABLE, ConfigurationRefused, InvalidValue
+from ssod.core.validation_messages import PORT_PATTERN, explain_validation_error, unusual_character_hint
+from ssod.errors import DECODE_ERRORS, ConfigurationRefused, InvalidValue
 
 # Patterns end with \Z, not with `$`, which would allow a line end after the text.
 Name = Annotated[str, msgspec.Meta(pattern=r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?\Z")]
-HostPort = Annotated[str, msgspec.Meta(pattern=rf"^(\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT}\Z")]
+HostPort = Annotated[str, msgspec.Meta(pattern=rf"^(\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT_PATTERN}\Z")]
 
-MaybeHostPort = Annotated[str, msgspec.Meta(pattern=rf"^((\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT})?\Z")]
+OptionalHostPort = Annotated[str, msgspec.Meta(pattern=rf"^((\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT_PATTERN})?\Z")]
 
 
 class ServerConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -102,7 +102,7 @@ class EventsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class PageConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """`listen` is the address of the status page for users of this host, over plain HTTP. If it is empty, there is no such page."""
 
-    listen: MaybeHostPort = ""
+    listen: OptionalHostPort = ""
 
 
 class LocalApiConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -110,7 +110,7 @@ class LocalApiConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     is no such address.
     """
 
-    listen: MaybeHostPort = ""
+    listen: OptionalHostPort = ""
 
 
 class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -136,7 +136,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 PASSWORD_IN_URL = "it holds a password; put that into a file and name it in database.password_file"  # noqa: S105  a message
 
 
-def _problems(config: Config) -> list[str]:
+def _find_errors(config: Config) -> list[str]:
     problems = []
     try:
         url = urlsplit(config.database.url)
@@ -152,10 +152,10 @@ def _problems(config: Config) -> list[str]:
         problems.append(f"database.url: {PASSWORD_IN_URL}")
     if not config.access.sso_administrators:
         problems.append("access.sso_administrators: it is empty; nobody could administer this server")
-    problems.extend(_refused_principals(config.access, check_principal))
+    problems.extend(_principal_errors(config.access, check_principal))
     if config.master.promotion == "automatic" and config.master.managed_by == "cluster":
         problems.append('master.promotion: the cluster decides which server is the master; leave it at "manual"')
-    problems.extend(_webhook_problems(config.events))
+    problems.extend(_webhook_errors(config.events))
     if config.page.listen and not _is_loopback(config.page.listen):
         problems.append(
             f"page.listen: {config.page.listen!r} is no loopback address; write 127.0.0.1:PORT, and come from afar by `ssh -L`"
@@ -182,13 +182,13 @@ def _problems(config: Config) -> list[str]:
     return problems
 
 
-def mistakes(config: Config) -> list[str]:
+def find_warnings(config: Config) -> list[str]:
     """Mistakes in a configuration that only cause a warning, because earlier versions have accepted them."""
-    found = [f"database.url: {PASSWORD_IN_URL}"] if re.search("[?&]password=", config.database.url) else []
-    return found + _refused_principals(config.access, lambda principal: refuse_joined([principal]))
+    warnings = [f"database.url: {PASSWORD_IN_URL}"] if re.search("[?&]password=", config.database.url) else []
+    return warnings + _principal_errors(config.access, lambda principal: reject_joined_principals([principal]))
 
 
-def _refused_principals(access: AccessConfig, check: Callable[[str], object]) -> list[str]:
+def _principal_errors(access: AccessConfig, check: Callable[[str], object]) -> list[str]:
     problems = []
     for field in AccessConfig.__struct_fields__:
         for principal in getattr(access, field):
@@ -199,20 +199,20 @@ def _refused_principals(access: AccessConfig, check: Callable[[str], object]) ->
     return problems
 
 
-def _webhook_problems(events: EventsConfig) -> list[str]:
+def _webhook_errors(events: EventsConfig) -> list[str]:
     problems = []
-    given = events.webhook
-    if given is not None:
+    webhook = events.webhook
+    if webhook is not None:
         try:
-            url = urlsplit(given)
+            url = urlsplit(webhook)
             _ = url.port  # this also checks the port
         except ValueError:
             url = urlsplit("")
-        if url.scheme not in {"https", "http"} or not url.hostname or not re.fullmatch("[!-~]+", given):
+        if url.scheme not in {"https", "http"} or not url.hostname or not re.fullmatch("[!-~]+", webhook):
             problems.append("events.webhook: write https://HOST/... or, within a network that you trust, http://HOST/...")
         elif url.username is not None or url.password is not None:
             problems.append("events.webhook: it holds a password; let a program (events.program) read that elsewhere")
-    if events.webhook_ca is not None and not (given or "").startswith("https:"):
+    if events.webhook_ca is not None and not (webhook or "").startswith("https:"):
         problems.append("events.webhook_ca: it is for a webhook at https://...")
     return problems
 
@@ -229,17 +229,17 @@ def _is_loopback(address: str) -> bool:
 
 
 # The greatest size of the file (bytes).
-LARGEST = 1024 * 1024
+MAX_FILE_BYTES = 1024 * 1024
 
 
 def load(path: str | os.PathLike[str]) -> Config:
     """Read the configuration in `path`. Raises ConfigurationRefused with the problems in `conditions`."""
     try:
         with Path(path).open("rb") as file:
-            content = file.read(LARGEST + 1)
+            content = file.read(MAX_FILE_BYTES + 1)
     except OSError as error:
         raise ConfigurationRefused(f"{path}: {error.strerror}", conditions=[f"{path}: {error.strerror}"]) from None
-    if len(content) > LARGEST:
+    if len(content) > MAX_FILE_BYTES:
         raise ConfigurationRefused(f"{path} is refused", conditions=["it has more than 1 MiB, which is the limit"])
     text = ""
     try:
@@ -248,14 +248,14 @@ def load(path: str | os.PathLike[str]) -> Config:
     except NotText as error:
         raise ConfigurationRefused(f"{path} is refused", conditions=[str(error)]) from None
     except msgspec.ValidationError as error:
-        raise ConfigurationRefused(f"{path} is refused", conditions=[in_words(str(error), struct=Config)]) from None
-    except (*UNREADABLE, ValueError) as error:  # Python raises ValueError for a number with thousands of digits
+        raise ConfigurationRefused(f"{path} is refused", conditions=[explain_validation_error(str(error), struct=Config)]) from None
+    except (*DECODE_ERRORS, ValueError) as error:  # Python raises ValueError for a number with thousands of digits
         line = re.search(r"at line (\d+)", str(error))
-        odd = odd_character(text.split("\n")[int(line[1]) - 1]) if line else ""
+        odd = unusual_character_hint(text.split("\n")[int(line[1]) - 1]) if line else ""
         if "Invalid value" in str(error) and not odd:
             odd = ": put text in quotes, and write true or false in lower case"
         raise ConfigurationRefused(f"{path} is refused", conditions=[f"{error}{odd}"]) from None
-    problems = _problems(config)
+    problems = _find_errors(config)
     if problems:
         raise ConfigurationRefused(f"{path} is refused", conditions=problems)
     return config

@@ -1,8 +1,9 @@
-"""All errors that ssod reports to people and programs, as one tree. `transport` turns them into answers of the API.
+"""All errors that ssod reports to people and programs, as one tree. `api` turns them into answers of the API.
 
 SsodError
 ├── Refused                    409  a rule forbids the request in the present state
 │   ├── StaleEpoch                  another master has been activated
+│   ├── StaleKey                    the master secret has changed meanwhile
 │   ├── VersionConflict             somebody else wrote first
 │   ├── SecretExists / NoSecret
 │   ├── NotMaster
@@ -44,7 +45,7 @@ from collections.abc import Iterable, Sequence
 import msgspec
 
 # What msgspec raises for bytes that it cannot read.
-UNREADABLE = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
+DECODE_ERRORS = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
 
 
 class SsodError(Exception):
@@ -55,12 +56,12 @@ class SsodError(Exception):
     status = 500
     problem = "internal"
     title = "internal error"
-    usual_next_step: str | None = None
+    default_next_step: str | None = None
 
     def __init__(self, detail: str, *, next_step: str | None = None, conditions: Sequence[str] = ()) -> None:
         super().__init__(detail)
         self.detail = detail
-        self.next_step = next_step if next_step is not None else self.usual_next_step
+        self.next_step = next_step if next_step is not None else self.default_next_step
         self.conditions = tuple(conditions)
 
 
@@ -77,6 +78,14 @@ class StaleEpoch(Refused):
             next_step="look at `ssoctl status`; if a change of master is still wanted, run it again",
         )
         self.ours, self.database, self.master = ours, database, master
+
+
+class StaleKey(Refused):
+    """A value was encrypted with a master secret that is no longer the current one. Get the new keyring, and encrypt the value
+    again.
+    """
+
+    problem, title = "stale-epoch", "the master secret has changed meanwhile"
 
 
 class VersionConflict(Refused):
@@ -195,7 +204,7 @@ class NotSupported(Malformed):
     problem, title = "not-supported", "ssod does not have this part of the OpenBao API"
 
 
-class PreconditionNotTaken(Malformed):
+class PreconditionNotSupported(Malformed):
     status, problem, title = 412, "precondition-failed", "this request takes no condition in a header"
 
 
@@ -266,48 +275,48 @@ class TicketsNotAllowed(Forbidden):
     problem, title = "tickets-not-allowed", "the application has no tickets"
 
 
-class Absent(SsodError):
+class NotFound(SsodError):
     status = 404
 
 
-class NoSuchPath(Absent):
+class NoSuchPath(NotFound):
     problem, title = "no-such-path", "there is nothing at this path"
-    usual_next_step = "see docs/api.md"
+    default_next_step = "see docs/reference/api.md"
 
 
-class ApplicationNotFound(Absent):
+class ApplicationNotFound(NotFound):
     problem, title = "application-not-found", "no such application"
-    usual_next_step = "list those that exist with `ssoctl application list`"
+    default_next_step = "list those that exist with `ssoctl application list`"
 
 
-class ConfigNotFound(Absent):
+class ConfigNotFound(NotFound):
     problem, title = "config-not-found", "no such configuration"
-    usual_next_step = "list those that exist with `ssoctl config list APPLICATION`"
+    default_next_step = "list those that exist with `ssoctl config list APPLICATION`"
 
 
-class RoleNotFound(Absent):
+class RoleNotFound(NotFound):
     problem, title = "role-not-found", "no such role"
-    usual_next_step = "list those that exist with `ssoctl role list`"
+    default_next_step = "list those that exist with `ssoctl role list`"
 
 
-class UnitCredentialNotFound(Absent):
+class UnitCredentialNotFound(NotFound):
     problem, title = "unit-credential-not-found", "the unit is given no such credential"
-    usual_next_step = "list those that exist with `ssoctl unit-credential list APPLICATION`"
+    default_next_step = "list those that exist with `ssoctl unit-credential list APPLICATION`"
 
 
-class MappingNotFound(Absent):
+class MappingNotFound(NotFound):
     problem, title = "mapping-not-found", "no such mapping"
-    usual_next_step = "list those that exist with `ssoctl mapping list APPLICATION`"
+    default_next_step = "list those that exist with `ssoctl mapping list APPLICATION`"
 
 
-class ServerNotFound(Absent):
+class ServerNotFound(NotFound):
     problem, title = "server-not-found", "no such server"
-    usual_next_step = "list those that exist with `ssoctl servers list`"
+    default_next_step = "list those that exist with `ssoctl servers list`"
 
 
-class RevocationNotFound(Absent):
+class RevocationNotFound(NotFound):
     problem, title = "revocation-not-found", "no such revocation"
-    usual_next_step = "list those that exist with `ssoctl servers revoked`"
+    default_next_step = "list those that exist with `ssoctl servers revoked`"
 
 
 class Unavailable(SsodError):

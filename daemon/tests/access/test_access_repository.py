@@ -9,10 +9,10 @@ from functools import partial
 import pytest
 from concurrently import at_once
 
-from ssod.access.repository import StandingRepository
+from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.environment import Database
-from ssod.db.records import Application, Standing
+from ssod.db.records import AccessPolicy, Application
 from ssod.errors import InvalidValue
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -20,22 +20,22 @@ APP = Application("app", "", "", True, (), (), (), 0)
 
 
 @pytest.fixture
-def repository(database: Database) -> StandingRepository:
-    return StandingRepository(database)
+def repository(database: Database) -> AccessRepository:
+    return AccessRepository(database)
 
 
-def test_new_environment_has_no_role_members_and_is_enabled(repository: StandingRepository) -> None:
-    assert repository.read() == Standing((), {}, None)
+def test_new_environment_has_no_role_members_and_is_enabled(repository: AccessRepository) -> None:
+    assert repository.read() == AccessPolicy((), {}, None)
 
 
-def test_one_read_returns_applications_roles_and_the_state_of_sso(repository: StandingRepository, database: Database) -> None:
+def test_one_read_returns_applications_roles_and_the_state_of_sso(repository: AccessRepository, database: Database) -> None:
     application = ApplicationRepository(database).put(APP, 0)
     repository.put_members("sso_auditor", ["user:eve"])
-    repository.put_disabled(NOW)
-    assert repository.read() == Standing((application,), {"sso_auditor": frozenset({"user:eve"})}, NOW)
+    repository.set_disabled(NOW)
+    assert repository.read() == AccessPolicy((application,), {"sso_auditor": frozenset({"user:eve"})}, NOW)
 
 
-def test_new_members_replace_only_those_of_the_same_role(repository: StandingRepository) -> None:
+def test_new_members_replace_only_those_of_the_same_role(repository: AccessRepository) -> None:
     """The caller gets the previous members."""
     repository.put_members("sso_administrator", ["group:a"])
     assert repository.put_members("sso_auditor", ["user:b", "user:a", "user:b"]) == frozenset()
@@ -46,26 +46,26 @@ def test_new_members_replace_only_those_of_the_same_role(repository: StandingRep
 
 
 def test_simultaneous_changes_to_the_members_are_not_mixed(
-    open_database: Callable[[], Database], repository: StandingRepository
+    open_database: Callable[[], Database], repository: AccessRepository
 ) -> None:
     """One of the lists is stored as a whole, and there is no error about the database."""
     lists = [[f"user:{n}a", f"user:{n}b"] for n in range(8)]
-    writers = [StandingRepository(open_database()) for _ in lists]
+    writers = [AccessRepository(open_database()) for _ in lists]
     outcomes = at_once([partial(w.put_members, "sso_auditor", each) for w, each in zip(writers, lists, strict=True)])
     assert all(isinstance(each, frozenset) for each in outcomes), outcomes
     assert repository.read().members["sso_auditor"] in [frozenset(each) for each in lists]
 
 
-def test_disabling_sso_again_keeps_the_first_time(repository: StandingRepository) -> None:
+def test_disabling_sso_again_keeps_the_first_time(repository: AccessRepository) -> None:
     """The time stays the same until SSO is enabled. Enabling it again is not a change."""
-    assert repository.put_disabled(NOW) == NOW
-    assert repository.put_disabled(NOW + timedelta(hours=1)) == NOW
-    assert repository.put_disabled(None) is None
-    assert repository.put_disabled(None) is None
+    assert repository.set_disabled(NOW) == NOW
+    assert repository.set_disabled(NOW + timedelta(hours=1)) == NOW
+    assert repository.set_disabled(None) is None
+    assert repository.set_disabled(None) is None
     assert repository.read().disabled_at is None
 
 
-def test_principal_that_the_database_cannot_store_is_an_input_error(repository: StandingRepository, database: Database) -> None:
+def test_principal_that_the_database_cannot_store_is_an_input_error(repository: AccessRepository, database: Database) -> None:
     """PostgreSQL cannot store a NUL character, and SQLite can."""
     if database.kind == "postgresql":
         with pytest.raises(InvalidValue, match="cannot be kept by the SSO database"):

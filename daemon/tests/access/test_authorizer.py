@@ -9,25 +9,25 @@ from typing import TypeVar
 import pytest
 from simulation import ADMIN, World
 
-from ssod.access.authorizer import Authority
-from ssod.access.repository import StandingRepository
-from ssod.applications.plan import Wanted
-from ssod.applications.service import Applications
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.access.repository import AccessRepository
+from ssod.applications.plan import ApplicationSpec
+from ssod.applications.service import ApplicationService
+from ssod.common.executor import BlockingExecutor
 from ssod.core.access import Grants
-from ssod.db.records import Application, Standing
+from ssod.db.records import AccessPolicy, Application
 from ssod.errors import ApplicationNotFound
 
 T = TypeVar("T")
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-class Counted(StandingRepository):
+class Counted(AccessRepository):
     """Counts the applications that are read."""
 
     read_ones = 0
 
-    def read(self, names: Collection[str] | None = None) -> Standing:
+    def read(self, names: Collection[str] | None = None) -> AccessPolicy:
         standing = super().read(names)
         self.read_ones += len(standing.applications)
         return standing
@@ -40,30 +40,30 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        reads, offload = Counted(m1.database), Offload(1)
-        authority = Authority(reads, offload, Grants(frozenset({"group:admins"})))
+        reads, offload = Counted(m1.database), BlockingExecutor(1)
+        authority = Authorizer(reads, offload, Grants(frozenset({"group:admins"})))
         await authority.reload()
-        use, before = Applications(m1.applications, authority, m1.audit, offload), reads.read_ones
+        use, before = ApplicationService(m1.applications, authority, m1.audit, offload), reads.read_ones
         for contact in ("x", "y"):
             for number in range(20):
-                wanted = Wanted(f"a{number}", "", contact, ("user:a",), (), (), True, None, {})
+                wanted = ApplicationSpec(f"a{number}", "", contact, ("user:a",), (), (), True, None, {})
                 await use.put(ADMIN, wanted, None, accept_loss=False, dry_run=False)
         assert reads.read_ones - before == 40
         m1.applications.put(Application("theirs", "", "", True, (), (), (), 0), None)
-        assert (await authority.find("theirs")).enabled
+        assert (await authority.get_application("theirs")).enabled
         await authority.reload([])
         assert reads.read_ones - before == 41
         m1.applications.delete("theirs", with_data=False)
         await authority.reload(["theirs", "a1"])
         with pytest.raises(ApplicationNotFound):
-            await authority.find("theirs")
-        assert (await authority.find("a1")).contact == "y"
+            await authority.get_application("theirs")
+        assert (await authority.get_application("a1")).contact == "y"
         offload.close()
 
     run(story)
 
 
-class Slow(Offload):
+class Slow(BlockingExecutor):
     """Reads at once, but returns each answer only when its event is set."""
 
     def __init__(self) -> None:
@@ -84,7 +84,7 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         (m1,) = await world.servers("m1")
         m1.applications.put(Application("app", "", "", True, (), (), (), 0), None)
         offload = Slow()
-        authority = Authority(m1.standing, offload, Grants())
+        authority = Authorizer(m1.standing, offload, Grants())
 
         async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
             return asyncio.create_task(authority.reload(names)), await offload.reads.get()
@@ -94,12 +94,12 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
             await task
 
         await end(*await begin(None))
-        assert authority.known("app") is not None
+        assert authority.cached_application("app") is not None
         earlier = await begin(first)
         m1.applications.delete("app", with_data=False)
         await end(*await begin(second))
-        assert authority.known("app") is None
+        assert authority.cached_application("app") is None
         await end(*earlier)
-        assert authority.known("app") is None
+        assert authority.cached_application("app") is None
 
     run(story)

@@ -28,12 +28,12 @@ def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Ru
         await m1.authority.reload()
         configurations = m1.configurations
         await configurations.put(ADMIN, "app", "in", {"host": "h"}, 0, dry_run=False)
-        first = await configurations.answer(ADMIN, "app", "in", (), shape, reveal=reveal)
+        first = await configurations.get_response(ADMIN, "app", "in", (), shape, reveal=reveal)
         for known in ((), (first.etag,)):
             with pytest.raises(Forbidden):
-                configurations.at_hand(NOBODY, "app", "in", known, reveal=reveal)
+                configurations.cached_response(NOBODY, "app", "in", known, reveal=reveal)
             with pytest.raises(Forbidden):
-                await configurations.answer(NOBODY, "app", "in", known, shape, reveal=reveal)
+                await configurations.get_response(NOBODY, "app", "in", known, shape, reveal=reveal)
         with pytest.raises(Forbidden):
             await configurations.get(NOBODY, "app", "in", reveal=reveal)
 

@@ -9,7 +9,7 @@ from functools import partial
 import pytest
 from concurrently import at_once
 
-from ssod.access.repository import StandingRepository
+from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.db.environment import Database, ServerRepository
 from ssod.db.records import Certificate, Revocation
@@ -26,7 +26,7 @@ class World:
     def __init__(self, database: Database) -> None:
         self.certificates = CertificateRepository(database)
         self.servers = ServerRepository(database)
-        self.standing = StandingRepository(database)
+        self.standing = AccessRepository(database)
         self.servers.enrol("s1", "s1:1", False, NOW)
 
     def refused(self) -> list[tuple[str, str]]:
@@ -41,7 +41,7 @@ def world(database: Database) -> World:
 def test_removing_a_server_revokes_its_certificates(world: World) -> None:
     """This happens in the same transaction, for all certificates that the server has ever used. The list contains their dates."""
     for shown in (FIRST, RENEWED, FIRST):
-        assert world.certificates.note(shown, NOW)
+        assert world.certificates.record(shown, NOW)
     assert world.refused() == []
     world.servers.remove("s1", NOW)
     assert world.standing.read().revoked == (Revocation(*FIRST, revoked_at=NOW), Revocation(*RENEWED, revoked_at=NOW))
@@ -49,10 +49,10 @@ def test_removing_a_server_revokes_its_certificates(world: World) -> None:
 
 def test_new_server_may_have_the_name_of_a_removed_one(world: World) -> None:
     """It has another key. If it is removed too, the certificates of both are refused, each from its own date on."""
-    world.certificates.note(FIRST, NOW)
+    world.certificates.record(FIRST, NOW)
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
-    world.certificates.note(REPLACED, NOW)
+    world.certificates.record(REPLACED, NOW)
     assert world.refused() == [("a", "1")]
     world.servers.remove("s1", NOW + timedelta(days=1))
     assert [(each.key[0], each.revoked_at) for each in world.standing.read().revoked] == [
@@ -62,25 +62,25 @@ def test_new_server_may_have_the_name_of_a_removed_one(world: World) -> None:
 
 
 def test_renewed_certificate_is_refused_if_its_key_is_revoked(world: World) -> None:
-    world.certificates.note(FIRST, NOW)
+    world.certificates.record(FIRST, NOW)
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
-    world.certificates.note(RENEWED, NOW + timedelta(hours=1))
+    world.certificates.record(RENEWED, NOW + timedelta(hours=1))
     assert world.refused() == [("a", "1"), ("a", "2")]
 
 
 def test_certificates_are_recorded_only_for_enrolled_servers(world: World) -> None:
-    assert not world.certificates.note(FIRST._replace(name="stranger"), NOW)
+    assert not world.certificates.record(FIRST._replace(name="stranger"), NOW)
     world.certificates.revoke(Certificate("job", "c" * 64, "9", LATER), NOW)
     assert world.refused() == [("c", "9")]
 
 
 def test_expired_certificates_are_removed_from_the_revocation_list(world: World) -> None:
     """TLS refuses expired certificates anyway, and so the list does not grow for ever."""
-    world.certificates.note(FIRST._replace(expires_at=NOW), NOW)
+    world.certificates.record(FIRST._replace(expires_at=NOW), NOW)
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
-    world.certificates.note(REPLACED, NOW + timedelta(days=1))
+    world.certificates.record(REPLACED, NOW + timedelta(days=1))
     assert world.refused() == []
 
 
@@ -90,7 +90,7 @@ def test_revocation_stays_when_clock_of_another_server_is_ahead(world: World) ->
     """
     today = datetime.now(UTC)
     world.certificates.revoke(Certificate("job", "c" * 64, "9", today + timedelta(days=1)), today)
-    world.certificates.note(REPLACED, today + timedelta(days=2))
+    world.certificates.record(REPLACED, today + timedelta(days=2))
     assert world.refused() == [("c", "9")]
 
 
@@ -105,19 +105,19 @@ def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
 
 def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) -> None:
     """Otherwise an enrolled server would be locked out. If it has another certificate, the old one can be revoked."""
-    world.certificates.note(FIRST, NOW)
+    world.certificates.record(FIRST, NOW)
     with pytest.raises(LastCertificate, match="s1"):
         world.certificates.revoke(FIRST, NOW)
     with pytest.raises(LastCertificate, match="s1"):
         world.certificates.revoke(Certificate("another", FIRST.key, "7", LATER), NOW)
     assert world.refused() == []
-    world.certificates.note(REPLACED, NOW)
+    world.certificates.record(REPLACED, NOW)
     world.certificates.revoke(FIRST, NOW)
     assert world.refused() == [("a", "1")]
 
 
 def test_certificate_recorded_many_times_at_once_is_stored_once(open_database: Callable[[], Database], world: World) -> None:
-    notes = [partial(CertificateRepository(open_database()).note, FIRST, NOW) for _ in range(6)]
+    notes = [partial(CertificateRepository(open_database()).record, FIRST, NOW) for _ in range(6)]
     outcomes = at_once(notes)
     assert outcomes == [True] * 6
     world.servers.remove("s1", NOW)

@@ -46,13 +46,13 @@ def test_role_list_shows_members_from_the_file_and_the_database(run: Run) -> Non
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_administrator", "user:alice")
-        assert await m1.roles.all(ALICE) == [
+        assert await m1.roles.list_roles(ALICE) == [
             RoleMembers("sso_administrator", ["user:alice"], ["group:admins"]),
             RoleMembers("sso_affiliate_administrator", [], []),
             RoleMembers("sso_auditor", [], []),
         ]
         with pytest.raises(Forbidden):
-            await m1.roles.all(NOBODY)
+            await m1.roles.list_roles(NOBODY)
 
     run(story)
 
@@ -169,11 +169,11 @@ def test_every_server_refuses_requests_for_values_while_sso_is_disabled(run: Run
         m1, s1 = await world.servers("m1", "s1")
         (ciphertext,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         with pytest.raises(Forbidden):
-            await m1.sso.put(NOBODY, enabled=False)
-        disabled_at = await m1.sso.put(ADMIN, enabled=False)
+            await m1.sso.set_enabled(NOBODY, enabled=False)
+        disabled_at = await m1.sso.set_enabled(ADMIN, enabled=False)
         assert disabled_at == world.clock.now().utc
         world.clock.seconds += 10
-        assert await m1.sso.put(ADMIN, enabled=False) == disabled_at
+        assert await m1.sso.set_enabled(ADMIN, enabled=False) == disabled_at
         assert await s1.sso.disabled_at() == disabled_at
         for host in (m1, s1):
             with pytest.raises(SsoDisabled, match="disabled everywhere since 2026-"):
@@ -184,7 +184,7 @@ def test_every_server_refuses_requests_for_values_while_sso_is_disabled(run: Run
                 with pytest.raises(SsoDisabled):
                     await host.configurations.get(ADMIN, "app", "in", reveal=reveal)
         await put(m1, "sso_auditor", "user:alice")
-        assert await m1.sso.put(ADMIN, enabled=True) is None
+        assert await m1.sso.set_enabled(ADMIN, enabled=True) is None
         assert m1.encryption.decrypt(ADMIN, APP, "c", [ciphertext]) == [b"value"]
 
     run(story)

@@ -11,9 +11,9 @@ from concurrently import at_once
 from keys import secret
 from sqlalchemy import update
 
-from ssod.alerts.repository import KEPT, EventRepository
-from ssod.core.alerts.conditions import Reported
-from ssod.core.alerts.kinds import HOLD_OFF, KINDS, SentEvent
+from ssod.alerts.repository import RETENTION_SECONDS, AlertRepository
+from ssod.core.alerts.conditions import ServerView
+from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, KINDS, SentAlert
 from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.db.records import BackupRecord, KeyRecord, ServerReport
@@ -23,8 +23,8 @@ NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 
 
 @pytest.fixture
-def events(database: Database) -> EventRepository:
-    return EventRepository(database)
+def events(database: Database) -> AlertRepository:
+    return AlertRepository(database)
 
 
 def age(database: Database, seconds: float) -> None:
@@ -33,8 +33,8 @@ def age(database: Database, seconds: float) -> None:
         connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - seconds))
 
 
-def begun(events: EventRepository) -> SentEvent:
-    told = events.begin(*LOST)
+def begun(events: AlertRepository) -> SentAlert:
+    told = events.record_start(*LOST)
     assert told is not None
     return told
 
@@ -42,75 +42,75 @@ def begun(events: EventRepository) -> SentEvent:
 def test_only_one_of_twenty_servers_reports_an_event(open_database: Callable[[], Database]) -> None:
     """This holds for its beginning and for its end, and also for an event that was reported before and still has a row."""
     databases = [open_database() for _ in range(20)]
-    every = [EventRepository(each) for each in databases]
+    every = [AlertRepository(each) for each in databases]
     for _ in range(3):
-        began = [told for told in at_once([partial(each.begin, *LOST) for each in every]) if told is not None]
+        began = [told for told in at_once([partial(each.record_start, *LOST) for each in every]) if told is not None]
         assert len(began) == 1
-        assert isinstance(began[0], SentEvent), began
-        ended = [told for told in at_once([partial(each.end, began[0]) for each in every]) if told is not None]
+        assert isinstance(began[0], SentAlert), began
+        ended = [told for told in at_once([partial(each.record_end, began[0]) for each in every]) if told is not None]
         assert len(ended) == 1
-        assert isinstance(ended[0], SentEvent), ended
+        assert isinstance(ended[0], SentAlert), ended
         assert ended[0].began_at == began[0].began_at <= (ended[0].ended_at or 0)
-        age(databases[0], HOLD_OFF)
+        age(databases[0], HOLD_OFF_SECONDS)
 
 
-def test_event_is_reported_only_once_until_it_ends(events: EventRepository) -> None:
+def test_event_is_reported_only_once_until_it_ends(events: AlertRepository) -> None:
     told = begun(events)
-    assert events.begin(*LOST) is None
-    assert events.look(False).sent == (told,)
-    ended = events.end(told)
+    assert events.record_start(*LOST) is None
+    assert events.read_view(False).sent == (told,)
+    ended = events.record_end(told)
     assert ended is not None
-    assert events.end(told) is None
-    assert events.look(False).sent == (ended,)
+    assert events.record_end(told) is None
+    assert events.read_view(False).sent == (ended,)
 
 
-def test_event_that_returns_at_once_is_reported_after_a_pause(events: EventRepository, database: Database) -> None:
+def test_event_that_returns_at_once_is_reported_after_a_pause(events: AlertRepository, database: Database) -> None:
     """The database's clock measures the pause."""
-    assert events.end(begun(events))
-    assert events.begin(*LOST) is None
-    age(database, HOLD_OFF - 30)
-    assert events.begin(*LOST) is None
+    assert events.record_end(begun(events))
+    assert events.record_start(*LOST) is None
+    age(database, HOLD_OFF_SECONDS - 30)
+    assert events.record_start(*LOST) is None
     age(database, 30)
-    assert events.begin(*LOST) is not None
+    assert events.record_start(*LOST) is not None
 
 
-def test_late_end_of_an_old_event_does_not_end_a_new_one(events: EventRepository, database: Database) -> None:
+def test_late_end_of_an_old_event_does_not_end_a_new_one(events: AlertRepository, database: Database) -> None:
     """The time of the beginning shows that this is a new event."""
     first = begun(events)
-    assert events.end(first)
-    age(database, HOLD_OFF)
+    assert events.record_end(first)
+    age(database, HOLD_OFF_SECONDS)
     second = begun(events)
-    assert events.end(first) is None
-    assert events.look(False).sent == (second,)
+    assert events.record_end(first) is None
+    assert events.read_view(False).sent == (second,)
 
 
-def test_each_server_has_its_own_events(events: EventRepository) -> None:
+def test_each_server_has_its_own_events(events: AlertRepository) -> None:
     for name in ("m1", "m2"):
-        assert events.begin("SsoServerDown", name, "")
-    assert events.begin("SsoServerDown", "m1", "") is None
+        assert events.record_start("SsoServerDown", name, "")
+    assert events.record_start("SsoServerDown", "m1", "") is None
 
 
-def test_events_that_ended_long_ago_are_deleted(events: EventRepository, database: Database) -> None:
+def test_events_that_ended_long_ago_are_deleted(events: AlertRepository, database: Database) -> None:
     """Events that have not ended stay."""
-    assert events.end(begun(events))
-    open_one = events.begin("SsoServerDown", "m1", "")
-    age(database, KEPT + 1)
-    assert events.begin("SsoServerDown", "m2", "")
-    told = events.look(False).sent
+    assert events.record_end(begun(events))
+    open_one = events.record_start("SsoServerDown", "m1", "")
+    age(database, RETENTION_SECONDS + 1)
+    assert events.record_start("SsoServerDown", "m2", "")
+    told = events.read_view(False).sent
     assert {each.subject for each in told} == {"m1", "m2"}
     assert open_one in told
 
 
-def test_longest_event_names_fit(events: EventRepository) -> None:
+def test_longest_event_names_fit(events: AlertRepository) -> None:
     for event in KINDS:
-        assert events.begin(event, "x" * 253, "-" * 40)
+        assert events.record_start(event, "x" * 253, "-" * 40)
 
 
-def test_one_read_returns_the_state_that_events_depend_on(events: EventRepository, database: Database) -> None:
+def test_one_read_returns_the_state_that_events_depend_on(events: AlertRepository, database: Database) -> None:
     """The result contains the last confirmation, the current secret with its age and backup, and the last report of each server.
     The time comes from the database's clock.
     """
-    empty = events.look(True)
+    empty = events.read_view(True)
     assert (empty.master, empty.epoch, empty.confirmed_at, empty.key_id, empty.created_at) == (None, 0, None, None, None)
     assert (empty.backed_up, empty.servers, empty.sent) == (False, (), ())
     environment, servers = EnvironmentRepository(database), ServerRepository(database)
@@ -119,13 +119,13 @@ def test_one_read_returns_the_state_that_events_depend_on(events: EventRepositor
     environment.activate("m1", 0, None)
     key = secret(1).id
     environment.add_first_secret("m1", 1, KeyRecord(key, b"canary", NOW))
-    unconfirmed = events.look(False)
+    unconfirmed = events.read_view(False)
     assert (unconfirmed.master, unconfirmed.epoch, unconfirmed.confirmed_at) == ("m1", 1, None)
     assert (unconfirmed.backed_up, unconfirmed.servers) == (False, None)
     environment.confirm("m1", 1)
     environment.record_backup("m1", 1, BackupRecord("a" * 64, key, NOW, "m1:/backup", "passphrase"))
-    seen = events.look(True)
+    seen = events.read_view(True)
     assert seen.confirmed_at is not None
     assert 0 <= seen.now - seen.confirmed_at < 30
     assert (seen.key_id, seen.created_at, seen.backed_up) == (key.hex(), NOW, True)
-    assert seen.servers == (Reported("m1", True, "1" * 32, None, NOW, 1),)
+    assert seen.servers == (ServerView("m1", True, "1" * 32, None, NOW, 1),)

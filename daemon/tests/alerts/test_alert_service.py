@@ -10,12 +10,12 @@ from datetime import UTC, datetime, timedelta
 from simulation import ADMIN, Host, World
 from sqlalchemy import event, update
 
-from ssod.alerts.repository import EventRepository
-from ssod.alerts.service import Events
-from ssod.common.executor import Offload
-from ssod.core.alerts.alertmanager import Occurrence
-from ssod.core.alerts.kinds import HOLD_OFF, Thresholds
-from ssod.core.ha.staleness import SILENT_SECONDS
+from ssod.alerts.repository import AlertRepository
+from ssod.alerts.service import AlertService
+from ssod.common.executor import BlockingExecutor
+from ssod.core.alerts.alertmanager import AlertEvent
+from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, Thresholds
+from ssod.core.ha.staleness import STALE_AFTER_SECONDS
 from ssod.db import schema as t
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -26,10 +26,10 @@ class Teller:
 
     def __init__(self, host: Host) -> None:
         self.host = host
-        self.news: list[Occurrence] = []
+        self.news: list[AlertEvent] = []
         host.node.certificate_expires = host.node.clock.now().utc + timedelta(days=100)
-        repository = EventRepository(host.database)
-        self.events = Events(host.membership, repository, Offload(1), Thresholds(), self.news.append)
+        repository = AlertRepository(host.database)
+        self.events = AlertService(host.membership, repository, BlockingExecutor(1), Thresholds(), self.news.append)
 
     @property
     def told(self) -> list[tuple[str, str, bool]]:
@@ -41,14 +41,14 @@ async def tellers(world: World, *names: str) -> list[Teller]:
     world.clock.began = datetime.now(UTC) - timedelta(seconds=world.clock.seconds)
     made = [Teller(host) for host in await world.servers(*names)]
     for teller in made:
-        await teller.events.look()
+        await teller.events.check()
     return made
 
 
 async def all_look(tellers: list[Teller]) -> None:
     for teller in tellers:
         await teller.host.membership.refresh()
-        await teller.events.look()
+        await teller.events.check()
 
 
 def told_by_all(tellers: list[Teller]) -> list[tuple[str, str, bool]]:
@@ -100,7 +100,7 @@ def test_repeated_loss_of_the_master_is_reported_after_a_pause(run: Run) -> None
         await lose()
         assert one.told == [LOST, FOUND]
         with one.host.database.transaction() as connection:
-            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF))
+            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
         await all_look(every)
         assert one.told == [LOST, FOUND, LOST]
 
@@ -115,14 +115,14 @@ def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
         m2 = two.host
         with m2.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 20))
-        await m2.membership.observe()
-        await two.events.look()
+        await m2.membership.sync()
+        await two.events.check()
         assert two.told == []
         world.clock.seconds += 15
         for expected in ([], [LOST]):
-            await m2.membership.observe()
-            await two.events.look()
-            assert m2.node.attached
+            await m2.membership.sync()
+            await two.events.check()
+            assert m2.node.is_attached
             assert two.told == expected
             world.clock.seconds += 5
 
@@ -162,7 +162,7 @@ def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
     async def story(world: World) -> None:
         one, two = await tellers(world, "m1", "s1")
         with one.host.database.transaction() as connection:
-            silent = datetime.now(UTC) - timedelta(seconds=SILENT_SECONDS + 1)
+            silent = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 1)
             connection.execute(update(t.server).where(t.server.c.name == "s1").values(last_seen=silent))
         await all_look([one])
         world.clock.seconds += 59
@@ -186,7 +186,7 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
         for teller in every:
             teller.host.database.lost = True
         await all_look(every)
-        world.clock.seconds += SILENT_SECONDS + 1
+        world.clock.seconds += STALE_AFTER_SECONDS + 1
         for teller in every:
             teller.host.database.lost = False
         with every[0].host.database.transaction() as connection:
@@ -195,9 +195,9 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
             connection.execute(update(t.environment).values(confirmed_at=long_ago.timestamp()))
         # The master is the last one to reach the database. None of the others has reported by then.
         for teller in every[1:]:
-            await teller.events.look()
-            await teller.host.membership.observe()
-            await teller.events.look()
+            await teller.events.check()
+            await teller.host.membership.sync()
+            await teller.events.check()
         for _ in range(3):
             await all_look(every)
             world.clock.seconds += 60
@@ -255,7 +255,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
             for host in (m1.host, s1.host):
                 await host.membership.refresh()
             asked.clear()
-            await s1.events.look()
+            await s1.events.check()
             return len(asked)
 
         assert await look(0) == 0
@@ -277,7 +277,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
             await look(seconds)
         assert len(s1.told) == 2, "it is held off"
         with s1.host.database.transaction() as connection:
-            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF))
+            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
         assert await look(5) > 0, "and not forgotten"
         assert len(s1.told) == 3
         assert m1.told == []
@@ -296,7 +296,7 @@ def test_only_the_master_reads_the_reports_of_other_servers(run: Run) -> None:
             engine = teller.host.database.engine
             event.listen(engine, "before_cursor_execute", lambda _c, _k, statement, *_, listen=listen: listen(statement))
         for teller in every:
-            await teller.events.look()
+            await teller.events.check()
         assert any("FROM server" in each for each in asked["m1"])
         assert not any("FROM server" in each for each in asked["s1"])
 

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from waiting import wait_for
 
-from ssod.alerts.delivery import WAITING, Courier
-from ssod.alerts.exec_sink import Program, problem
-from ssod.common.ports import NotDelivered
+from ssod.alerts.delivery import MAX_QUEUED, DeliveryQueue
+from ssod.alerts.exec_sink import ExecSink, find_unsafe_reason
+from ssod.common.ports import DeliveryFailed
 
 
 class Receiver:
@@ -25,18 +25,18 @@ class Receiver:
     async def __call__(self, body: bytes) -> None:
         self.got.append(body)
         if len(self.got) <= self.refusals:
-            raise NotDelivered("it answered 500")
+            raise DeliveryFailed("it answered 500")
 
 
 @pytest.mark.parametrize(("refusals", "attempts", "delivered"), [(0, 1, True), (3, 4, True), (4, 4, False), (9, 4, False)])
 def test_delivery_is_tried_four_times(refusals: int, attempts: int, delivered: bool, capfd: pytest.CaptureFixture[str]) -> None:
     counted: list[bool] = []
     receiver = Receiver(refusals)
-    courier = Courier("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
+    courier = DeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
 
     async def story() -> None:
-        courier.take("SsoMasterLost", b"body")
-        await courier.once()
+        courier.put("SsoMasterLost", b"body")
+        await courier.deliver_next()
 
     asyncio.run(story())
     assert (receiver.got, counted) == ([b"body"] * attempts, [delivered])
@@ -47,17 +47,17 @@ def test_message_is_dropped_and_counted_if_the_queue_is_full() -> None:
     """The waiting messages are still delivered in order."""
     counted: list[bool] = []
     receiver = Receiver(0)
-    courier = Courier("webhook", receiver, counted.append)
+    courier = DeliveryQueue("webhook", receiver, counted.append)
 
     async def story() -> None:
-        for number in range(WAITING + 1):
-            courier.take("SsoMasterLost", str(number).encode())
+        for number in range(MAX_QUEUED + 1):
+            courier.put("SsoMasterLost", str(number).encode())
         assert counted == [False]
-        for _ in range(WAITING):
-            await courier.once()
+        for _ in range(MAX_QUEUED):
+            await courier.deliver_next()
 
     asyncio.run(story())
-    assert receiver.got == [str(number).encode() for number in range(WAITING)]
+    assert receiver.got == [str(number).encode() for number in range(MAX_QUEUED)]
 
 
 def written(path: Path, script: str) -> Path:
@@ -68,18 +68,18 @@ def written(path: Path, script: str) -> Path:
 
 def test_program_reads_the_message_and_writes_to_standard_error(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     """Under systemd, standard error goes to the journal. So the program's output and errors both go there."""
-    Program(str(written(tmp_path / "program", f"cat >{tmp_path}/got; echo said; echo complained >&2; pwd")))(b"body")
+    ExecSink(str(written(tmp_path / "program", f"cat >{tmp_path}/got; echo said; echo complained >&2; pwd")))(b"body")
     assert (tmp_path / "got").read_bytes() == b"body"
     assert capfd.readouterr() == ("", "said\ncomplained\n/\n")
 
 
 def test_program_may_ignore_the_message(tmp_path: Path) -> None:
-    Program(str(written(tmp_path / "program", "exec true")))(b"x" * 1_000_000)
+    ExecSink(str(written(tmp_path / "program", "exec true")))(b"x" * 1_000_000)
 
 
 def test_program_inherits_no_environment_variables(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", "/run/credentials/ssod.service")
-    Program(str(written(tmp_path / "program", f"env >{tmp_path}/got")))(b"")
+    ExecSink(str(written(tmp_path / "program", f"env >{tmp_path}/got")))(b"")
     given = (tmp_path / "got").read_text()
     assert "PATH=/usr/local/bin:/usr/bin:/bin" in given
     assert "CREDENTIALS" not in given
@@ -88,19 +88,19 @@ def test_program_inherits_no_environment_variables(tmp_path: Path, monkeypatch: 
 def test_program_inherits_no_open_files(tmp_path: Path) -> None:
     """The program inherits no sockets and no database files."""
     with (tmp_path / "ours").open("w"):
-        Program(str(written(tmp_path / "program", f"ls -l /proc/$$/fd >{tmp_path}/got")))(b"")
+        ExecSink(str(written(tmp_path / "program", f"ls -l /proc/$$/fd >{tmp_path}/got")))(b"")
     assert "ours" not in (tmp_path / "got").read_text().replace(str(tmp_path / "got"), "")
 
 
 def test_message_is_not_delivered_if_the_program_fails(tmp_path: Path) -> None:
-    with pytest.raises(NotDelivered, match="it ended with 3"):
-        Program(str(written(tmp_path / "program", "exit 3")))(b"")
+    with pytest.raises(DeliveryFailed, match="it ended with 3"):
+        ExecSink(str(written(tmp_path / "program", "exit 3")))(b"")
 
 
 def test_hanging_program_is_killed_with_its_child_processes(tmp_path: Path) -> None:
     program = written(tmp_path / "program", f"sleep 1000 & echo $! >{tmp_path}/child; wait")
-    with pytest.raises(NotDelivered, match="did not end within"):
-        Program(str(program), seconds=1.0)(b"")
+    with pytest.raises(DeliveryFailed, match="did not end within"):
+        ExecSink(str(program), timeout=1.0)(b"")
     child = int((tmp_path / "child").read_text())
 
     def is_gone() -> bool:
@@ -117,33 +117,33 @@ def test_program_that_other_users_can_change_is_not_started(tmp_path: Path) -> N
     directory = tmp_path / "directory"
     directory.mkdir(mode=0o755)
     program = written(directory / "program", "true")
-    assert problem(str(program)) is None
+    assert find_unsafe_reason(str(program)) is None
     link = tmp_path / "link"
     link.symlink_to(program)
-    assert problem(str(link)) is None
+    assert find_unsafe_reason(str(link)) is None
     for path, mode in ((program, 0o775), (program, 0o757), (directory, 0o777), (directory, 0o775)):
         before = path.stat().st_mode
         path.chmod(mode)
         for name in (program, link):
-            assert "can be written by others" in str(problem(str(name)))
-        with pytest.raises(NotDelivered):
-            Program(str(program))(b"")
+            assert "can be written by others" in str(find_unsafe_reason(str(name)))
+        with pytest.raises(DeliveryFailed):
+            ExecSink(str(program))(b"")
         path.chmod(before)
     program.chmod(0o644)
-    assert "is no file that ssod may run" in str(problem(str(program)))
-    assert "is no file that ssod may run" in str(problem(str(directory)))
-    assert "No such file" in str(problem(str(tmp_path / "absent")))
+    assert "is no file that ssod may run" in str(find_unsafe_reason(str(program)))
+    assert "is no file that ssod may run" in str(find_unsafe_reason(str(directory)))
+    assert "No such file" in str(find_unsafe_reason(str(tmp_path / "absent")))
 
 
 @pytest.mark.needs("root")
 def test_a_program_of_another_user_is_not_started(tmp_path: Path) -> None:
     program = written(tmp_path / "program", f"touch {tmp_path}/started")
     os.chown(program, 65534, 65534)
-    with pytest.raises(NotDelivered, match="can be written by others"):
-        Program(str(program))(b"")
+    with pytest.raises(DeliveryFailed, match="can be written by others"):
+        ExecSink(str(program))(b"")
     assert not (tmp_path / "started").exists()
 
 
 def test_message_is_not_delivered_if_a_signal_ends_the_program(tmp_path: Path) -> None:
-    with pytest.raises(NotDelivered, match=f"it ended with -{signal.SIGTERM.value}"):
-        Program(str(written(tmp_path / "program", "kill $$")))(b"")
+    with pytest.raises(DeliveryFailed, match=f"it ended with -{signal.SIGTERM.value}"):
+        ExecSink(str(written(tmp_path / "program", "kill $$")))(b"")

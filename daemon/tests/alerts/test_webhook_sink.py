@@ -18,8 +18,8 @@ from postgres import free_port
 from waiting import LIMIT
 from webhook_server import listening
 
-from ssod.alerts.webhook_sink import Webhook
-from ssod.common.ports import NotDelivered
+from ssod.alerts.webhook_sink import WebhookSink
+from ssod.common.ports import DeliveryFailed
 
 Post = Callable[..., None]
 
@@ -33,7 +33,7 @@ def own(authority: Authority, tmp_path: Path) -> tuple[str, str]:
 @pytest.fixture
 def post(own: tuple[str, str]) -> Post:
     def post(url: str, ca: Path | None = None, seconds: float = 5.0) -> None:
-        asyncio.run(Webhook(url, str(ca) if ca is not None else None, own, seconds)(b'{"version":"4"}'))
+        asyncio.run(WebhookSink(url, str(ca) if ca is not None else None, own, seconds)(b'{"version":"4"}'))
 
     return post
 
@@ -52,13 +52,13 @@ def test_webhook_error_or_redirect_counts_as_not_delivered(post: Post, status: i
     """ssod does not follow a redirect."""
     with listening() as listener:
         listener.statuses = [status]
-        with pytest.raises(NotDelivered, match=f"it answered {status}"):
+        with pytest.raises(DeliveryFailed, match=f"it answered {status}"):
             post(listener.url)
     assert len(listener.paths) == 1
 
 
 def test_unreachable_webhook_counts_as_not_delivered(post: Post) -> None:
-    with pytest.raises(NotDelivered):
+    with pytest.raises(DeliveryFailed):
         post(f"http://127.0.0.1:{free_port()}/")
 
 
@@ -74,12 +74,12 @@ def test_request_to_an_unresponsive_webhook_times_out(post: Post, own: tuple[str
     async def story() -> None:
         server = await asyncio.start_server(dripping, "127.0.0.1", 0)
         port = server.sockets[0].getsockname()[1]
-        with pytest.raises(NotDelivered):
-            await Webhook(f"http://127.0.0.1:{port}/", None, own, 0.5)(b"{}")
+        with pytest.raises(DeliveryFailed):
+            await WebhookSink(f"http://127.0.0.1:{port}/", None, own, 0.5)(b"{}")
         server.close()
 
     asyncio.run(asyncio.wait_for(story(), LIMIT))
-    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(NotDelivered, match=r"no answer within 0\.5 s"):
+    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(DeliveryFailed, match=r"no answer within 0\.5 s"):
         post(f"http://127.0.0.1:{silent.getsockname()[1]}/", seconds=0.5)
 
 
@@ -91,17 +91,17 @@ def test_webhook_certificate_must_come_from_the_configured_ca(post: Post, author
     with listening(context) as listener:
         post(listener.url, ca)
         for wrong in (stranger, None, tmp_path / "absent"):
-            with pytest.raises(NotDelivered):
+            with pytest.raises(DeliveryFailed):
                 post(listener.url, wrong)
     assert len(listener.bodies) == 1
     misnamed = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     misnamed.load_cert_chain(*write(tmp_path / "misnamed", named("hook", Issued(authority.certificate, authority.key))))
-    with listening(misnamed) as listener, pytest.raises(NotDelivered, match=r"not valid for '127\.0\.0\.1'"):
+    with listening(misnamed) as listener, pytest.raises(DeliveryFailed, match=r"not valid for '127\.0\.0\.1'"):
         post(listener.url, ca)
     assert listener.bodies == []
     expired = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     expired.load_cert_chain(*authority.issue(tmp_path, "late", days=-1))
-    with listening(expired) as listener, pytest.raises(NotDelivered, match="expired"):
+    with listening(expired) as listener, pytest.raises(DeliveryFailed, match="expired"):
         post(listener.url, ca)
     assert listener.bodies == []
 
@@ -119,7 +119,7 @@ def test_webhook_ca_may_be_an_intermediate_or_lack_key_usage(post: Post, tmp_pat
     with listening(context) as listener:
         post(listener.url, ca)
         ca.write_bytes(root.certificate.public_bytes(Encoding.DER))
-        with pytest.raises(NotDelivered, match=r"hook-ca\.pem is DER or PKCS#12, and not PEM"):
+        with pytest.raises(DeliveryFailed, match=r"hook-ca\.pem is DER or PKCS#12, and not PEM"):
             post(listener.url, ca)
     assert len(listener.bodies) == 1
 
@@ -138,6 +138,6 @@ def test_webhook_can_verify_the_certificate_of_the_server(post: Post, authority:
     stranger.load_cert_chain(*authority.issue(tmp_path, "hook"))
     stranger.verify_mode = ssl.CERT_REQUIRED
     stranger.load_verify_locations(Authority("another CA").write(tmp_path / "stranger.pem"))
-    with listening(stranger) as listener, pytest.raises(NotDelivered):
+    with listening(stranger) as listener, pytest.raises(DeliveryFailed):
         post(listener.url, ca)
     assert listener.bodies == []

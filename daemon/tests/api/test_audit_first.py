@@ -9,10 +9,10 @@ import pytest
 from uvicorn.server import ServerState
 
 from ssod.api.app import App, Request, Route
-from ssod.api.listeners import speaking
+from ssod.api.listeners import uvicorn_config
 from ssod.api.protocol import Peer, PeerProtocol, UnixPeer
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import Description
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import RouteSpec
 from ssod.core.access import Caller
 from ssod.errors import AuditUnavailable
 from ssod.system import audit_barrier
@@ -26,7 +26,7 @@ class Alice:
 
 
 class Protocol(PeerProtocol):
-    def peer_of(self, transport: asyncio.Transport) -> Peer:
+    def identify_peer(self, transport: asyncio.Transport) -> Peer:
         return UnixPeer(1, 1)
 
 
@@ -38,15 +38,15 @@ class Client(asyncio.Transport):
         self.received = b""
         self.is_handled = False
         self.written: audit_barrier.Batch = asyncio.get_running_loop().create_future()
-        route = Route("GET", "/", self._disclose, Description("Disclose", "decrypt", str), prompt=prompt)
+        route = Route("GET", "/", self._disclose, RouteSpec("Disclose", "decrypt", str), fast=prompt)
         app = App([route], Alice(), "t", None, lambda *_: None, lambda *_: None, None)  # type: ignore[arg-type]
-        self.server = Protocol(speaking(app, Protocol), ServerState(), {})
+        self.server = Protocol(uvicorn_config(app, Protocol), ServerState(), {})
         self.server.connection_made(self)
 
     def _disclose(self, _request: Request) -> Response:
         self.is_handled = True
-        audit_barrier.note(self.written)
-        return answer("s3cret")
+        audit_barrier.track(self.written)
+        return json_response("s3cret")
 
     def write(self, data: Any) -> None:
         self.received += data
@@ -65,7 +65,7 @@ async def turns() -> None:
 @pytest.mark.parametrize(("error", "status"), [(None, 200), (AuditUnavailable("no space left"), 503)], ids=["written", "failed"])
 def test_value_is_sent_only_after_its_audit_line_is_written(prompt: bool, error: AuditUnavailable | None, status: int) -> None:
     async def story() -> None:
-        client = Client(prompt=prompt)
+        client = Client(fast=prompt)
         client.server.data_received(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
         assert client.is_handled == prompt
         await turns()

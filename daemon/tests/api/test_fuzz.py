@@ -23,11 +23,11 @@ from postgres import Postgres
 from servers import Fleet, Server
 from waiting import LIMIT
 
-API = Path(__file__).parents[3] / "docs" / "api.md"
+API = Path(__file__).parents[3] / "docs" / "reference" / "api.md"
 PROBLEMS = set(re.findall(r"[a-z]+(?:-[a-z]+)+|forbidden", API.read_text().split("## Errors")[1].split("## HTTP")[0]))
 
-# Each path of docs/api.md with a valid body. Some bodies are wrong on purpose, because otherwise they would take the role of master
-# or derive a key from a passphrase.
+# Each path of docs/reference/api.md with a valid body. Some bodies are wrong on purpose, because otherwise they would take the role
+# of master or derive a key from a passphrase.
 ROUTES: list[tuple[str, str, Any]] = [
     ("GET", "/", None),
     ("GET", "/v1/health", None),
@@ -192,7 +192,7 @@ def connections(fuzzed: Server) -> Iterator[list[HTTPConnection]]:
 
 
 def ask(connection: HTTPConnection, method: str, path: str, body: bytes | None, headers: dict[str, str]) -> None:
-    """Fail unless the request is served, or refused with a problem that docs/api.md lists."""
+    """Fail unless the request is served, or refused with a problem that docs/reference/api.md lists."""
     try:
         connection.request(method, path, body, headers)
         response = connection.getresponse()

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from waiting import LIMIT
 
-from ssod.api.listeners import Faces, listen_at
+from ssod.api.listeners import Listeners, listen_tcp
 from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import ConfigurationRefused
 
@@ -27,29 +27,29 @@ def without_ipv6(family: int, kind: int) -> socket.socket:
 
 @pytest.mark.parametrize("host", ["127.0.0.1", pytest.param("::1", marks=pytest.mark.needs("IPv6"))])
 def test_ipv6_wildcard_listens_on_ipv4_and_ipv6(host: str) -> None:
-    with listen_at("[::]:0") as listener, socket.create_connection((host, listener.getsockname()[1]), timeout=LIMIT):
+    with listen_tcp("[::]:0") as listener, socket.create_connection((host, listener.getsockname()[1]), timeout=LIMIT):
         pass
 
 
 def test_ipv6_wildcard_listens_on_ipv4_if_the_host_has_no_ipv6() -> None:
-    with listen_at("[::]:0", without_ipv6) as listener, socket.create_connection(listener.getsockname(), timeout=LIMIT):
+    with listen_tcp("[::]:0", without_ipv6) as listener, socket.create_connection(listener.getsockname(), timeout=LIMIT):
         pass
 
 
 def test_single_ipv6_address_is_refused_if_the_host_has_no_ipv6() -> None:
     with pytest.raises(OSError, match=os.strerror(errno.EAFNOSUPPORT)):
-        listen_at("[::1]:0", without_ipv6)
+        listen_tcp("[::1]:0", without_ipv6)
 
 
 def refusal_at(address: str, directory: Path) -> ConfigurationRefused:
     """Returns the error of a daemon that cannot start with this address."""
     with pytest.raises(ConfigurationRefused) as refused:
-        asyncio.run(Faces(None).start(str(directory / "socket"), address, ssl.create_default_context()))
+        asyncio.run(Listeners(None).start(str(directory / "socket"), address, ssl.create_default_context()))
     return refused.value
 
 
 def test_port_in_use_is_reported_with_a_next_step(tmp_path: Path) -> None:
-    with listen_at("127.0.0.1:0") as taken:
+    with listen_tcp("127.0.0.1:0") as taken:
         port = taken.getsockname()[1]
         refused = refusal_at(f"127.0.0.1:{port}", tmp_path)
     assert refused.detail == f"server.listen: cannot listen at 127.0.0.1:{port}: {os.strerror(errno.EADDRINUSE)}"
@@ -75,7 +75,7 @@ def test_slow_client_can_read_largest_answer_after_connection_was_closed(tmp_pat
     """By default, TLS gives up 30 s after this server has closed a connection, and the rest of the answer is lost."""
 
     async def start_and_stop() -> None:
-        faces = Faces(None)
+        faces = Listeners(None)
         await faces.start(str(tmp_path / "socket"), "127.0.0.1:0", ssl.create_default_context(ssl.Purpose.CLIENT_AUTH))
         await faces.stop(0)
 

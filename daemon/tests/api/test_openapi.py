@@ -1,4 +1,4 @@
-"""The description of the API is complete, and docs/api.md contains all of its paths."""
+"""The description of the API is complete, and docs/reference/api.md contains all of its paths."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 from api_tables import API, documented, written
 from servers import Server
 
-from ssod.api.route_spec import ANYBODY, Description
+from ssod.api.route_spec import ANYBODY, RouteSpec
 
 # Clients of the OpenBao API use PUT instead of POST.
 OPENBAO = re.compile("/v1/(auth|kv|secret/(meta)?data|sys|transit)/")
@@ -72,5 +72,5 @@ def test_unusual_name_in_a_path_gets_a_described_answer(m1: Server, description:
 def test_route_description_with_an_unknown_action_is_refused() -> None:
     """A typing error in an action's name is found when the route is created."""
     with pytest.raises(ValueError, match="no act"):
-        Description("Do it", "no such act", dict)
-    assert Description("Do it", ANYBODY, dict).every_problem
+        RouteSpec("Do it", "no such act", dict)
+    assert RouteSpec("Do it", ANYBODY, dict).all_problems

@@ -16,18 +16,18 @@ from uvicorn.server import ServerState
 
 from ssod.api import requests as d
 from ssod.api.app import App, Route
-from ssod.api.listeners import speaking
+from ssod.api.listeners import uvicorn_config
 from ssod.api.protocol import PeerProtocol, UnixPeer
-from ssod.api.request_body import ROOM_SECONDS, Upload, Uploads
-from ssod.api.response import answer
-from ssod.api.route_spec import ENROLLED, Description
-from ssod.api.shapes import sealed_values
+from ssod.api.request_body import MEMORY_WAIT_SECONDS, BodyBudget, BodyReader
+from ssod.api.response import json_response
+from ssod.api.route_spec import ENROLLED, RouteSpec
+from ssod.api.shapes import get_ciphertexts
 from ssod.core.access import Caller
 from ssod.core.limits import BODY_BYTES, LARGE_BODIES_BYTES, SMALL_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import BodyTooLarge, Busy, Forbidden, Malformed, SsodError
 
 ALICE, BOB = Caller("user:alice", frozenset()), Caller("user:bob", frozenset())
-BATCH = Description("Encrypt", "encrypt", d.Ciphertexts, d.EncryptBatchBody)
+BATCH = RouteSpec("Encrypt", "encrypt", d.Ciphertexts, d.EncryptBatchBody)
 JSON = (b"content-type", b"application/json")
 
 
@@ -56,7 +56,7 @@ def run(story: Callable[[], Coroutine[Any, Any, None]]) -> float:
     return quick.passed
 
 
-def upload(*parts: bytes, size: int | None = None, ends: bool = True) -> Upload:
+def upload(*parts: bytes, size: int | None = None, ends: bool = True) -> BodyReader:
     """A body that arrives in these parts. `size` is the size that the client has announced."""
     left = list(parts)
 
@@ -65,7 +65,7 @@ def upload(*parts: bytes, size: int | None = None, ends: bool = True) -> Upload:
         return {"type": "http.request", "body": part, "more_body": bool(left) or not ends}
 
     length = (b"transfer-encoding", b"chunked") if size is None else (b"content-length", b"%d" % size)
-    return Upload([JSON, length], receive)
+    return BodyReader([JSON, length], receive)
 
 
 async def admit(caller: Caller, act: str) -> None:
@@ -73,9 +73,9 @@ async def admit(caller: Caller, act: str) -> None:
         raise Forbidden(f"{caller.name} may not {act}")
 
 
-async def whole(uploads: Uploads, body: Upload, caller: Caller = ALICE, about: Description = BATCH) -> bytes:
+async def whole(uploads: BodyBudget, body: BodyReader, caller: Caller = ALICE, about: RouteSpec = BATCH) -> bytes:
     await body.read_small()
-    uploads.free(await uploads.read(body, caller, about))
+    uploads.release(await uploads.read(body, caller, about))
     return body.take()
 
 
@@ -93,7 +93,7 @@ def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
     async def story() -> None:
         sent = bytes(range(256)) * (size // 256) + b"x" * (size % 256)
         half = size // 2
-        assert await whole(Uploads(admit), upload(sent[:half], sent[half:], size=size if is_announced else None)) == sent
+        assert await whole(BodyBudget(admit), upload(sent[:half], sent[half:], size=size if is_announced else None)) == sent
 
     run(story)
 
@@ -102,32 +102,32 @@ def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
 def test_large_body_is_refused_from_a_caller_without_a_role(size: int | None) -> None:
     """Such a caller may send only a small body. A path for which no role is needed accepts no large body from anybody."""
     body = upload(bytes(SMALL_BODY_BYTES + 1), ends=False, size=size)
-    refused(Forbidden, lambda: whole(Uploads(admit), body, BOB))
-    refused(BodyTooLarge, lambda: whole(Uploads(admit), body, about=Description("x", ENROLLED, dict, d.NoticeBody)))
+    refused(Forbidden, lambda: whole(BodyBudget(admit), body, BOB))
+    refused(BodyTooLarge, lambda: whole(BodyBudget(admit), body, about=RouteSpec("x", ENROLLED, dict, d.NoticeBody)))
 
 
 def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
     """Otherwise ssod could store values that can be exported, but not imported."""
     request: Any = SimpleNamespace(body=bytes(BODY_BYTES + 1))
-    assert sealed_values(request, {"host": "hf1.AAAA"}, "properties", None) is not None
+    assert get_ciphertexts(request, {"host": "hf1.AAAA"}, "properties", None) is not None
     with pytest.raises(BodyTooLarge):
-        sealed_values(request, None, "properties", {"host": "x"})
+        get_ciphertexts(request, None, "properties", {"host": "x"})
 
 
 def test_large_body_waits_until_there_is_memory_for_it() -> None:
     async def story() -> None:
-        uploads, size = Uploads(admit), LARGE_BODIES_BYTES // 8
+        uploads, size = BodyBudget(admit), LARGE_BODIES_BYTES // 8
         taken = [await uploads.read(upload(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
         with pytest.raises(Busy):
             await whole(uploads, upload(bytes(size), size=size))
         waiting = asyncio.create_task(whole(uploads, upload(bytes(size), size=size)))
-        await asyncio.sleep(ROOM_SECONDS / 2)
+        await asyncio.sleep(MEMORY_WAIT_SECONDS / 2)
         assert not waiting.done()
         assert await whole(uploads, upload(b"small", size=5)) == b"small"
-        uploads.free(taken.pop())
+        uploads.release(taken.pop())
         assert len(await waiting) == size
 
-    assert run(story) == pytest.approx(1.5 * ROOM_SECONDS)
+    assert run(story) == pytest.approx(1.5 * MEMORY_WAIT_SECONDS)
 
 
 class Client(asyncio.Transport):
@@ -137,9 +137,9 @@ class Client(asyncio.Transport):
         super().__init__()
         self.received = b""
         self._is_closing = False
-        route = Route("POST", "/", lambda request: answer(len(request.body)), BATCH)
+        route = Route("POST", "/", lambda request: json_response(len(request.body)), BATCH)
         app = App([route], CALLERS, "t", None, lambda *_: None, lambda *_: None, admit)  # type: ignore[arg-type]
-        self.server = OfAlice(speaking(app, OfAlice), ServerState(), {})
+        self.server = OfAlice(uvicorn_config(app, OfAlice), ServerState(), {})
         self.server.connection_made(self)
 
     def write(self, data: Any) -> None:
@@ -163,7 +163,7 @@ class Client(asyncio.Transport):
 
 
 class OfAlice(PeerProtocol):
-    def peer_of(self, _transport: asyncio.Transport) -> UnixPeer:
+    def identify_peer(self, _transport: asyncio.Transport) -> UnixPeer:
         return UnixPeer(1, 1)
 
 
@@ -203,10 +203,10 @@ def test_memory_is_released_when_a_client_disconnects() -> None:
         return {"type": "http.disconnect"}
 
     async def story() -> None:
-        uploads = Uploads(admit, room=BODY_BYTES)
+        uploads = BodyBudget(admit, room=BODY_BYTES)
         for _ in range(3):
             with pytest.raises(Malformed):
-                await whole(uploads, Upload([JSON, (b"content-length", b"%d" % BODY_BYTES)], gone))
+                await whole(uploads, BodyReader([JSON, (b"content-length", b"%d" % BODY_BYTES)], gone))
 
     assert run(story) == 0
 

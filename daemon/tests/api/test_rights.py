@@ -294,6 +294,6 @@ def test_every_action_has_a_tested_operation() -> None:
 
 
 def test_every_documented_path_is_tested_or_needs_no_role() -> None:
-    """If you add a path to docs/api.md, add it to OPERATIONS or to WITHOUT_A_ROLE."""
+    """If you add a path to docs/reference/api.md, add it to OPERATIONS or to WITHOUT_A_ROLE."""
     asked = {(method, operation(method, path.partition("?")[0]) or path) for _, method, path, _ in OPERATIONS}
     assert documented() - WITHOUT_A_ROLE == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in asked}

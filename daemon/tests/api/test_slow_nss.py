@@ -14,10 +14,10 @@ import pytest
 from simulation import FakeClock
 from waiting import LIMIT
 
-from ssod.api.callers import FRESH_SECONDS, PATIENCE, Callers, Found, NotAtHand, look_up
+from ssod.api.callers import CACHE_SECONDS, REFRESH_TIMEOUT, CallerNotCached, CallerResolver, UserGroups, look_up_user
 from ssod.api.protocol import UnixPeer
 from ssod.errors import UnknownCaller
-from ssod.system.peer_process import began
+from ssod.system.peer_process import get_start_time
 
 ALICE, BOB = UnixPeer(1, 1), UnixPeer(2, 2)
 
@@ -31,14 +31,14 @@ class Directory:
         self.answers.set()
         self.down = False
 
-    def __call__(self, uid: int, _gid: int | None, held: frozenset[int], _before: Mapping[int, str]) -> Found | None:
+    def __call__(self, uid: int, _gid: int | None, held: frozenset[int], _before: Mapping[int, str]) -> UserGroups | None:
         assert self.answers.wait(LIMIT)
         if self.down:
             raise ConnectionRefusedError
-        return Found(f"user{uid}", dict(self.groups), {group: f"held{group}" for group in held - self.groups.keys()})
+        return UserGroups(f"user{uid}", dict(self.groups), {group: f"held{group}" for group in held - self.groups.keys()})
 
 
-Story = Callable[[Callers, Directory, FakeClock], Awaitable[None]]
+Story = Callable[[CallerResolver, Directory, FakeClock], Awaitable[None]]
 
 
 def play(story: Story) -> None:
@@ -46,7 +46,7 @@ def play(story: Story) -> None:
 
     async def live() -> None:
         try:
-            await story(Callers(clock, lambda _: None, directory), directory, clock)
+            await story(CallerResolver(clock, lambda _: None, directory), directory, clock)
         finally:
             directory.answers.set()
 
@@ -56,18 +56,18 @@ def play(story: Story) -> None:
 def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
     """The first request waits for a moment, and later ones are served at once. A new caller must wait for the answer."""
 
-    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
-        with pytest.raises(NotAtHand):
-            callers.of(ALICE)
-        known = await callers.ask(ALICE)
+    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+        with pytest.raises(CallerNotCached):
+            callers.resolve_cached(ALICE)
+        known = await callers.resolve(ALICE)
         assert known.principals == {"user:user1", "group:staff"}
         directory.answers.clear()
-        clock.seconds += FRESH_SECONDS
-        assert await callers.ask(ALICE) == known
-        clock.seconds += PATIENCE
-        assert callers.of(ALICE) == known
-        new = asyncio.create_task(callers.ask(BOB))
-        done, _ = await asyncio.wait({new}, timeout=PATIENCE / 10)
+        clock.seconds += CACHE_SECONDS
+        assert await callers.resolve(ALICE) == known
+        clock.seconds += REFRESH_TIMEOUT
+        assert callers.resolve_cached(ALICE) == known
+        new = asyncio.create_task(callers.resolve(BOB))
+        done, _ = await asyncio.wait({new}, timeout=REFRESH_TIMEOUT / 10)
         assert not done
         directory.answers.set()
         assert (await new).name == "user:user2"
@@ -78,13 +78,13 @@ def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
 def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
     """A failed lookup changes nothing for known callers. New callers are refused in the meantime."""
 
-    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
-        known = await callers.ask(ALICE)
+    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+        known = await callers.resolve(ALICE)
         directory.down = True
-        clock.seconds += FRESH_SECONDS
-        assert await callers.ask(ALICE) == known
+        clock.seconds += CACHE_SECONDS
+        assert await callers.resolve(ALICE) == known
         with pytest.raises(UnknownCaller):
-            await callers.ask(BOB)
+            await callers.resolve(BOB)
 
     play(story)
 
@@ -92,14 +92,14 @@ def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
 def test_group_changes_take_effect_within_seconds() -> None:
     """This holds when a user is added to a group, and when the user is removed from it."""
 
-    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
-        assert "group:admins" not in (await callers.ask(ALICE)).principals
+    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+        assert "group:admins" not in (await callers.resolve(ALICE)).principals
         directory.groups[9] = "admins"
-        clock.seconds += FRESH_SECONDS
-        assert "group:admins" in (await callers.ask(ALICE)).principals
+        clock.seconds += CACHE_SECONDS
+        assert "group:admins" in (await callers.resolve(ALICE)).principals
         del directory.groups[9]
-        clock.seconds += FRESH_SECONDS
-        assert "group:admins" not in (await callers.ask(ALICE)).principals
+        clock.seconds += CACHE_SECONDS
+        assert "group:admins" not in (await callers.resolve(ALICE)).principals
 
     play(story)
 
@@ -109,39 +109,39 @@ def test_group_that_only_the_process_has_is_accepted() -> None:
     no longer counts. It counts again for a process that started later.
     """
 
-    async def story(callers: Callers, directory: Directory, clock: FakeClock) -> None:
-        session = UnixPeer(1, 1, frozenset({9}), began=clock.seconds - 1)
-        assert "group:held9" in (await callers.ask(session)).principals
+    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+        session = UnixPeer(1, 1, frozenset({9}), started_at=clock.seconds - 1)
+        assert "group:held9" in (await callers.resolve(session)).principals
         directory.groups[9] = "admins"
-        clock.seconds += FRESH_SECONDS
-        assert "group:admins" in (await callers.ask(session)).principals
+        clock.seconds += CACHE_SECONDS
+        assert "group:admins" in (await callers.resolve(session)).principals
         del directory.groups[9]
-        clock.seconds += FRESH_SECONDS
-        assert (await callers.ask(session)).principals == {"user:user1", "group:staff"}
-        unit = session._replace(began=clock.seconds + 1)
-        assert "group:held9" in (await callers.ask(unit)).principals
+        clock.seconds += CACHE_SECONDS
+        assert (await callers.resolve(session)).principals == {"user:user1", "group:staff"}
+        unit = session._replace(started_at=clock.seconds + 1)
+        assert "group:held9" in (await callers.resolve(unit)).principals
 
     play(story)
 
 
 def test_local_users_and_their_groups_are_found() -> None:
     """The result is the same as from the standard library."""
-    found = look_up(os.getuid(), os.getgid(), frozenset(), {})
+    found = look_up_user(os.getuid(), os.getgid(), frozenset(), {})
     assert found is not None
-    assert found.listed.keys() == set(os.getgrouplist(found.name, os.getgid()))
-    assert look_up(54321, 54321, frozenset(), {}) is None
+    assert found.member_groups.keys() == set(os.getgrouplist(found.name, os.getgid()))
+    assert look_up_user(54321, 54321, frozenset(), {}) is None
 
 
 def test_start_time_is_known_only_for_existing_processes() -> None:
     """A child does not start before its parent. A process that has ended has no start time."""
     child = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE)
-    mine, theirs = began(os.getpid()), began(child.pid)
+    mine, theirs = get_start_time(os.getpid()), get_start_time(child.pid)
     child.communicate(b"\n")
     assert mine is not None
     assert theirs is not None
     assert mine <= theirs
-    assert began(child.pid) is None
-    assert began(0) is None
+    assert get_start_time(child.pid) is None
+    assert get_start_time(0) is None
 
 
 # Replaces an NSS module whose directory does not answer. The lookup ends when the test writes to the pipe.
@@ -155,8 +155,8 @@ int getgrgid_r(unsigned gid, void *entry, char *buffer, size_t size, void **foun
 """
 ASK = """
 import os, sys, threading
-from ssod.transport import directory
-for ask in (lambda: directory.groups_of("root", 0), lambda: directory.user_of(0), lambda: directory.name_of_group(0)):
+from ssod.system import nss
+for ask in (lambda: nss.get_group_ids("root", 0), lambda: nss.get_user(0), lambda: nss.get_group_name(0)):
     asking = threading.Thread(target=ask)
     asking.start()
     os.write(int(sys.argv[1]), b"x")

@@ -18,12 +18,12 @@ from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat
 from external_ca import CLIENT, SERVER, Issued, issue, named, write
 
-from ssod.api.peer_client import HttpPeers
+from ssod.api.peer_client import PeerClient
 from ssod.common.ports import PeerFailed
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls import certificate_problem, client_context, client_problem, identity, server_context
+from ssod.system.tls import certificate_problem, client_context, client_problem, read_identity, server_context
 
 ROOT = issue("Corp Root", ca=True)
 ISSUING = issue("Corp Issuing CA", ROOT, ca=True)
@@ -71,7 +71,7 @@ def test_certificate_from_an_intermediate_ca_is_accepted(install: Install, layou
     sent, trusted = LAYOUTS[layout]
     files = install(named("m1", ISSUING), sent, trusted)
     assert certificate_problem(files, "m1") is None
-    shown = identity(files)
+    shown = read_identity(files)
     assert shown.issuer in shown.authorities
     assert len(shown.authorities) == len(trusted)
 
@@ -92,7 +92,7 @@ def test_expiry_of_a_cross_signed_ca_depends_on_the_trusted_root(install: Instal
         files = install(own, sent, trusted)
         assert certificate_problem(files, "m1") is None
         shake_hands(files, files, "m1")
-        assert identity(files).expiry.authority == authority
+        assert read_identity(files).expiry.ca_name == authority
 
 
 @pytest.mark.parametrize(
@@ -105,10 +105,10 @@ def test_earliest_expiry_in_the_certificate_chain_is_reported(
     root = issue("Corp Root", ca=True, days=root_days)
     issuing = issue("Corp Issuing CA", root, ca=True, days=issuing_days)
     files = install(named("m1", issuing, days=own_days), [issuing], [root])
-    shown = identity(files)
+    shown = read_identity(files)
     expected = datetime.now(UTC) + timedelta(days=min(root_days, issuing_days, own_days))
     assert abs(shown.expiry.at - expected) < timedelta(minutes=5)
-    assert shown.expiry.authority == authority
+    assert shown.expiry.ca_name == authority
     # Revocations are stored until this time.
     assert abs(shown.expires_at - datetime.now(UTC) - timedelta(days=own_days)) < timedelta(minutes=5)
 
@@ -117,7 +117,7 @@ def test_ca_is_reported_if_its_certificates_expire_at_the_same_time(install: Ins
     """No certificate of the environment's CA is valid for longer than the CA. So the CA must be replaced first."""
     root = issue("Production CA", ca=True, days=20)
     files = install(named("m1", root, ends=root.certificate.not_valid_after_utc), [], [root])
-    assert identity(files).expiry.authority == "Production CA"
+    assert read_identity(files).expiry.ca_name == "Production CA"
 
 
 def late(**what: float) -> Callable[[], tuple[Issued, Issued]]:
@@ -215,11 +215,11 @@ def test_server_reports_why_others_refuse_its_certificate(install: Install, make
         async def own_problem() -> str | None:
             return client_problem(mine, "s1")
 
-        peers = HttpPeers(lambda: client_context(mine), own_problem=own_problem)
+        peers = PeerClient(lambda: client_context(mine), certificate_problem=own_problem)
         address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
         try:
             with pytest.raises(PeerFailed, match=f"cannot be reached: others refuse its certificate: .*{says}"):
-                await peers.fetch(ServerRecord("m1", address, True, None, None, None, None, None, None), None, 0.0)
+                await peers.fetch_keyring(ServerRecord("m1", address, True, None, None, None, None, None, None), None, 0.0)
         finally:
             await peers.close()
             server.close()

@@ -6,32 +6,34 @@ from typing import Any
 
 import pytest
 
-from ssod.applications.plan import Plan, Wanted, missing, plan
-from ssod.db.records import Application, ApplicationType, Field, Flags, Stored, Uses
+from ssod.applications.plan import ApplicationSpec, Plan, incomplete_reasons, plan_change
+from ssod.db.records import Application, ApplicationType, ApplicationUsage, Field, Flags, UsageCounts
 
 FIELDS = (Field("host"), Field("password", masked=True))
 APP = Application("app", "d", "c", True, ("group:owners",), ("group:users",), FIELDS, 3)
-NOTHING = Stored(Uses(0, 0, 0), {})
+NOTHING = ApplicationUsage(UsageCounts(0, 0, 0), {})
 
 
 def test_new_application_is_disabled_by_default() -> None:
-    wanted = Wanted("new", "", "", (), (), (), None, None, {}).over(None)
+    wanted = ApplicationSpec("new", "", "", (), (), (), None, None, {}).apply_to(None)
     assert wanted == Application("new", "", "", False, (), (), (), 0)
-    assert plan(None, wanted, NOTHING) == Plan(["application new of the type config_store is created, disabled"], [])
+    assert plan_change(None, wanted, NOTHING) == Plan(["application new of the type config_store is created, disabled"], [])
 
 
 def test_omitted_settings_stay_unchanged() -> None:
     """This includes `enabled`, the type, and each flag."""
     before = APP._replace(type=ApplicationType.GROUP, flags=Flags(tickets_allowed=True, ticket_timeout=60))
-    wanted = Wanted("app", "d", "c", APP.administrators, APP.users, FIELDS, None, None, {"ticket_timeout": 90}).over(before)
+    wanted = ApplicationSpec("app", "d", "c", APP.administrators, APP.users, FIELDS, None, None, {"ticket_timeout": 90}).apply_to(
+        before
+    )
     assert wanted == before._replace(flags=Flags(tickets_allowed=True, ticket_timeout=90))
 
 
 def test_order_and_duplicates_of_users_do_not_matter() -> None:
     before = APP._replace(users=("user:a", "user:b"))
-    wanted = Wanted("app", "d", "c", APP.administrators, ("user:b", "user:a", "user:b"), FIELDS, None, None, {})
-    assert wanted.over(before) == before
-    assert plan(before, before, NOTHING) == Plan([], [])
+    wanted = ApplicationSpec("app", "d", "c", APP.administrators, ("user:b", "user:a", "user:b"), FIELDS, None, None, {})
+    assert wanted.apply_to(before) == before
+    assert plan_change(before, before, NOTHING) == Plan([], [])
 
 
 @pytest.mark.parametrize(
@@ -59,17 +61,17 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
 )
 def test_plan_describes_each_change(changed: dict[str, Any], told: str) -> None:
     """Each change has one sentence. Without stored data, no loss is reported."""
-    assert plan(APP, APP._replace(**changed), NOTHING) == Plan([told], [])
+    assert plan_change(APP, APP._replace(**changed), NOTHING) == Plan([told], [])
 
 
 def test_plan_counts_the_data_lost_with_a_removed_field() -> None:
-    stored = Stored(Uses(9, 9, 9), {"password": Uses(1, 2, 0)})
-    told = plan(APP, APP._replace(fields=FIELDS[:1]), stored)
+    stored = ApplicationUsage(UsageCounts(9, 9, 9), {"password": UsageCounts(1, 2, 0)})
+    told = plan_change(APP, APP._replace(fields=FIELDS[:1]), stored)
     assert told.destroys == ["field password is deleted from 1 configuration", "field password is deleted from 2 mappings"]
 
 
 def test_plan_counts_the_data_lost_with_a_type_change() -> None:
-    told = plan(APP, APP._replace(type=ApplicationType.GROUP), Stored(Uses(3, 0, 1), {}))
+    told = plan_change(APP, APP._replace(type=ApplicationType.GROUP), ApplicationUsage(UsageCounts(3, 0, 1), {}))
     assert told.destroys == ["3 configurations are deleted", "1 unit credential is deleted"]
 
 
@@ -79,6 +81,6 @@ def test_an_application_that_nobody_may_use_is_incomplete(type_: ApplicationType
     credentials.
     """
     nobody = APP._replace(type=type_, users=(), administrators=())
-    assert len(missing(nobody)) == 1
-    assert bool(missing(nobody._replace(administrators=("group:a",)))) == (type_ is not ApplicationType.CONFIG_STORE)
-    assert missing(nobody._replace(users=("group:a",))) == []
+    assert len(incomplete_reasons(nobody)) == 1
+    assert bool(incomplete_reasons(nobody._replace(administrators=("group:a",)))) == (type_ is not ApplicationType.CONFIG_STORE)
+    assert incomplete_reasons(nobody._replace(users=("group:a",))) == []

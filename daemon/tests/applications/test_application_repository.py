@@ -15,11 +15,11 @@ from keys import counting, secret
 from sqlalchemy import func, insert, select, text
 from waiting import LIMIT
 
-from ssod.applications.repository import ApplicationRepository, StaleKey
+from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository
 from ssod.db.records import Application, ApplicationType, ConfigRecord, Field, KeyRecord
-from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, VersionConflict
+from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY, OTHER = secret(1).id, secret(2).id
@@ -35,7 +35,7 @@ def config(name: str = "in", version: int = 0, **envelopes: bytes) -> ConfigReco
 def with_secret(database: Database) -> Database:
     environment = EnvironmentRepository(database)
     environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).canary(counting()), NOW))
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}
@@ -52,15 +52,15 @@ def repository(with_secret: Database) -> ApplicationRepository:
 
 def test_application_is_stored_unchanged(repository: ApplicationRepository) -> None:
     """Every part is stored, and the first version is 1."""
-    assert repository.find("sftp") == SFTP
-    assert repository.all() == [SFTP]
+    assert repository.get("sftp") == SFTP
+    assert repository.list_all() == [SFTP]
 
 
 def test_only_a_real_change_increases_the_version(repository: ApplicationRepository) -> None:
     """Writing the same data again is not a change."""
     assert repository.put(SFTP._replace(version=77), None).version == 1
     assert repository.put(SFTP._replace(contact="x"), None) == SFTP._replace(contact="x", version=2)
-    assert repository.find("sftp").version == 2
+    assert repository.get("sftp").version == 2
 
 
 @pytest.mark.parametrize("expected", [0, 2])
@@ -68,22 +68,22 @@ def test_change_is_refused_if_the_version_is_wrong(repository: ApplicationReposi
     """`if_version` must be the existing version. 0 means that the application must not exist."""
     with pytest.raises(VersionConflict, match=f"version {expected} was expected"):
         repository.put(SFTP._replace(contact="x"), expected)
-    assert repository.find("sftp") == SFTP
+    assert repository.get("sftp") == SFTP
 
 
 def test_applications_are_listed_by_name(repository: ApplicationRepository) -> None:
     """The list is sorted by name, and not by age."""
     for name in ("zeta", "alpha"):
         repository.put(SFTP._replace(name=name), 0)
-    assert [application.name for application in repository.all()] == ["alpha", "sftp", "zeta"]
+    assert [application.name for application in repository.list_all()] == ["alpha", "sftp", "zeta"]
 
 
 def test_error_names_the_missing_application_or_configuration(repository: ApplicationRepository) -> None:
     """Tested for reading and deleting applications and configurations."""
-    for absent in (repository.find, partial(repository.delete, with_data=True)):
+    for absent in (repository.get, partial(repository.delete, with_data=True)):
         with pytest.raises(ApplicationNotFound, match="nothing"):
             absent("nothing")
-    for missing in (repository.config, repository.delete_config):
+    for missing in (repository.get_config, repository.delete_config):
         with pytest.raises(ConfigNotFound, match="nothing"):
             missing("sftp", "nothing")
     with pytest.raises(ApplicationNotFound):
@@ -93,25 +93,25 @@ def test_error_names_the_missing_application_or_configuration(repository: Applic
 def test_configuration_can_be_stored_replaced_and_deleted(repository: ApplicationRepository) -> None:
     """A new version replaces all fields. Fields that it does not contain are deleted."""
     assert repository.put_config(config(host=b"h", password=b"p"), KEY, 0) == 1
-    assert repository.config("sftp", "in") == config(version=1, host=b"h", password=b"p")
+    assert repository.get_config("sftp", "in") == config(version=1, host=b"h", password=b"p")
     later = NOW + timedelta(hours=1)
     assert repository.put_config(config(host=b"h2")._replace(updated_at=later), KEY, 1) == 2
-    assert repository.config("sftp", "in") == config(version=2, host=b"h2")._replace(updated_at=later)
+    assert repository.get_config("sftp", "in") == config(version=2, host=b"h2")._replace(updated_at=later)
     assert repository.delete_config("sftp", "in") == 2
-    assert repository.configs("sftp") == []
+    assert repository.list_configs("sftp") == []
 
 
 def test_empty_configuration_can_be_stored(repository: ApplicationRepository) -> None:
     """A configuration without properties exists, and has a version."""
     assert repository.put_config(config(), KEY, 0) == 1
-    assert repository.config("sftp", "in").envelopes == {}
+    assert repository.get_config("sftp", "in").envelopes == {}
 
 
 def test_list_of_configurations_contains_fields_but_no_values(repository: ApplicationRepository) -> None:
     """It also contains the versions, and is sorted by name."""
     repository.put_config(config("out", host=b"h"), KEY, 0)
     repository.put_config(config("in", password=b"p", host=b"h"), KEY, 0)
-    assert [(c.name, c.version, c.updated_at, c.fields) for c in repository.configs("sftp")] == [
+    assert [(c.name, c.version, c.updated_at, c.fields) for c in repository.list_configs("sftp")] == [
         ("in", 1, NOW, ("host", "password")),
         ("out", 1, NOW, ("host",)),
     ]
@@ -123,7 +123,7 @@ def test_configuration_is_refused_unless_its_key_is_current(repository: Applicat
     for key in (OTHER, bytes(16), b""):
         with pytest.raises(StaleKey):
             repository.put_config(config(host=b"new"), key, 1)
-    assert repository.config("sftp", "in") == config(version=1, host=b"h")
+    assert repository.get_config("sftp", "in") == config(version=1, host=b"h")
 
 
 def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRepository, with_secret: Database) -> None:
@@ -141,7 +141,7 @@ def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRe
             assert began.wait(LIMIT)
         with pytest.raises(StaleKey):
             writing.result(LIMIT)
-    assert repository.configs("sftp") == []
+    assert repository.list_configs("sftp") == []
 
 
 @pytest.mark.parametrize("expected", [0, 2])
@@ -150,7 +150,7 @@ def test_configuration_is_refused_if_the_version_is_wrong(repository: Applicatio
     repository.put_config(config(host=b"h"), KEY, 0)
     with pytest.raises(VersionConflict):
         repository.put_config(config(host=b"new"), KEY, expected)
-    assert repository.config("sftp", "in").envelopes == {"host": b"h"}
+    assert repository.get_config("sftp", "in").envelopes == {"host": b"h"}
 
 
 def test_only_one_of_many_simultaneous_writes_succeeds(
@@ -162,7 +162,7 @@ def test_only_one_of_many_simultaneous_writes_succeeds(
         outcomes = at_once([partial(w.put_config, config(host=b"%d" % n), KEY, version) for n, w in enumerate(writers)])
         assert outcomes.count(version + 1) == 1
         assert sum(isinstance(each, VersionConflict) for each in outcomes) == 7
-        assert repository.config("sftp", "in").envelopes == {"host": b"%d" % outcomes.index(version + 1)}
+        assert repository.get_config("sftp", "in").envelopes == {"host": b"%d" % outcomes.index(version + 1)}
 
 
 def test_only_one_of_many_simultaneous_creations_succeeds(open_database: Callable[[], Database]) -> None:
@@ -185,10 +185,10 @@ def test_application_with_data_is_deleted_only_on_request(repository: Applicatio
     # These are the options that people have. Only the HTTP API has `with_data`.
     assert all(option in (refused.value.next_step or "") for option in ("`--with-data`", "`data_loss: accept`"))
     repository.delete("sftp", with_data=True)
-    assert [application.name for application in repository.all()] == ["other"]
-    assert repository.config("other", "in").envelopes == {"host": b"h"}
+    assert [application.name for application in repository.list_all()] == ["other"]
+    assert repository.get_config("other", "in").envelopes == {"host": b"h"}
     repository.put(SFTP, 0)
-    assert repository.configs("sftp") == []
+    assert repository.list_configs("sftp") == []
 
 
 def test_text_that_the_database_cannot_store_is_an_input_error(repository: ApplicationRepository) -> None:
@@ -197,18 +197,18 @@ def test_text_that_the_database_cannot_store_is_an_input_error(repository: Appli
         kept = repository.put(SFTP._replace(contact="a\0b"), None)
         assert kept.contact == "a\0b"
     except InvalidValue:
-        assert repository.find("sftp") == SFTP
+        assert repository.get("sftp") == SFTP
     with pytest.raises((ApplicationNotFound, InvalidValue)):
-        repository.find("a\0b")
+        repository.get("a\0b")
 
 
 def test_text_may_contain_unicode_and_sql(repository: ApplicationRepository) -> None:
     """A name that looks like SQL is an ordinary name."""
     odd = SFTP._replace(description="naïve 口 🗝", contact="'; DROP TABLE config; --")
     repository.put(odd, None)
-    assert repository.find("sftp") == odd._replace(version=2)
+    assert repository.get("sftp") == odd._replace(version=2)
     with pytest.raises(ConfigNotFound):
-        repository.config("sftp", "' OR '1'='1")
+        repository.get_config("sftp", "' OR '1'='1")
 
 
 def fill(database: Database, repository: ApplicationRepository) -> None:
@@ -229,29 +229,29 @@ def fill(database: Database, repository: ApplicationRepository) -> None:
 
 def counts(database: Database) -> list[int]:
     tables = (t.config, t.config_value, t.mapping, t.mapping_value, t.unit_credential)
-    with database.reads() as connection:
+    with database.read_only_connection() as connection:
         return [connection.execute(select(func.count()).select_from(table)).scalar_one() for table in tables]
 
 
 def test_stored_data_is_counted_by_field(repository: ApplicationRepository, with_secret: Database) -> None:
     fill(with_secret, repository)
-    stored = repository.stored("sftp", ["host", "password", "port"])
+    stored = repository.count_data("sftp", ["host", "password", "port"])
     assert stored.all == (2, 1, 1)
     assert stored.by_field == {"host": (2, 0, 0), "password": (1, 1, 1), "port": (0, 0, 0)}
-    assert repository.stored("other").all == (0, 0, 0)
+    assert repository.count_data("other").all == (0, 0, 0)
 
 
 def test_removing_a_field_deletes_its_values(repository: ApplicationRepository, with_secret: Database) -> None:
     """Only configurations and mappings that lose a value get a new version."""
     fill(with_secret, repository)
-    repository.put(SFTP._replace(fields=FIELDS[:1]), 1, repository.stored("sftp", ["password"]))
+    repository.put(SFTP._replace(fields=FIELDS[:1]), 1, repository.count_data("sftp", ["password"]))
     assert counts(with_secret) == [2, 2, 1, 0, 0]
-    assert [(each.name, each.version) for each in repository.configs("sftp")] == [("in", 2), ("out", 1)]
+    assert [(each.name, each.version) for each in repository.list_configs("sftp")] == [("in", 2), ("out", 1)]
 
 
 def test_changing_the_type_deletes_all_stored_data(repository: ApplicationRepository, with_secret: Database) -> None:
     fill(with_secret, repository)
-    repository.put(SFTP._replace(type=ApplicationType.GROUP), 1, repository.stored("sftp"))
+    repository.put(SFTP._replace(type=ApplicationType.GROUP), 1, repository.count_data("sftp"))
     assert counts(with_secret) == [0, 0, 0, 0, 0]
 
 
@@ -260,11 +260,11 @@ def test_change_is_refused_if_it_would_delete_data_that_was_not_counted(
 ) -> None:
     """The data was stored after the count. The whole change is refused."""
     fill(with_secret, repository)
-    seen = repository.stored("sftp", ["password"])
+    seen = repository.count_data("sftp", ["password"])
     repository.put_config(config("late", password=b"p"), KEY, 0)
     with pytest.raises(VersionConflict, match="changed meanwhile"):
         repository.put(SFTP._replace(fields=FIELDS[:1]), 1, seen)
-    assert repository.find("sftp") == SFTP
+    assert repository.get("sftp") == SFTP
     assert counts(with_secret) == [3, 4, 1, 1, 1]
 
 
@@ -284,4 +284,4 @@ def test_configuration_must_fit_the_current_application(repository: ApplicationR
     repository.put(SFTP._replace(**change), 1)
     with pytest.raises(InvalidValue):
         repository.put_config(config(password=b"p"), KEY, 0)
-    assert repository.configs("sftp") == []
+    assert repository.list_configs("sftp") == []

@@ -8,13 +8,13 @@ from typing import TypeVar
 import pytest
 from simulation import ADMIN, NOBODY, Host, World
 
-from ssod.applications.plan import Plan, Wanted
+from ssod.applications.plan import ApplicationSpec, Plan
 from ssod.applications.repository import ApplicationRepository
-from ssod.applications.service import Applications
-from ssod.common.executor import Offload
+from ssod.applications.service import ApplicationService
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.db.records import Application, ApplicationType, Field, Stored, Uses
+from ssod.db.records import Application, ApplicationType, ApplicationUsage, Field, UsageCounts
 from ssod.errors import (
     ApplicationDisabled,
     ApplicationIncomplete,
@@ -34,11 +34,17 @@ Run = Callable[[Callable[[World], Awaitable[None]]], None]
 OWNER = Call(Caller("user:owner", frozenset({"user:owner", "group:owners"})), "t-3")
 USER = Call(Caller("user:alice", frozenset({"user:alice"})), "t-4")
 FIELDS = (Field("host"), Field("password", masked=True))
-PAYROLL = Wanted("payroll", "", "", ("group:owners",), ("user:alice",), FIELDS, True, None, {})
+PAYROLL = ApplicationSpec("payroll", "", "", ("group:owners",), ("user:alice",), FIELDS, True, None, {})
 
 
 async def put(
-    host: Host, wanted: Wanted, call: Call = ADMIN, *, version: int | None = None, accept: bool = False, dry_run: bool = False
+    host: Host,
+    wanted: ApplicationSpec,
+    call: Call = ADMIN,
+    *,
+    version: int | None = None,
+    accept: bool = False,
+    dry_run: bool = False,
 ) -> tuple[Application, Plan]:
     return await host.use_of_applications.put(call, wanted, version, accept_loss=accept, dry_run=dry_run)
 
@@ -75,7 +81,7 @@ def test_application_administrator_may_change_only_its_users(run: Run) -> None:
         for call in (USER, NOBODY):
             with pytest.raises(Forbidden):
                 await put(m1, more, call)
-        assert m1.applications.find("payroll") == application
+        assert m1.applications.get("payroll") == application
 
     run(story)
 
@@ -88,7 +94,7 @@ def test_several_users_in_one_text_are_refused_unless_they_are_stored(run: Run) 
         joined = PAYROLL._replace(users=("user:a,user:b",))
         with pytest.raises(InvalidValue):
             await put(m1, joined)
-        m1.applications.put(joined.over(None), 0, Stored(Uses(0, 0, 0), {}))
+        m1.applications.put(joined.apply_to(None), 0, ApplicationUsage(UsageCounts(0, 0, 0), {}))
         application, _ = await put(m1, joined._replace(enabled=False))
         assert application.users == joined.users
 
@@ -143,10 +149,10 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
             assert refusal.value.conditions == lost
         told = await put(m1, without, accept=True, dry_run=True)
         assert told[1].destroys == list(lost)
-        assert set(m1.applications.config("payroll", "in").envelopes) == {"host", "password"}
+        assert set(m1.applications.get_config("payroll", "in").envelopes) == {"host", "password"}
         application, plan = await put(m1, without, accept=True)
         assert (plan, application) == (told[1], told[0]._replace(version=2))
-        record = m1.applications.config("payroll", "in")
+        record = m1.applications.get_config("payroll", "in")
         assert (set(record.envelopes), record.version) == ({"host"}, 2)
 
     run(story)
@@ -159,7 +165,7 @@ def test_changing_the_type_deletes_the_configurations(run: Run) -> None:
         with pytest.raises(DataLoss, match="would be lost"):
             await put(m1, group)
         assert (await put(m1, group, accept=True))[0].type is ApplicationType.GROUP
-        assert m1.applications.configs("payroll") == []
+        assert m1.applications.list_configs("payroll") == []
         assert (await put(m1, PAYROLL._replace(type=ApplicationType.CONFIG_STORE)))[1].destroys == []
 
     run(story)
@@ -182,7 +188,7 @@ def test_a_dry_run_changes_nothing_and_is_not_audited(run: Run) -> None:
         lines = len(m1.audit.lines)
         assert (await put(m1, PAYROLL._replace(contact="x"), dry_run=True))[0].contact == "x"
         assert await m1.use_of_applications.delete(ADMIN, "payroll", with_data=True, dry_run=True) == ["1 configuration is deleted"]
-        assert m1.applications.find("payroll").contact == ""
+        assert m1.applications.get("payroll").contact == ""
         assert len(m1.audit.lines) == lines
 
     run(story)
@@ -215,17 +221,17 @@ def test_changes_are_refused_while_the_audit_log_is_full(run: Run) -> None:
             put(m1, PAYROLL._replace(contact="x")),
             m1.use_of_applications.delete(ADMIN, "payroll", with_data=True, dry_run=False),
             m1.roles.put(ADMIN, "sso_auditor", ["user:eve"], dry_run=False),
-            m1.sso.put(ADMIN, enabled=False),
+            m1.sso.set_enabled(ADMIN, enabled=False),
         ):
             with pytest.raises(AuditUnavailable):
                 await act
-        assert m1.applications.find("payroll").contact == ""
+        assert m1.applications.get("payroll").contact == ""
         assert (m1.standing.read().members, m1.standing.read().disabled_at) == ({}, None)
 
     run(story)
 
 
-class Interrupted(Offload):
+class Interrupted(BlockingExecutor):
     """Counts the calls that delete a part of the data, and fails at call number `at`."""
 
     def __init__(self, at: int) -> None:
@@ -233,7 +239,7 @@ class Interrupted(Offload):
         self.at = at
 
     async def __call__(self, function: Callable[..., T], *arguments: object, **named: object) -> T:
-        if getattr(function, "__name__", "") == "clear":
+        if getattr(function, "__name__", "") == "delete_batch":
             self.at -= 1
             if self.at == 0:
                 raise DatabaseUnavailable("gone")
@@ -253,9 +259,9 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) 
         much = ApplicationRepository(m1.database, 1)
         without = PAYROLL._replace(fields=FIELDS[:1])
 
-        async def twice(act: Callable[[Applications], Awaitable[object]], refused: Callable[[], Awaitable[None]]) -> None:
+        async def twice(act: Callable[[ApplicationService], Awaitable[object]], refused: Callable[[], Awaitable[None]]) -> None:
             offload = Interrupted(at)
-            use = Applications(much, m1.authority, m1.audit, offload)
+            use = ApplicationService(much, m1.authority, m1.audit, offload)
             with pytest.raises(DatabaseUnavailable):
                 await act(use)
             await refused()
@@ -270,13 +276,13 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) 
         async def nothing() -> None:
             with pytest.raises(ApplicationNotFound):
                 await m1.configurations.get(ADMIN, "payroll", "in", reveal=False)
-            assert [each.name for each in await m1.use_of_applications.visible(ADMIN)] == ["app", "payroll"]
+            assert [each.name for each in await m1.use_of_applications.list_visible(ADMIN)] == ["app", "payroll"]
             assert (await put(m1, without, dry_run=True))[1].changes == ["the deletion that was begun is completed"]
 
         await twice(lambda use: use.put(ADMIN, without, None, accept_loss=True, dry_run=False), without_password)
-        assert m1.applications.find("payroll").fields == FIELDS[:1]
+        assert m1.applications.get("payroll").fields == FIELDS[:1]
         await twice(lambda use: use.delete(ADMIN, "payroll", with_data=True, dry_run=False), nothing)
         with pytest.raises(ApplicationNotFound):
-            m1.applications.find("payroll")
+            m1.applications.get("payroll")
 
     run(story)

@@ -12,12 +12,12 @@ from keys import secret
 from query_plans import planned
 from sqlalchemy import func, select
 
-from ssod.applications.batch_delete import BEGINNING, Place
+from ssod.applications.batch_delete import START, Cursor
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository, read_environment
 from ssod.db.records import (
-    EVERYTHING,
+    ALL_FIELDS,
     Application,
     ApplicationType,
     ConfigRecord,
@@ -29,8 +29,8 @@ from ssod.db.records import (
     UnitCredential,
 )
 from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue
-from ssod.export.export_repository import StorePages
-from ssod.export.import_repository import OwnedMapping, Rows, StoreRepository
+from ssod.export.export_repository import ExportRepository
+from ssod.export.import_repository import ImportRepository, OwnedMapping, Rows
 from ssod.mappings.repository import MappingRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -46,7 +46,7 @@ def repository(database: Database) -> ApplicationRepository:
     environment = EnvironmentRepository(database)
     environment.activate("m1", 0, None)
     environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
-    rows, values = Rows.none(), {"host": b"h", "password": b"p"}
+    rows, values = Rows.empty(), {"host": b"h", "password": b"p"}
     for name in ("store", "other store"):
         rows.applications.append(Application(name, "", "", True, (), ("user:a",), FIELDS, 1))
         rows.configs.extend(ConfigRecord(name, f"c{number}", 1, NOW, values) for number in range(COUNT))
@@ -56,7 +56,7 @@ def repository(database: Database) -> ApplicationRepository:
         for number in range(COUNT):
             mapping = Mapping(f"group:{number}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
             rows.mappings.append(OwnedMapping(name, SealedMapping(mapping, values if number else {})))
-    StoreRepository(database).add(rows, KEY, NOW, [])
+    ImportRepository(database).add(rows, KEY, NOW, [])
     return ApplicationRepository(database, PART)
 
 
@@ -66,17 +66,17 @@ def counts(database: Database, application: str) -> list[int]:
     """
     owned = (t.config, t.config_value, t.mapping, t.mapping_value, t.unit_credential)
     columns = [t.application.c.name, *(table.c.application for table in owned)]
-    with database.reads() as connection:
+    with database.read_only_connection() as connection:
         return [connection.execute(select(func.count()).where(column == application)).scalar_one() for column in columns]
 
 
 def clear(repository: ApplicationRepository, name: str, steps: int = 1000) -> bool:
     """Delete parts until nothing is left or `steps` are done. Returns whether everything was deleted."""
-    place: Place | None = BEGINNING
+    place: Cursor | None = START
     for _ in range(steps):
         if place is None:
             break
-        place = repository.clear(name, place)
+        place = repository.delete_batch(name, place)
     return place is None
 
 
@@ -94,13 +94,13 @@ def test_interrupted_deletion_can_be_continued(repository: ApplicationRepository
     others = {other: counts(database, other) for other in ("store", "people", "other store", "others") if other != name}
     with pytest.raises(ApplicationInUse):
         repository.delete(name, with_data=False)
-    assert repository.find(name).served is not None
+    assert repository.get(name).visible is not None
     parts = 0
     while not repository.delete(name, with_data=True):
-        assert repository.find(name).served is None
+        assert repository.get(name).visible is None
         with pytest.raises(ApplicationNotFound):
             write(database, name)
-        exported, _ = StorePages(database).page(None, 1000)
+        exported, _ = ExportRepository(database).read_page(None, 1000)
         assert name not in {each.name for each in exported.applications}
         assert name not in {each.application for each in (*exported.configs, *exported.mappings, *exported.unit_credentials)}
         clear(repository, name, parts)
@@ -114,12 +114,12 @@ def test_deletion_does_not_affect_a_new_application_of_the_same_name(repository:
     """If two callers delete at the same time, the slower one finds no application, or a new one."""
     assert not repository.delete("store", with_data=True)
     assert clear(repository, "store")
-    assert repository.delete("store", with_data=True, begun=True)
-    assert repository.delete("store", with_data=True, begun=True)
+    assert repository.delete("store", with_data=True, resume=True)
+    assert repository.delete("store", with_data=True, resume=True)
     repository.put(Application("store", "", "", True, (), (), FIELDS, 0), 0)
     write(database, "store")
-    assert repository.clear("store", BEGINNING) is None
-    assert repository.delete("store", with_data=True, begun=True)
+    assert repository.delete_batch("store", START) is None
+    assert repository.delete("store", with_data=True, resume=True)
     assert counts(database, "store") == [1, 1, 1, 0, 0, 0]
 
 
@@ -130,21 +130,21 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
     """The field stays declared while values are left, so that the same request can be repeated. Configurations and mappings that
     lose a value get a new version.
     """
-    before = repository.find(name)
+    before = repository.get(name)
     without = before._replace(fields=FIELDS[:1])
     for steps in (1, 2, 1000):
-        marked = repository.put(without, 1, repository.stored(name, ["password"]))
-        assert marked == before._replace(leaving=("password",)) == repository.find(name)
-        assert marked.served is not None
-        assert marked.served.fields == FIELDS[:1]
+        marked = repository.put(without, 1, repository.count_data(name, ["password"]))
+        assert marked == before._replace(leaving=("password",)) == repository.get(name)
+        assert marked.visible is not None
+        assert marked.visible.fields == FIELDS[:1]
         with pytest.raises(InvalidValue, match="password"):
             write(database, name)
         clear(repository, name, steps)
-    assert repository.put(without, 1, cleared=marked.leaving) == without._replace(version=2) == repository.find(name)
+    assert repository.put(without, 1, cleared=marked.leaving) == without._replace(version=2) == repository.get(name)
     owners = [1, COUNT, COUNT, 0, 0, 0] if name == "store" else [1, 0, 0, COUNT, COUNT - 1, 0]
     assert counts(database, name) == owners
     table = t.config if name == "store" else t.mapping
-    with database.reads() as connection:
+    with database.read_only_connection() as connection:
         versions = (
             connection.execute(select(table.c.version).where(table.c.application == name).order_by(table.c[1])).scalars().all()
         )
@@ -152,9 +152,9 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
 
 
 def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepository, database: Database) -> None:
-    wanted = repository.find("people")._replace(type=ApplicationType.INDIVIDUAL)
+    wanted = repository.get("people")._replace(type=ApplicationType.INDIVIDUAL)
     marked = repository.put(wanted, 1)
-    assert marked.leaving == (EVERYTHING,)
+    assert marked.leaving == (ALL_FIELDS,)
     assert clear(repository, "people")
     assert repository.put(wanted, 1, cleared=marked.leaving) == wanted._replace(version=2)
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
@@ -178,7 +178,7 @@ def test_deletion_does_not_block_other_transactions(
 def test_no_part_of_a_deletion_reads_a_whole_table(repository: ApplicationRepository, database: Database, field: bool) -> None:
     """So each part costs as much as the first. No part sorts a whole table either, whatever statistics the database has."""
     if field:
-        repository.put(repository.find("people")._replace(fields=FIELDS[:1]), 1)
+        repository.put(repository.get("people")._replace(fields=FIELDS[:1]), 1)
     else:
         repository.delete("people", with_data=True)
     with planned(database) as plans:

@@ -11,9 +11,9 @@ from simulation import ADMIN, Host, World
 
 from ssod.api.app import App
 from ssod.api.protocol import UnixPeer
-from ssod.common.denial_log import Denials
+from ssod.common.denial_log import DenialLog
 from ssod.core.access import Caller
-from ssod.daemon.routes import DataRoutes, WatchRoutes
+from ssod.daemon.routes import ApplicationRoutes, WatchRoutes
 from ssod.db.changes import Change
 from ssod.db.records import Application, Field
 
@@ -34,10 +34,10 @@ class Groups:
 
 
 def edge(host: Host, groups: Groups) -> App:
-    data = DataRoutes(host.authority, host.encryption, host.use_of_applications, host.configurations, host.node, host.feed)
+    data = ApplicationRoutes(host.authority, host.encryption, host.use_of_applications, host.configurations, host.node, host.feed)
     routes = [*data.routes(), *WatchRoutes(host.authority, host.feed).routes()]
-    denials = Denials(host.audit, host.node.clock)
-    return App(routes, groups, "t", denials, lambda *_: None, lambda *_: None, host.authority.anywhere)  # type: ignore[arg-type]
+    denials = DenialLog(host.audit, host.node.clock)
+    return App(routes, groups, "t", denials, lambda *_: None, lambda *_: None, host.authority.precheck)  # type: ignore[arg-type]
 
 
 async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str, bytes]:
@@ -62,7 +62,7 @@ async def ready(world: World) -> tuple[Host, App, Groups]:
     m1.applications.put(BILLING, None)
     await m1.authority.reload()
     await m1.configurations.put(ADMIN, "billing", "prod", {"host": "h1"}, None, dry_run=False)
-    m1.feed.begin()
+    m1.feed.mark_connected()
     groups = Groups()
     return m1, edge(m1, groups), groups
 
@@ -75,7 +75,7 @@ async def settle() -> None:
 
 async def change(host: Host) -> None:
     await host.configurations.put(ADMIN, "billing", "prod", {"host": "h2"}, None, dry_run=False)
-    host.feed.hear([Change("config", "billing", "prod")])
+    host.feed.publish([Change("config", "billing", "prod")])
 
 
 @pytest.mark.parametrize("stays", [True, False])

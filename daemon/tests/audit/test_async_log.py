@@ -12,18 +12,18 @@ from pathlib import Path
 import pytest
 
 from ssod.audit.async_log import AuditLog
-from ssod.audit.writer import FileAudit
-from ssod.common.executor import Offload
+from ssod.audit.writer import AuditWriter
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.audit import AuditLine, Trouble
+from ssod.core.audit import AuditLine, AuditProblem
 from ssod.errors import AuditUnavailable
 from ssod.system import audit_barrier
 
 CALL = Call(Caller("user:admin", frozenset()), "t-1")
 
 
-class SlowFile(FileAudit):
+class SlowFile(AuditWriter):
     """A log on a disk that answers when `answers` is set. `writes` contains the number of lines in each write."""
 
     def __init__(self, directory: Path) -> None:
@@ -36,22 +36,22 @@ class SlowFile(FileAudit):
         super().write(lines)
         self.writes.append(len(lines))
 
-    def look(self) -> Trouble | None:
+    def check(self) -> AuditProblem | None:
         self.answers.wait()
-        return super().look()
+        return super().check()
 
 
 class Log:
     def __init__(self, directory: Path, patience: float = 60.0) -> None:
         self.path = directory / "audit.log"
         self.file = SlowFile(directory)
-        self.told: asyncio.Queue[Trouble | None] = asyncio.Queue()
-        self.audit = AuditLog(self.file, self.told.put_nowait, self.file.findings.append, patience)
+        self.told: asyncio.Queue[AuditProblem | None] = asyncio.Queue()
+        self.audit = AuditLog(self.file, self.told.put_nowait, self.file.warnings.append, patience)
 
     async def act(self, subject: str) -> str:
         """Do something that changes the database, as a request or as a loop of the server."""
         self.audit.record(CALL, "change", subject)
-        return await Offload(1)(self.lines)
+        return await BlockingExecutor(1)(self.lines)
 
     def lines(self) -> str:
         return self.path.read_text()
@@ -76,7 +76,7 @@ def test_requests_wait_until_their_audit_line_is_written(tmp_path: Path) -> None
         for number, seen in enumerate(await asyncio.gather(*acts)):
             assert f"subject {number}" in seen
         assert log.file.writes == [5]
-        assert [line.subject for line in log.audit.newest] == [f"subject {number}" for number in range(5)]
+        assert [line.subject for line in log.audit.recent_lines] == [f"subject {number}" for number in range(5)]
 
     asyncio.run(story())
 
@@ -109,11 +109,11 @@ def test_requests_are_refused_while_the_disk_hangs(tmp_path: Path) -> None:
                 await waiting
         with pytest.raises(AuditUnavailable):
             log.audit.record(CALL, "change", "third")
-        assert log.audit.trouble == await log.told.get()
+        assert log.audit.problem == await log.told.get()
         log.file.answers.set()
         assert await log.told.get() is None
         assert "fourth" in await log.act("fourth")
-        assert [line.subject for line in log.audit.newest] == ["first", "fourth"]
+        assert [line.subject for line in log.audit.recent_lines] == ["first", "fourth"]
 
     asyncio.run(story())
 
@@ -123,14 +123,14 @@ def test_idle_server_reports_a_hanging_disk(tmp_path: Path) -> None:
 
     async def story() -> None:
         log = Log(tmp_path, patience=0.05)
-        looking = asyncio.create_task(log.audit.look())
-        assert await log.told.get() == Trouble(
+        looking = asyncio.create_task(log.audit.check())
+        assert await log.told.get() == AuditProblem(
             "the audit log cannot be written: this host's disk has not answered for 0.05 s", True
         )
-        assert not await log.audit.look()  # without waiting
+        assert not await log.audit.check()  # without waiting
         log.file.answers.set()
         await looking
-        assert log.audit.trouble is None
+        assert log.audit.problem is None
 
     asyncio.run(story())
 
@@ -148,10 +148,10 @@ def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> No
         audit_barrier.begin()
         log.audit.record(CALL, "change", "subject")
         with suppress(AuditUnavailable):
-            await Offload(1)(list)
+            await BlockingExecutor(1)(list)
         with pytest.raises(AuditUnavailable, match="No such file"):
-            await Offload(1)(list)
-        audit_barrier.forget()
-        assert await Offload(1)(list) == []
+            await BlockingExecutor(1)(list)
+        audit_barrier.clear()
+        assert await BlockingExecutor(1)(list) == []
 
     asyncio.run(story())

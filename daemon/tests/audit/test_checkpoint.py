@@ -20,9 +20,9 @@ def test_server_records_the_end_of_its_audit_log_in_the_database(run: Run) -> No
         m1, s1 = await world.servers("m1", "s1")
         assert m1.membership.enrolled["m1"].audit_sequence is None
         for host in (m1, s1):
-            host.audit.anchored = LATER
+            host.audit.last_checkpoint = LATER
             await host.membership.report_audit()
-        await m1.membership.observe(reports=True)
+        await m1.membership.sync(reports=True)
         assert [(each.audit_sequence, each.audit_head) for each in m1.membership.enrolled.values()] == [LATER, LATER]
         changed = m1.servers.all()[0].last_seen
         world.clock.seconds += 5
@@ -37,12 +37,12 @@ def test_starting_server_checks_its_audit_log_before_it_reports(run: Run) -> Non
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        m1.audit.anchored = LATER
+        m1.audit.last_checkpoint = LATER
         await m1.membership.report_audit()
         again = world.host("m1")
-        await again.membership.observe()
-        await again.membership.report_again()
-        await again.membership.observe()
+        await again.membership.sync()
+        await again.membership.force_report()
+        await again.membership.sync()
         assert again.audit.expected == [LATER]
         assert again.warnings == ["the SSO database knows of line 70"]
         assert again.membership.enrolled["m1"].audit_sequence == LATER.sequence

@@ -20,34 +20,34 @@ import jinja2
 import pytest
 from needs import find_program, require
 
-from ssod.audit.files import files_of, lines_of
-from ssod.audit.writer import FileAudit
+from ssod.audit.files import find_log_files, read_lines
+from ssod.audit.writer import AuditWriter
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.audit import Checker
+from ssod.core.audit import ChainVerifier
 
 TEMPLATE = Path(__file__).parents[3] / "roles/server/templates/logrotate.j2"
 CALL = Call(Caller("user:admin", frozenset()), "t-1")
 Compress = Callable[[bytes], bytes]
 
 
-def restart(log: Path) -> FileAudit:
+def restart(log: Path) -> AuditWriter:
     """ssod starts with the log, and writes three lines."""
-    audit = FileAudit(str(log), log.with_name("anchor"), reserve=0)
-    assert audit.findings == []
+    audit = AuditWriter(str(log), log.with_name("anchor"), reserve=0)
+    assert audit.warnings == []
     for _ in range(3):
         audit.record(CALL, "encrypt", "app")
-    audit.anchor()
+    audit.checkpoint()
     return audit
 
 
 def verified(log: Path, last: int) -> list[str]:
     """The names of the log's files, after checking that they contain every line."""
-    checker, files = Checker({}), files_of(log)
+    checker, files = ChainVerifier({}), find_log_files(log)
     for path in files:
-        for raw in lines_of(path):
-            assert checker.read(path.name, raw.removesuffix(b"\n")) == []
-    assert (checker.first, checker.head.sequence, checker.lines) == (1, last, last)
+        for raw in read_lines(path):
+            assert checker.check_line(path.name, raw.removesuffix(b"\n")) == []
+    assert (checker.first_sequence, checker.head.sequence, checker.line_count) == (1, last, last)
     return [path.name for path in files]
 
 
@@ -160,10 +160,12 @@ def test_lines_in_another_directory_are_not_reported_as_missing(tmp_path: Path) 
     log, elsewhere = tmp_path / "audit.log", tmp_path / "elsewhere"
     restart(log).close()
     log.rename(elsewhere)
-    missing = FileAudit(str(log), tmp_path / "anchor", reserve=0)
-    assert "knows of line 3" in missing.findings[0]
+    missing = AuditWriter(str(log), tmp_path / "anchor", reserve=0)
+    assert "knows of line 3" in missing.warnings[0]
     missing.close()
     for files, findings in (([elsewhere, log], 0), ([log], 1)):
-        checker = Checker({})
-        found = [wrong for path in files for raw in lines_of(path) for wrong in checker.read(path.name, raw.removesuffix(b"\n"))]
+        checker = ChainVerifier({})
+        found = [
+            wrong for path in files for raw in read_lines(path) for wrong in checker.check_line(path.name, raw.removesuffix(b"\n"))
+        ]
         assert len(found) == findings

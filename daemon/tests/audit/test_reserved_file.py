@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from disks import fill, small_disk
 
-from ssod.audit.reserved_file import STEP, ReservedFile
+from ssod.audit.reserved_file import RELEASE_BYTES, ReservedFile
 
 LINE = b"x" * 199 + b"\n"
 
@@ -29,24 +29,24 @@ def test_lines_go_to_the_reserved_space_when_the_disk_is_full(tmp_path: Path) ->
     works.
     """
     with small_disk(tmp_path / "disk") as disk:
-        file = ReservedFile(str(disk / "lines"), reserve=2 * STEP)
+        file = ReservedFile(str(disk / "lines"), reserve=2 * RELEASE_BYTES)
         file.append(LINE)
         assert file.problem() is None
         filler = fill(disk)
         assert "No space left" in str(file.problem())
-        assert not file.is_in_doubt
+        assert not file.may_fail
         with pytest.raises(OSError, match="No space left"):
             for _ in range(5000):
                 file.append(LINE * 3)
         assert "No space left" in str(file.problem())
-        assert file.is_in_doubt
+        assert file.may_fail
         content = (disk / "lines").read_bytes()
         assert content == LINE * (len(content) // len(LINE))
-        assert len(content) > 2 * STEP - 3 * len(LINE)
+        assert len(content) > 2 * RELEASE_BYTES - 3 * len(LINE)
         filler.unlink()
         assert file.problem() is None
-        assert (disk / "lines.reserve").stat().st_size == 2 * STEP
-        assert not file.is_in_doubt
+        assert (disk / "lines.reserve").stat().st_size == 2 * RELEASE_BYTES
+        assert not file.may_fail
         file.append(LINE)
         file.close()
 
@@ -72,7 +72,7 @@ def test_rotated_files_are_synced_and_closed(tmp_path: Path) -> None:
         (tmp_path / "lines").rename(tmp_path / name)
         file.reopen()
         assert file.is_empty()
-    left = list(file._left)
+    left = list(file._rotated_descriptors)
     file.sync()
     file.sync()
     for descriptor in left:

@@ -12,16 +12,16 @@ from pathlib import Path
 import pytest
 from disks import fill, small_disk
 
-from ssod.audit.files import files_of, lines_of
-from ssod.audit.reserved_file import STEP
-from ssod.audit.writer import RESUMED, FileAudit, line_of
+from ssod.audit.files import find_log_files, read_lines
+from ssod.audit.reserved_file import RELEASE_BYTES
+from ssod.audit.writer import RESUMED_ACTION, AuditWriter, new_line
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.audit import BEGINNING, CUT, TORN, AuditLine, Checker, Head, Trouble, write_line
+from ssod.core.audit import EMPTY_HEAD, LOG_CUT_ACTION, LOG_TORN_ACTION, AuditLine, AuditProblem, ChainVerifier, Head, encode_line
 from ssod.errors import AuditUnavailable
 
 CALL = Call(Caller("user:admin", frozenset()), "t-1")
-Open = Callable[[], FileAudit]
+Open = Callable[[], AuditWriter]
 
 
 @pytest.fixture
@@ -32,26 +32,26 @@ def log(tmp_path: Path) -> Path:
 @pytest.fixture
 def opened(tmp_path: Path, log: Path) -> Open:
     """Open the log in the same way as ssod does when it starts."""
-    return lambda: FileAudit(str(log), tmp_path / "anchor", reserve=0)
+    return lambda: AuditWriter(str(log), tmp_path / "anchor", reserve=0)
 
 
-def record(audit: FileAudit, times: int = 3) -> None:
+def record(audit: AuditWriter, times: int = 3) -> None:
     for _ in range(times):
         audit.record(CALL, "encrypt", "app", "a1" * 16)
 
 
 def findings(log: Path, **anchors: Head) -> list[str]:
     """The result of a check of the log and its rotated files, with file names instead of paths."""
-    checker = Checker(anchors)
+    checker = ChainVerifier(anchors)
     found = []
-    for path in files_of(log):
-        for number, raw in enumerate(lines_of(path), 1):
-            found += checker.read(f"{path.name}:{number}", raw.removesuffix(b"\n"))
-    return found + checker.end()
+    for path in find_log_files(log):
+        for number, raw in enumerate(read_lines(path), 1):
+            found += checker.check_line(f"{path.name}:{number}", raw.removesuffix(b"\n"))
+    return found + checker.check_end()
 
 
 def acts(log: Path) -> list[str]:
-    return [json.loads(raw)["act"] for path in files_of(log) for raw in lines_of(path)]
+    return [json.loads(raw)["act"] for path in find_log_files(log) for raw in read_lines(path)]
 
 
 def test_line_contains_the_action_and_its_place_in_the_chain(opened: Open, log: Path) -> None:
@@ -68,7 +68,7 @@ def test_line_contains_the_action_and_its_place_in_the_chain(opened: Open, log: 
         "subject": "app",
         "key_id": "a1" * 16,
         "outcome": "allowed",
-        "after": BEGINNING.chain,
+        "after": EMPTY_HEAD.chain,
         "chain": first["chain"],
     }
     assert second["sequence"] == 2
@@ -83,10 +83,10 @@ def test_chain_continues_after_a_restart(opened: Open, log: Path, anchored: bool
         audit = opened()
         record(audit)
         if anchored:
-            audit.anchor()
+            audit.checkpoint()
         audit.close()
     assert audit.head.sequence == 9
-    assert audit.findings == []
+    assert audit.warnings == []
     assert findings(log, ssod=audit.head) == []
 
 
@@ -104,7 +104,7 @@ def test_chain_continues_after_a_rotation(opened: Open, log: Path, tmp_path: Pat
     packed = gzip.compress((tmp_path / "audit.log-20261123").read_bytes())
     (tmp_path / "audit.log-20261123").unlink()
     (tmp_path / "audit.log-20261123.gz").write_bytes(packed)
-    assert [path.name for path in files_of(log)] == ["audit.log-20261123.gz", "audit.log-20261124", "audit.log"]
+    assert [path.name for path in find_log_files(log)] == ["audit.log-20261123.gz", "audit.log-20261124", "audit.log"]
     assert findings(log, ssod=audit.head) == []
     assert audit.head.sequence == 11
     audit.close()
@@ -122,7 +122,7 @@ def test_chain_continues_if_ssod_starts_right_after_a_rotation(opened: Open, log
         log.unlink()
     audit = opened()
     record(audit)
-    assert audit.findings == []
+    assert audit.warnings == []
     assert findings(log, ssod=audit.head) == []
     audit.close()
 
@@ -134,9 +134,9 @@ def test_incomplete_line_is_removed_and_reported(opened: Open, log: Path) -> Non
     audit.close()
     log.write_bytes(log.read_bytes() + b'{"sequence":4,"ti')
     audit = opened()
-    assert audit.findings == [f"the audit log {log}: 17 bytes of a torn line were taken back"]
+    assert audit.warnings == [f"the audit log {log}: 17 bytes of a torn line were taken back"]
     record(audit)
-    assert acts(log) == ["encrypt"] * 3 + [TORN] + ["encrypt"] * 3
+    assert acts(log) == ["encrypt"] * 3 + [LOG_TORN_ACTION] + ["encrypt"] * 3
     assert findings(log, ssod=audit.head) == []
     audit.close()
 
@@ -145,13 +145,13 @@ def test_lines_deleted_while_ssod_was_down_are_reported(opened: Open, log: Path,
     """The numbers continue after the recorded end, so the gap is visible as long as the log exists."""
     audit = opened()
     record(audit, 5)
-    audit.anchor()
+    audit.checkpoint()
     audit.close()
     log.write_bytes(b"".join(log.read_bytes().splitlines(keepends=True)[:3]))
     audit = opened()
     record(audit)
-    assert audit.findings == [f"the audit log {log}: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5"]
-    assert acts(log)[3] == CUT
+    assert audit.warnings == [f"the audit log {log}: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5"]
+    assert acts(log)[3] == LOG_CUT_ACTION
     assert findings(log) == [
         "audit.log:4: before it lines 4 to 5 are missing",
         f"audit.log:4: ssod found lines missing: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5",
@@ -162,12 +162,12 @@ def test_lines_deleted_while_ssod_was_down_are_reported(opened: Open, log: Path,
 def test_deleted_log_is_reported_at_the_next_start(opened: Open, log: Path) -> None:
     audit = opened()
     record(audit)
-    audit.anchor()
+    audit.checkpoint()
     audit.close()
     log.unlink()
     audit = opened()
     assert audit.head.sequence == 4
-    assert len(audit.findings) == len(findings(log)) == 1
+    assert len(audit.warnings) == len(findings(log)) == 1
     audit.close()
 
 
@@ -179,10 +179,10 @@ def test_missing_lines_are_found_by_the_record_in_the_database(opened: Open, log
     record(audit, 2)
     known = audit.head
     record(audit, 3)
-    assert audit.expect(known, "the SSO database") is None
-    assert audit.expect(audit.head, "the SSO database") is None
-    assert audit.expect(Head(5, "1" * 64), "the SSO database") is not None
-    said = audit.expect(Head(60, "1" * 64), "the SSO database")
+    assert audit.verify_head(known, "the SSO database") is None
+    assert audit.verify_head(audit.head, "the SSO database") is None
+    assert audit.verify_head(Head(5, "1" * 64), "the SSO database") is not None
+    said = audit.verify_head(Head(60, "1" * 64), "the SSO database")
     assert said == f"the audit log {log}: it ends with line 6, and the SSO database knows of line 60"
     assert audit.head.sequence == 61
     assert findings(log)[1] == "audit.log:7: before it lines 7 to 60 are missing"
@@ -194,14 +194,14 @@ def test_unreadable_anchor_does_not_prevent_the_start(opened: Open, tmp_path: Pa
     for content in (b"", b"\xff", b"[-1,2]", b'["a"]', b"[1,2"):
         (tmp_path / "anchor").write_bytes(content)
         audit = opened()
-        assert len(audit.findings) == 1
+        assert len(audit.warnings) == 1
         audit.close()
     audit = opened()
     record(audit)
-    audit.anchor()
-    assert audit.anchored == audit.head
+    audit.checkpoint()
+    assert audit.last_checkpoint == audit.head
     audit.close()
-    assert opened().findings == []
+    assert opened().warnings == []
 
 
 def test_failed_write_does_not_change_the_chain(opened: Open, log: Path) -> None:
@@ -225,11 +225,11 @@ def test_log_deleted_while_ssod_runs_continues_in_a_new_file(opened: Open, log: 
     record(audit)
     log.unlink()
     if by == "a look":
-        assert audit.look() is None
-        assert acts(log) == [CUT]
+        assert audit.check() is None
+        assert acts(log) == [LOG_CUT_ACTION]
     record(audit, 2)
-    assert acts(log) == [CUT, "encrypt", "encrypt"]
-    assert audit.findings == [f"the audit log {log}: its file was deleted while ssod wrote to it, and ssod knows of line 3"]
+    assert acts(log) == [LOG_CUT_ACTION, "encrypt", "encrypt"]
+    assert audit.warnings == [f"the audit log {log}: its file was deleted while ssod wrote to it, and ssod knows of line 3"]
     assert findings(log, ssod=audit.head) == [
         "audit.log:1: ssod found lines missing: its file was deleted while ssod wrote to it, and ssod knows of line 3",
     ]
@@ -240,19 +240,19 @@ def test_log_refuses_lines_while_its_directory_is_missing(tmp_path: Path) -> Non
     """Otherwise ssod would write to a deleted file that nobody can read."""
     folder = tmp_path / "log"
     folder.mkdir()
-    audit = FileAudit(str(folder / "audit.log"), tmp_path / "anchor", reserve=0)
+    audit = AuditWriter(str(folder / "audit.log"), tmp_path / "anchor", reserve=0)
     (folder / "audit.log").unlink()
     (folder / "audit.log.reserve").unlink()
     folder.rmdir()
-    trouble = audit.look()
+    trouble = audit.check()
     assert trouble is not None
-    assert trouble.refuses
+    assert trouble.blocks_requests
     with pytest.raises(AuditUnavailable, match="cannot be written: No such file"):
         record(audit, 1)
     folder.mkdir()
-    assert audit.look() is None
+    assert audit.check() is None
     record(audit, 1)
-    assert acts(folder / "audit.log") == [CUT, "encrypt"]
+    assert acts(folder / "audit.log") == [LOG_CUT_ACTION, "encrypt"]
     audit.close()
 
 
@@ -262,13 +262,13 @@ def test_check_writes_a_line_to_prove_that_the_log_works_again(opened: Open, log
     writable, audit._file._descriptor = audit._file._descriptor, os.open(log, os.O_RDONLY)
     with pytest.raises(AuditUnavailable):
         record(audit, 1)
-    trouble = audit.look()
+    trouble = audit.check()
     assert trouble is not None
-    assert trouble.refuses
+    assert trouble.blocks_requests
     os.close(audit._file._descriptor)
     audit._file._descriptor = writable
-    assert [audit.look(), audit.look()] == [None, None]
-    assert acts(log) == [RESUMED]
+    assert [audit.check(), audit.check()] == [None, None]
+    assert acts(log) == [RESUMED_ACTION]
     audit.close()
 
 
@@ -276,19 +276,19 @@ def test_check_writes_a_line_to_prove_that_the_log_works_again(opened: Open, log
 def test_full_disk_is_reported_before_lines_are_refused(tmp_path: Path) -> None:
     """An idle server reports it too. The lines of simultaneous requests are either all in the file, or none is."""
     with small_disk(tmp_path / "disk") as disk:
-        audit = FileAudit(str(disk / "audit.log"), tmp_path / "anchor", reserve=STEP)
+        audit = AuditWriter(str(disk / "audit.log"), tmp_path / "anchor", reserve=RELEASE_BYTES)
         filler = fill(disk)
         said = f"the audit log {disk}/audit.log has little space left: No space left on device"
-        assert audit.look() == Trouble(said, refuses=False)
+        assert audit.check() == AuditProblem(said, blocks_requests=False)
         for together in (3, 1):
             with pytest.raises(AuditUnavailable, match="No space left"):
                 while True:
-                    audit.write([line_of(CALL, "encrypt", "app") for _ in range(together)])
-        trouble = audit.look()
+                    audit.write([new_line(CALL, "encrypt", "app") for _ in range(together)])
+        trouble = audit.check()
         assert trouble is not None
-        assert trouble.refuses
+        assert trouble.blocks_requests
         filler.unlink()
-        assert audit.look() is None
+        assert audit.check() is None
         assert findings(disk / "audit.log", ssod=audit.head) == []
         audit.close()
 
@@ -300,7 +300,7 @@ def test_line_is_copied_after_it_is_written(tmp_path: Path, log: Path) -> None:
         assert chain in log.read_text()
         copies.append((line, chain))
 
-    audit = FileAudit(str(log), tmp_path / "anchor", copy, reserve=0)
+    audit = AuditWriter(str(log), tmp_path / "anchor", copy, reserve=0)
     record(audit, 2)
     assert [(line.sequence, line.act, chain) for line, chain in copies][1] == (2, "encrypt", audit.head.chain)
     audit.close()
@@ -316,7 +316,7 @@ def test_old_log_without_a_chain_continues_with_one(opened: Open, log: Path) -> 
 
 
 def test_audit_line_is_one_line_of_json_with_its_chain_value() -> None:
-    content, chain = write_line(AuditLine(1, 2, "t", "c", 'a"', "sübject\n", "", "allowed"), BEGINNING.chain)
+    content, chain = encode_line(AuditLine(1, 2, "t", "c", 'a"', "sübject\n", "", "allowed"), EMPTY_HEAD.chain)
     assert content.count(b"\n") == 1
     assert json.loads(content)["chain"] == chain
 
@@ -335,13 +335,13 @@ def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, opened:
     audit.reopen()
     record(audit, 4)
     wanted = list(range(3, 23))
-    assert [line.sequence for line in audit.newest] == wanted
+    assert [line.sequence for line in audit.recent_lines] == wanted
     audit.close()
     audit = opened()
-    assert [line.sequence for line in audit.newest] == wanted
+    assert [line.sequence for line in audit.recent_lines] == wanted
     record(audit, 1)
-    assert [line.sequence for line in audit.newest] == [*wanted[1:], 23]
-    assert audit.newest[-1].act == "encrypt"
+    assert [line.sequence for line in audit.recent_lines] == [*wanted[1:], 23]
+    assert audit.recent_lines[-1].act == "encrypt"
 
 
 @pytest.mark.parametrize("compressed", [False, True])
@@ -366,5 +366,5 @@ def test_file_without_line_ends_is_read_in_small_pieces(opened: Open, log: Path,
         tracemalloc.stop()
 
     assert checked == [f"{next(log.parent.glob('audit.log*')).name if compressed else log.name}:3: this is no line of ssod's"]
-    assert [line.act for line in audit.newest] == ["encrypt", "encrypt"] + ([] if compressed else [TORN])
+    assert [line.act for line in audit.recent_lines] == ["encrypt", "encrypt"] + ([] if compressed else [LOG_TORN_ACTION])
     assert peak < 4 << 20

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from ssoctl_harness import Ssoctl
 
-from ssod.config import load, mistakes
+from ssod.config import find_warnings, load
 
 CANARY = "canary-11aa-password"
 GOOD = """
@@ -83,7 +83,7 @@ def test_check_warns_of_a_password_in_the_query_of_the_url(ssoctl: Ssoctl, file:
     assert CANARY not in finished.err
     config = load(file)
     assert config.database.url == url
-    assert CANARY not in str(mistakes(config))
+    assert CANARY not in str(find_warnings(config))
 
 
 def test_check_warns_of_several_groups_in_one_text(ssoctl: Ssoctl, file: Path) -> None:
@@ -91,7 +91,7 @@ def test_check_warns_of_several_groups_in_one_text(ssoctl: Ssoctl, file: Path) -
     file.write_text(file.read_text().replace("group:sso-admins", "group:a,group:b"))
     finished = ssoctl("check", file)
     assert (finished.code, 'in a list as ["group:a", "group:b"]' in finished.err) == (0, True), finished.err
-    assert len(mistakes(load(file))) == 1
+    assert len(find_warnings(load(file))) == 1
 
 
 @pytest.mark.parametrize("text", ["", "[server", "unknown = 1", '[server]\nname = 3\n[database]\nurl = ""'])

@@ -13,7 +13,7 @@ import pytest
 from fake_ssod import FakeSsod, problem
 from ssoctl_harness import KEY, OLD_KEY, Ssoctl, server_document, status_document
 
-from ssod.cli.fast.nagios import as_plugin
+from ssod.cli.fast.nagios import run_as_plugin
 
 # Counts as the current time during a complete test run.
 NOW = (datetime.now(UTC) + timedelta(hours=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
@@ -115,7 +115,7 @@ def test_check_health_reports_unknown_for_an_unexpected_answer(fake: FakeSsod, s
 
 def test_check_health_reports_unknown_if_it_crashes(capsys: pytest.CaptureFixture[str]) -> None:
     """The first line names the error. The traceback goes to standard error."""
-    assert as_plugin(lambda: 1 // 0) == 3
+    assert run_as_plugin(lambda: 1 // 0) == 3
     said = capsys.readouterr()
     assert said.out == "SSO UNKNOWN - ssoctl failed: ZeroDivisionError: integer division or modulo by zero\n"
     assert "Traceback" in said.err

@@ -14,7 +14,7 @@ from fake_ssod import FakeSsod, problem
 from ssoctl_harness import Ssoctl
 from waiting import LIMIT
 
-from ssod.cli.data.ramfs import make_directory
+from ssod.cli.data.ramfs import create_ramfs
 
 VALUES = {"db-host": "db1", "password": "canary-7f3a91 ü\n"}
 CONFIG = {"application": "billing", "name": "prod", "version": 3, "properties": VALUES, "masked": ["password"]}
@@ -111,7 +111,7 @@ def test_private_files_work_without_root(tmp_path: Path) -> None:
                 os.setresgid(user, user, user)
                 os.setresuid(user, user, user)
             ctypes.CDLL(None).prctl(4, 1, 0, 0, 0)  # PR_SET_DUMPABLE: the state after an execve
-            directory = make_directory({"password": b"p"})
+            directory = create_ramfs({"password": b"p"})
             os.dup2(write, 1)
             here = f"/proc/{os.getpid()}/fd/{directory}"
             os.execv("/bin/sh", ["sh", "-c", f"cat {here}/password; id -u; readlink /proc/self/ns/user"])  # noqa: S606

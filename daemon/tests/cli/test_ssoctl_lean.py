@@ -18,7 +18,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from waiting import LIMIT
 
-from ssod.cli.fast.fastpath import COMMANDS, DEFAULT_SOCKET, Command, asked
+from ssod.cli.fast.fastpath import COMMANDS, DEFAULT_SOCKET, FastCommand, match_command
 
 FIT = {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}
 TAKEN = {"changed": True, "epoch": 3, "master": "m2", "servers": []}
@@ -93,15 +93,15 @@ def test_fitness_exits_with_code_6_if_ssod_is_not_running(ssoctl: Ssoctl, tmp_pa
     ],
 )
 def test_only_cluster_commands_take_the_fast_path(
-    monkeypatch: pytest.MonkeyPatch, arguments: list[str], found: tuple[str, Command] | None
+    monkeypatch: pytest.MonkeyPatch, arguments: list[str], found: tuple[str, FastCommand] | None
 ) -> None:
     monkeypatch.delenv("SSOD_SOCKET", raising=False)
-    assert asked(arguments) == found
+    assert match_command(arguments) == found
 
 
 def test_cluster_commands_use_the_socket_from_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SSOD_SOCKET", "/elsewhere")
-    assert asked(["master", "fitness"]) == ("/elsewhere", COMMANDS["master", "fitness"])
+    assert match_command(["master", "fitness"]) == ("/elsewhere", COMMANDS["master", "fitness"])
 
 
 ACTS = [words for words in COMMANDS if "--brief" in words]

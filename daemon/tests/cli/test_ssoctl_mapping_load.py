@@ -22,8 +22,8 @@ from test_ssoctl_terminal import at_a_terminal
 
 from ssod.cli.data import mapping_load
 from ssod.cli.formats import mapping_reader
-from ssod.cli.formats.csv_reader import BadLine
-from ssod.cli.formats.mapping_reader import Format, entries
+from ssod.cli.formats.csv_reader import LineError
+from ssod.cli.formats.mapping_reader import Format, read_mappings
 from ssod.core.limits import FIELD_CHARACTERS
 
 CANARY = "canary-c0de-secret"
@@ -48,7 +48,7 @@ CSV = '\ufeffprincipal,external_id,password,position\r\nuser:a,A,"s3,cret",3\r\n
 
 
 def read(text: str | bytes, form: Format) -> list[tuple[int, dict[str, object]]]:
-    return [tuple(each) for each in entries(io.BytesIO(text.encode() if isinstance(text, str) else text), form)]
+    return [tuple(each) for each in read_mappings(io.BytesIO(text.encode() if isinstance(text, str) else text), form)]
 
 
 def test_yaml_reader_returns_each_mapping_with_its_line() -> None:
@@ -108,7 +108,7 @@ PLAIN = "principal,external_id,position,PIN\nuser:a,A,1,0815\nuser:b,Zoë,,\n"
     ],
 )
 def test_csv_reader_accepts_tables_from_spreadsheet_programs(saved: bytes, first: int) -> None:
-    found = list(entries(io.BytesIO(saved), Format.CSV, lambda: ["PIN", "note"]))
+    found = list(read_mappings(io.BytesIO(saved), Format.CSV, lambda: ["PIN", "note"]))
     assert [each.mapping for each in found] == [
         {"principal": "user:a", "external_id": "A", "position": 1, "credentials": {"PIN": "0815"}},
         {"principal": "user:b", "external_id": "Zoë"},
@@ -119,12 +119,12 @@ def test_csv_reader_accepts_tables_from_spreadsheet_programs(saved: bytes, first
 def test_csv_reader_finds_a_field_that_is_named_like_another_column() -> None:
     """The heading spells "principal" and "external_id" exactly. So "Position" is also taken as written, and means the field."""
     table = b"principal,external_id,Position\nuser:a,A,7\n"
-    (found,) = entries(io.BytesIO(table), Format.CSV, lambda: ["Position"])
+    (found,) = read_mappings(io.BytesIO(table), Format.CSV, lambda: ["Position"])
     assert found.mapping == {"principal": "user:a", "external_id": "A", "credentials": {"Position": "7"}}
 
 
 def test_csv_reader_uses_the_given_encoding() -> None:
-    found = entries(io.BytesIO(PLAIN.encode("cp1252")), Format.CSV, lambda: ["PIN"], "cp1252")
+    found = read_mappings(io.BytesIO(PLAIN.encode("cp1252")), Format.CSV, lambda: ["PIN"], "cp1252")
     assert [each.mapping["external_id"] for each in found] == ["A", "Zoë"]
 
 
@@ -203,16 +203,16 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
     ],
 )
 def test_yaml_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, what: str) -> None:
-    with pytest.raises(BadLine, match=what) as bad:
+    with pytest.raises(LineError, match=what) as bad:
         read(text, Format.YAML)
-    assert (bad.value.line, CANARY in bad.value.what) == (line, False)
+    assert (bad.value.line, CANARY in bad.value.message) == (line, False)
 
 
 @pytest.mark.parametrize("name", ["alice", "bob", "eva", "Lena", "Nina", "victor", "carol"])
 def test_json_with_a_single_backslash_is_refused(name: str) -> None:
     """YAML has more escapes than JSON, and would read \\a as a control character."""
     text = rf'[{{"principal": "user:a", "external_id": "CORP\{name}"}}]'
-    with pytest.raises(BadLine, match=r"write \\\\ for a backslash"):
+    with pytest.raises(LineError, match=r"write \\\\ for a backslash"):
         read(text, Format.JSON)
     assert read(text.replace("\\", "\\\\"), Format.JSON)[0][1]["external_id"] == f"CORP\\{name}"
 
@@ -220,7 +220,7 @@ def test_json_with_a_single_backslash_is_refused(name: str) -> None:
 @pytest.mark.parametrize(("value", "what"), [("NaN", "in quotes"), ('"two\nlines"', r"write \\n")])
 def test_json_with_other_values_than_text_is_refused(value: str, what: str) -> None:
     """YAML would take them for text. Python writes NaN for a missing value."""
-    with pytest.raises(BadLine, match=f"pin .*{what}"):
+    with pytest.raises(LineError, match=f"pin .*{what}"):
         read(f'[{{"principal": "user:a", "external_id": "A", "credentials": {{"pin": {value}}}}}]', Format.JSON)
 
 
@@ -250,9 +250,9 @@ def test_json_with_other_values_than_text_is_refused(value: str, what: str) -> N
     ],
 )
 def test_csv_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, what: str) -> None:
-    with pytest.raises(BadLine, match=what) as bad:
+    with pytest.raises(LineError, match=what) as bad:
         read(text, Format.CSV)
-    assert (bad.value.line, CANARY in bad.value.what) == (line, False)
+    assert (bad.value.line, CANARY in bad.value.message) == (line, False)
 
 
 @given(
@@ -262,7 +262,7 @@ def test_csv_errors_name_the_line_without_quoting_it(text: str | bytes, line: in
 def test_readers_return_mappings_or_a_line_error_for_any_input(content: bytes | str, form: Format) -> None:
     try:
         assert all("principal" in mapping for _, mapping in read(content, form))
-    except BadLine as bad:
+    except LineError as bad:
         assert bad.line >= 1
 
 
@@ -482,7 +482,7 @@ def test_load_shows_a_progress_bar_in_a_terminal(store: Store, ssoctl: Ssoctl, t
 def test_csv_cell_can_be_as_long_as_a_value() -> None:
     table = "principal,external_id,key\nuser:a,A,{}\n"
     assert read(table.format("x" * FIELD_CHARACTERS), Format.CSV)[0][1]["credentials"] == {"key": "x" * FIELD_CHARACTERS}
-    with pytest.raises(BadLine, match="more than 1,048,576 characters") as refused:
+    with pytest.raises(LineError, match="more than 1,048,576 characters") as refused:
         read(table.format("x" * (FIELD_CHARACTERS + 1)), Format.CSV)
     assert refused.value.line == 2
 
@@ -500,6 +500,6 @@ def test_json_keeps_characters_that_yaml_would_change(value: str) -> None:
 
 @pytest.mark.parametrize(("value", "words"), [("!", "with !"), ("! a", "with !"), ("'a\x85b'", "0085"), ("'a\u2028 b'", "2028")])
 def test_value_that_yaml_would_change_is_refused(value: str, words: str) -> None:
-    with pytest.raises(BadLine, match=words) as refused:
+    with pytest.raises(LineError, match=words) as refused:
         read(f"- principal: user:a\n  external_id: A\n  credentials:\n    key: {value}\n", Format.YAML)
     assert refused.value.line == 4

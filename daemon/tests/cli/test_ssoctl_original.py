@@ -12,8 +12,8 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 
 from ssod.cli.entsso.accounts import read_accounts
-from ssod.cli.entsso.hints import VERBS
-from ssod.entsso.names import name_of
+from ssod.cli.entsso.hints import HINTS
+from ssod.entsso.names import sanitize_name
 
 CANARY = "canary-3fd1-secret"
 STORE = (
@@ -109,7 +109,7 @@ def test_accounts_of_all_settings_of_btdf_are_listed(ssoctl: Ssoctl, tmp_path: P
     assert ssoctl("original", "accounts", *files, "--output", tmp_path / "accounts.yml").code == 0
     listed = (tmp_path / "accounts.yml").read_text()
     assert "'D\\Orders':" in listed
-    assert f"'D\\Billing':  # users of {name_of(str(files[1]))}" in listed
+    assert f"'D\\Billing':  # users of {sanitize_name(str(files[1]))}" in listed
 
 
 def test_accounts_of_applications_that_need_another_name_are_listed(ssoctl: Ssoctl, tmp_path: Path) -> None:
@@ -365,8 +365,8 @@ def test_other_import_commands_suggest_original_import_for_xml(ssoctl: Ssoctl, s
 
 
 def test_every_hint_is_documented_and_names_an_existing_command(ssoctl: Ssoctl) -> None:
-    documented = (Path(__file__).parents[3] / "docs" / "coming-from-entsso.md").read_text().lower()
-    for verb, hint in VERBS.items():
+    documented = (Path(__file__).parents[3] / "docs" / "guide" / "coming-from-entsso.md").read_text().lower()
+    for verb, hint in HINTS.items():
         assert f"`-{verb}" in documented, verb
         for command in re.findall(r"`ssoctl ([a-z ]+[a-z])", hint):
             assert ssoctl(*command.split(), "--help").code == 0, hint

@@ -9,9 +9,9 @@ import pytest
 from fake_ssod import FakeSsod, HangUp, Reply, Request, problem
 from ssoctl_harness import Ssoctl, master_document
 
-from ssod.cli.common.exit_codes import MEANINGS
+from ssod.cli.common.exit_codes import DESCRIPTIONS
 
-DOCUMENTATION = Path(__file__).parents[3] / "docs" / "ssoctl.md"
+DOCUMENTATION = Path(__file__).parents[3] / "docs" / "reference" / "ssoctl.md"
 
 
 @pytest.mark.parametrize(
@@ -127,7 +127,7 @@ def test_ssoctl_refuses_an_unknown_command(ssoctl: Ssoctl) -> None:
 def test_help_and_documentation_list_every_exit_code(ssoctl: Ssoctl) -> None:
     help_lines = [line.strip() for line in ssoctl("--help").out.splitlines()]
     documentation = DOCUMENTATION.read_text(encoding="utf-8")
-    for code, meaning in MEANINGS.items():
+    for code, meaning in DESCRIPTIONS.items():
         assert f"{code.value}  {meaning}" in help_lines
         assert f"| {code.value} | {meaning} |" in documentation
 

@@ -11,14 +11,14 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import ENVIRONMENT, KEY, OLD_KEY, Ssoctl, master_document
 
-from ssod.cli.secret.rotation import BATCH
+from ssod.cli.secret.rotation import BATCH_SIZE
 
 BACKUP = b"age-encryption.org/v1\n\x00\xff"
 DIGEST = hashlib.sha256(BACKUP).hexdigest()
 ABOUT = {"format": "holdfast backup 1", "environment_id": ENVIRONMENT, "current_key_id": KEY, "made_at": "", "sha256": DIGEST}
 PLACE = {"kind": "config", "application": "a", "owner": "in", "field": "x"}
 BACKED_UP = ["backup", "verify", "verify"]
-RENEWED = ["renew"] * (1500 // BATCH + 1)  # the last batch is empty
+RENEWED = ["renew"] * (1500 // BATCH_SIZE + 1)  # the last batch is empty
 
 
 class Master:
@@ -93,7 +93,7 @@ def test_rotation_continues_if_it_was_interrupted_after_the_switch(master: Maste
     assert master.steps() == [*RENEWED, *BACKED_UP]
     batches = [request.body["after"] for request in master.fake.requests if request.path.endswith("renew")]
     assert batches[0] is None
-    assert batches[1:] == [PLACE] * (1500 // BATCH)
+    assert batches[1:] == [PLACE] * (1500 // BATCH_SIZE)
     assert "is not finished, and continues now" in finished.out
 
 

@@ -16,9 +16,9 @@ import yaml
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import ENVIRONMENT, Ssoctl
 
-from ssod.cli.formats.export_reader import StoreEntries, opened
-from ssod.cli.formats.export_writer import lines
-from ssod.cli.formats.import_batches import parts
+from ssod.cli.formats.export_reader import ExportFile, open_seekable
+from ssod.cli.formats.export_writer import render_export
+from ssod.cli.formats.import_batches import split_batches
 
 SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
 SFTP = {"name": "sftp", "type": "individual", "enabled": True, "fields": [{"name": "password", "masked": True, "label": "Paßwort"}]}
@@ -312,13 +312,13 @@ def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
     """This also holds for a store from a pipe."""
     many = (ALICE | {"principal": f"user:{number}", "ciphertexts": {"password": "x" * 2000}} for number in range(5000))
     file = tmp_path / "s.yml"
-    file.write_text("".join(lines(iter([page(mappings=list(many))]))))
+    file.write_text("".join(render_export(iter([page(mappings=list(many))]))))
     reading = subprocess.Popen(["/bin/cat", file], stdout=subprocess.PIPE)
     assert reading.stdout
     tracemalloc.start()
     try:
-        with reading, opened(Path(f"/dev/fd/{reading.stdout.fileno()}")) as stream:
-            sizes = [part.size for part in parts(StoreEntries(file, stream, lambda *_: None), None)]
+        with reading, open_seekable(Path(f"/dev/fd/{reading.stdout.fileno()}")) as stream:
+            sizes = [part.size for part in split_batches(ExportFile(file, stream, lambda *_: None), None)]
         peak = tracemalloc.get_traced_memory()[1]
     finally:
         tracemalloc.stop()

@@ -13,7 +13,7 @@ import pytest
 from simulation import FakeClock
 
 from ssod.common.cache import ENTRY_BYTES, NAME_BYTES, Cache, Key
-from ssod.common.change_feed import Feed
+from ssod.common.change_feed import ChangeFeed
 from ssod.db.changes import Change
 from ssod.errors import ConfigNotFound, DatabaseUnavailable
 
@@ -28,13 +28,13 @@ class Store:
 
     def __init__(self, count: int = 10, room: int = 1 << 20) -> None:
         self.clock = FakeClock()
-        self.feed = Feed(lambda: "name")
+        self.feed = ChangeFeed(lambda: "name")
         self.lost = False
         self.error: Exception | None = None
         self.values: dict[Key, bytes] = {KEY: b"1"}
         self.asked = 0
         self.gate: asyncio.Event | None = None
-        self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, lambda: self.lost, len, count=count, room=room)
+        self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, lambda: self.lost, len, max_entries=count, max_bytes=room)
 
     def loader(self, key: Key) -> Callable[[], Awaitable[bytes]]:
         async def load() -> bytes:
@@ -66,7 +66,7 @@ def story(told: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:
 async def test_value_is_read_from_the_database_only_once() -> None:
     """This holds while every change is notified."""
     store = Store()
-    store.feed.begin()
+    store.feed.mark_connected()
     assert await store.read() == (b"1", None)
     assert await store.read() == (b"1", None)
     assert store.asked == 1
@@ -79,14 +79,14 @@ async def test_values_are_read_again_if_notifications_may_be_missing() -> None:
     await store.read()
     await store.read()
     assert store.asked == 2
-    store.feed.begin()
+    store.feed.mark_connected()
     await store.read()
     await store.read()
     assert store.asked == 3
-    store.feed.lose()
+    store.feed.mark_disconnected()
     await store.read()
     assert store.asked == 4
-    store.feed.begin()
+    store.feed.mark_connected()
     await store.read()
     assert store.asked == 5
 
@@ -98,10 +98,10 @@ def test_changed_value_is_read_again(change: Change) -> None:
     @story
     async def told() -> None:
         store = Store()
-        store.feed.begin()
+        store.feed.mark_connected()
         await store.read()
         store.values[KEY] = b"2"
-        store.feed.hear([change])
+        store.feed.publish([change])
         assert await store.read() == (b"2", None)
 
     told()
@@ -114,9 +114,9 @@ def test_unrelated_change_causes_no_read(change: Change) -> None:
     @story
     async def told() -> None:
         store = Store()
-        store.feed.begin()
+        store.feed.mark_connected()
         await store.read()
-        store.feed.hear([change])
+        store.feed.publish([change])
         await store.read()
         assert store.asked == 1
 
@@ -127,13 +127,13 @@ def test_unrelated_change_causes_no_read(change: Change) -> None:
 async def test_value_with_several_names_is_read_again_if_any_name_changes() -> None:
     """The application of this value is known only after reading. So a change to the name in any application counts."""
     store = Store()
-    store.feed.begin()
+    store.feed.mark_connected()
     key: Key = ("", ("a", "b"))
     store.values[key] = b"1"
     for name in key[1]:
         await store.read(key)
         asked = store.asked
-        store.feed.hear([Change("config", "whatever", name)])
+        store.feed.publish([Change("config", "whatever", name)])
         await store.read(key)
         assert store.asked == asked + 1
 
@@ -145,18 +145,18 @@ def test_value_that_changes_during_a_read_is_not_cached(void: str) -> None:
     @story
     async def told() -> None:
         store = Store()
-        store.feed.begin()
+        store.feed.mark_connected()
         store.gate = asyncio.Event()
         early = asyncio.create_task(store.read())
         await asyncio.sleep(0)  # let the read begin
         await asyncio.sleep(0)
         store.values[KEY] = b"2"
         if void == "heard":
-            store.feed.hear([CHANGE])
+            store.feed.publish([CHANGE])
         else:
-            store.feed.lose()
+            store.feed.mark_disconnected()
             if void != "lost":
-                store.feed.begin()
+                store.feed.mark_connected()
         late = asyncio.create_task(store.read())
         await asyncio.sleep(0)
         store.gate.set()
@@ -171,7 +171,7 @@ def test_value_that_changes_during_a_read_is_not_cached(void: str) -> None:
 async def test_simultaneous_requests_share_one_database_read() -> None:
     """If one of the callers is cancelled, the others still get the value."""
     store = Store()
-    store.feed.begin()
+    store.feed.mark_connected()
     store.gate = asyncio.Event()
     asking = [asyncio.create_task(store.read()) for _ in range(5)]
     await asyncio.sleep(0)
@@ -188,11 +188,11 @@ async def test_cached_values_are_served_with_their_age_while_the_database_is_los
     error.
     """
     store = Store()
-    store.feed.begin()
+    store.feed.mark_connected()
     await store.read()
     store.clock.seconds += 60
     until = store.clock.now().utc
-    store.feed.lose()
+    store.feed.mark_disconnected()
     store.clock.seconds += 60
     store.error = DatabaseUnavailable("it is away")
     assert await store.read() == (b"1", until)
@@ -208,9 +208,9 @@ async def test_cached_values_are_served_with_their_age_while_the_database_is_los
 async def test_outdated_value_is_not_served_while_the_database_is_lost() -> None:
     """It may have been deleted so that nobody can read it any more."""
     store = Store()
-    store.feed.begin()
+    store.feed.mark_connected()
     await store.read()
-    store.feed.hear([CHANGE])
+    store.feed.publish([CHANGE])
     store.error = DatabaseUnavailable("it is away")
     with pytest.raises(DatabaseUnavailable):
         await store.read()
@@ -237,7 +237,7 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
     @story
     async def told() -> None:
         store = Store(count, room)
-        store.feed.begin()
+        store.feed.mark_connected()
         keys: list[Key] = [("app", (name,)) for name in "abc"]
         for key in keys[:2]:
             store.values[key] = b"x"
@@ -245,7 +245,7 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
         await store.read(keys[0])
         store.values[keys[2]] = b"x"
         await store.read(keys[2])
-        assert [store.cache.exact(key) for key in keys] == [b"x", None, b"x"]
+        assert [store.cache.get_fresh(key) for key in keys] == [b"x", None, b"x"]
 
     told()
 
@@ -254,21 +254,21 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
 async def test_value_larger_than_the_cache_is_returned_but_not_cached() -> None:
     """The other values stay in the cache."""
     store = Store(room=COST + 10)
-    store.feed.begin()
+    store.feed.mark_connected()
     await store.read()
     large: Key = ("app", ("large",))
     store.values[large] = b"x" * 11
     assert await store.read(large) == (b"x" * 11, None)
-    assert (store.cache.exact(large), store.cache.exact(KEY)) == (None, b"1")
+    assert (store.cache.get_fresh(large), store.cache.get_fresh(KEY)) == (None, b"1")
 
 
 @story
 async def test_names_in_a_key_count_toward_the_size_of_the_cache() -> None:
     """For example, the key for a user with many groups has many names."""
     store = Store(room=ENTRY_BYTES + 100 * NAME_BYTES)
-    store.feed.begin()
+    store.feed.mark_connected()
     for number, kept in ((100, b""), (101, None)):
         key: Key = ("app", tuple(map(str, range(number))))
         store.values[key] = b""
         assert await store.read(key) == (b"", None)
-        assert store.cache.exact(key) == kept
+        assert store.cache.get_fresh(key) == kept

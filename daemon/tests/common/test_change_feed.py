@@ -11,28 +11,28 @@ from typing import Any
 
 import pytest
 
-from ssod.common.change_feed import KEPT_CHANGES, Feed
+from ssod.common.change_feed import MAX_HISTORY, ChangeFeed
 from ssod.db.changes import Change
 
 CHANGE = Change("config", "app", "in")
 LONG = 30.0
 
 
-def run(told: Callable[[Feed], Coroutine[Any, Any, None]]) -> None:
+def run(told: Callable[[ChangeFeed], Coroutine[Any, Any, None]]) -> None:
     """Run the test with a feed that gets notifications."""
 
     async def live() -> None:
         numbers = itertools.count()
-        feed = Feed(lambda: f"session{next(numbers)}")
-        feed.begin()
+        feed = ChangeFeed(lambda: f"session{next(numbers)}")
+        feed.mark_connected()
         await told(feed)
 
     asyncio.run(live())
 
 
-async def waiting(feed: Feed, application: str) -> asyncio.Task[bool]:
+async def waiting(feed: ChangeFeed, application: str) -> asyncio.Task[bool]:
     """A client that is already waiting."""
-    task = asyncio.create_task(feed.wait(application, feed.moment, LONG))
+    task = asyncio.create_task(feed.wait(application, feed.generation, LONG))
     await asyncio.sleep(0)
     return task
 
@@ -41,9 +41,9 @@ async def waiting(feed: Feed, application: str) -> asyncio.Task[bool]:
 def test_change_wakes_the_clients_that_wait_for_it(application: str, change: Change) -> None:
     """Clients wait for one application or for all of them. A change without an application wakes everybody."""
 
-    async def told(feed: Feed) -> None:
+    async def told(feed: ChangeFeed) -> None:
         waiter = await waiting(feed, application)
-        feed.hear([change])
+        feed.publish([change])
         assert await waiter
 
     run(told)
@@ -52,13 +52,13 @@ def test_change_wakes_the_clients_that_wait_for_it(application: str, change: Cha
 def test_a_change_of_another_application_wakes_nobody() -> None:
     """The client keeps waiting until its time is over."""
 
-    async def told(feed: Feed) -> None:
+    async def told(feed: ChangeFeed) -> None:
         waiter = await waiting(feed, "app")
-        feed.hear([Change("config", "other", "in")])
+        feed.publish([Change("config", "other", "in")])
         await asyncio.sleep(0)
         assert not waiter.done()
         waiter.cancel()
-        assert not await feed.wait("app", feed.moment, 0.001)
+        assert not await feed.wait("app", feed.generation, 0.001)
 
     run(told)
 
@@ -66,21 +66,21 @@ def test_a_change_of_another_application_wakes_nobody() -> None:
 def test_client_that_missed_a_change_does_not_wait() -> None:
     """A client that read the data before the change reads it again at once."""
 
-    async def told(feed: Feed) -> None:
-        moment = feed.moment
-        feed.hear([CHANGE])
+    async def told(feed: ChangeFeed) -> None:
+        moment = feed.generation
+        feed.publish([CHANGE])
         assert await feed.wait("app", moment, LONG)
 
     run(told)
 
 
-@pytest.mark.parametrize("wake", ["begin", "wake", "close"])
+@pytest.mark.parametrize("wake", ["mark_connected", "wake", "close"])
 def test_all_clients_are_woken_if_anything_may_have_changed(wake: str) -> None:
     """This happens after missed notifications, after a change to rights, and when ssod stops. In the last case, the clients need
     not read again.
     """
 
-    async def told(feed: Feed) -> None:
+    async def told(feed: ChangeFeed) -> None:
         waiter = await waiting(feed, "app")
         getattr(feed, wake)()
         assert await waiter == (wake != "close")
@@ -93,13 +93,13 @@ def test_all_clients_are_woken_if_anything_may_have_changed(wake: str) -> None:
 def test_cursor_returns_each_later_change_once() -> None:
     """The changes are in order, and earlier ones are not included."""
 
-    async def told(feed: Feed) -> None:
-        feed.hear([Change("sso")])
+    async def told(feed: ChangeFeed) -> None:
+        feed.publish([Change("sso")])
         cursor = feed.cursor
-        assert feed.since(cursor) == (cursor, [], False)
-        feed.hear([CHANGE, Change("role")])
-        feed.hear([CHANGE])
-        assert feed.since(cursor) == (feed.cursor, [CHANGE, Change("role")], False)
+        assert feed.changes_since(cursor) == (cursor, [], False)
+        feed.publish([CHANGE, Change("role")])
+        feed.publish([CHANGE])
+        assert feed.changes_since(cursor) == (feed.cursor, [CHANGE, Change("role")], False)
 
     run(told)
 
@@ -107,12 +107,12 @@ def test_cursor_returns_each_later_change_once() -> None:
 def test_a_cursor_that_is_too_old_is_lost() -> None:
     """Only a limited number of changes is stored."""
 
-    async def told(feed: Feed) -> None:
+    async def told(feed: ChangeFeed) -> None:
         cursor = feed.cursor
-        feed.hear([CHANGE] * KEPT_CHANGES)
-        assert not feed.since(cursor).lost
-        feed.hear([CHANGE])
-        assert feed.since(cursor) == (feed.cursor, [], True)
+        feed.publish([CHANGE] * MAX_HISTORY)
+        assert not feed.changes_since(cursor).lost
+        feed.publish([CHANGE])
+        assert feed.changes_since(cursor) == (feed.cursor, [], True)
 
     run(told)
 
@@ -120,12 +120,12 @@ def test_a_cursor_that_is_too_old_is_lost() -> None:
 def test_cursor_is_lost_if_notifications_may_be_missing() -> None:
     """This holds during the gap in the notifications, and afterwards."""
 
-    async def told(feed: Feed) -> None:
+    async def told(feed: ChangeFeed) -> None:
         cursor = feed.cursor
-        feed.lose()
-        assert feed.since(cursor).lost
-        feed.begin()
-        assert feed.since(cursor).lost
-        assert not feed.since(feed.cursor).lost
+        feed.mark_disconnected()
+        assert feed.changes_since(cursor).lost
+        feed.mark_connected()
+        assert feed.changes_since(cursor).lost
+        assert not feed.changes_since(feed.cursor).lost
 
     run(told)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from simulation import FakeAudit, FakeClock
 
-from ssod.common.denial_log import AT_ONCE, PAUSE, Denials
+from ssod.common.denial_log import RATE_BURST, RATE_INTERVAL, DenialLog
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.errors import ApplicationDisabled, Forbidden
@@ -16,9 +16,9 @@ REFUSAL = Forbidden("no", act="decrypt", subject="application app")
 def test_refused_request_is_recorded_in_the_audit_log() -> None:
     """The line contains the action and the object that the error names. If the error names none, it contains the request."""
     audit = FakeAudit()
-    denials = Denials(audit, FakeClock())
-    denials.note(MALLORY, REFUSAL, "POST /v1/decrypt")
-    denials.note(BOB, ApplicationDisabled("disabled"), "POST /v1/decrypt")
+    denials = DenialLog(audit, FakeClock())
+    denials.record(MALLORY, REFUSAL, "POST /v1/decrypt")
+    denials.record(BOB, ApplicationDisabled("disabled"), "POST /v1/decrypt")
     assert audit.lines == [
         ("user:mallory", "decrypt", "application app", "forbidden"),
         ("user:bob", "POST /v1/decrypt", "", "application-disabled"),
@@ -30,24 +30,24 @@ def test_repeated_refusals_are_summarized_in_the_audit_log() -> None:
     of other callers are not affected.
     """
     audit, clock = FakeAudit(), FakeClock()
-    denials = Denials(audit, clock)
+    denials = DenialLog(audit, clock)
     for _ in range(1000):
-        denials.note(MALLORY, REFUSAL, "")
-    assert len(audit.lines) == AT_ONCE
-    denials.note(BOB, REFUSAL, "")
-    assert len(audit.lines) == AT_ONCE + 1
-    clock.seconds += PAUSE
+        denials.record(MALLORY, REFUSAL, "")
+    assert len(audit.lines) == RATE_BURST
+    denials.record(BOB, REFUSAL, "")
+    assert len(audit.lines) == RATE_BURST + 1
+    clock.seconds += RATE_INTERVAL
     for _ in range(2):
-        denials.note(MALLORY, REFUSAL, "")
-    assert [line[3] for line in audit.lines[AT_ONCE + 1 :]] == [f"forbidden, and {1000 - AT_ONCE} more that are not noted"]
-    clock.seconds += PAUSE * AT_ONCE
+        denials.record(MALLORY, REFUSAL, "")
+    assert [line[3] for line in audit.lines[RATE_BURST + 1 :]] == [f"forbidden, and {1000 - RATE_BURST} more that are not noted"]
+    clock.seconds += RATE_INTERVAL * RATE_BURST
     for _ in range(2):
-        denials.note(MALLORY, REFUSAL, "")
-    assert [line[3] for line in audit.lines[AT_ONCE + 2 :]] == ["forbidden, and 1 more that are not noted", "forbidden"]
+        denials.record(MALLORY, REFUSAL, "")
+    assert [line[3] for line in audit.lines[RATE_BURST + 2 :]] == ["forbidden, and 1 more that are not noted", "forbidden"]
 
 
 def test_full_audit_log_does_not_change_a_refusal() -> None:
     audit = FakeAudit()
     audit.full = True
-    Denials(audit, FakeClock()).note(MALLORY, REFUSAL, "")
+    DenialLog(audit, FakeClock()).record(MALLORY, REFUSAL, "")
     assert audit.lines == []

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ssod.core.access import RIGHTS, Caller, Grants, Role, check_principal, refuse_joined, require, roles
+from ssod.core.access import RIGHTS, Caller, Grants, Role, check_principal, effective_roles, reject_joined_principals, require_right
 from ssod.errors import Forbidden, InvalidValue
 
 # One letter for each role, in the order of Role: SSO administrator, affiliate administrator, application administrator, application
@@ -62,18 +62,18 @@ def test_expected_table_covers_every_action() -> None:
 def test_role_allows_exactly_the_actions_in_the_table(act: str, role: Role, allowed: bool) -> None:
     """A caller with only this role is allowed, or is refused with a list of the roles that are allowed."""
     if allowed:
-        require(act, caller(), frozenset({role}))
+        require_right(act, caller(), frozenset({role}))
         return
     with pytest.raises(Forbidden) as refusal:
-        require(act, caller(), frozenset({role}), "something")
+        require_right(act, caller(), frozenset({role}), "something")
     assert "user:somebody" in refusal.value.detail
     assert "something" in refusal.value.detail
     assert all((each in refusal.value.detail) == (each in RIGHTS[act]) for each in Role)
 
 
 def test_documented_rights_match_the_code() -> None:
-    """The table in docs/access.md has the same cells, with the actions in the same order."""
-    text = (Path(__file__).parents[3] / "docs" / "access.md").read_text("utf-8")
+    """The table in docs/guide/access-control.md has the same cells, with the actions in the same order."""
+    text = (Path(__file__).parents[3] / "docs" / "guide" / "access-control.md").read_text("utf-8")
     section = text.partition("## Rights")[2].partition("\n## ")[0]
     lines = [[cell.strip() for cell in line.strip("| ").split("|")] for line in section.splitlines() if line.startswith("|")]
     head, _, *rows = [line + [""] * (len(Role) + 1 - len(line)) for line in lines]
@@ -86,7 +86,7 @@ def test_documented_rights_match_the_code() -> None:
 @pytest.mark.parametrize("act", RIGHTS)
 def test_caller_without_a_role_is_refused_every_action(act: str) -> None:
     with pytest.raises(Forbidden):
-        require(act, caller(), frozenset())
+        require_right(act, caller(), frozenset())
 
 
 @pytest.mark.parametrize("act", RIGHTS)
@@ -95,7 +95,7 @@ def test_caller_with_several_roles_has_the_rights_of_all_of_them(act: str) -> No
         for held in itertools.combinations(Role, size):
             allowed = bool(set(held) & RIGHTS[act])
             try:
-                require(act, caller(), frozenset(held))
+                require_right(act, caller(), frozenset(held))
                 assert allowed
             except Forbidden:
                 assert not allowed
@@ -122,12 +122,12 @@ def test_caller_with_several_roles_has_the_rights_of_all_of_them(act: str) -> No
 )
 def test_caller_gets_the_roles_granted_to_its_principals(principals: list[str], held: set[Role]) -> None:
     """A grant applies to exactly one principal, by kind and name. root has no special rights."""
-    assert roles(caller(*principals), GRANTS, ["group:owners"], ["certificate:job"]) == held
+    assert effective_roles(caller(*principals), GRANTS, ["group:owners"], ["certificate:job"]) == held
 
 
 def test_application_roles_do_not_count_outside_the_application() -> None:
     """If a request is not about an application, only the environment-wide roles count."""
-    assert roles(caller("group:owners"), GRANTS) == frozenset()
+    assert effective_roles(caller("group:owners"), GRANTS) == frozenset()
 
 
 @pytest.mark.parametrize("principal", ["group:g", "user:alice", "certificate:web.example", "group:with space inside"])
@@ -155,9 +155,9 @@ def test_a_principal_with_a_lost_backslash_is_explained() -> None:
 @pytest.mark.parametrize("joined", ["group:a,group:b", "group:a; group:b", "group:a group:b"])
 def test_several_principals_in_one_text_are_refused(joined: str) -> None:
     """No caller has such a name. The message shows the list to write."""
-    refuse_joined(["group:a,b", "group:b"])
+    reject_joined_principals(["group:a,b", "group:b"])
     with pytest.raises(InvalidValue) as refusal:
-        refuse_joined(["group:a", joined])
+        reject_joined_principals(["group:a", joined])
     assert '["group:a", "group:b"]' in str(refusal.value.next_step)
 
 
@@ -165,5 +165,5 @@ def test_several_principals_in_one_text_are_refused(joined: str) -> None:
 def test_certificate_names_are_case_insensitive(granted: str, shown: str) -> None:
     """The name is a DNS name, so upper and lower case do not matter. They do for Unix users and groups."""
     caller = Caller(f"certificate:{shown}", frozenset({f"certificate:{shown}"}))
-    assert roles(caller, Grants(), users=[f"certificate:{granted}"]) == {Role.APPLICATION_USER}
-    assert roles(Caller("user:a", frozenset({"user:a"})), Grants(), users=["user:A"]) == frozenset()
+    assert effective_roles(caller, Grants(), users=[f"certificate:{granted}"]) == {Role.APPLICATION_USER}
+    assert effective_roles(Caller("user:a", frozenset({"user:a"})), Grants(), users=["user:A"]) == frozenset()

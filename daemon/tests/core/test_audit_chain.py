@@ -9,33 +9,35 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ssod.core.audit import BEGINNING, AuditLine, Checker, Head, chain_of, read_line, write_line
+from ssod.core.audit import EMPTY_HEAD, AuditLine, ChainVerifier, Head, chain_hash, encode_line, parse_line
 
 COUNT = 12
 
 
-def make(count: int = COUNT, first: int = 1, before: str = BEGINNING.chain) -> list[bytes]:
+def make(count: int = COUNT, first: int = 1, before: str = EMPTY_HEAD.chain) -> list[bytes]:
     lines = []
     for sequence in range(first, first + count):
         line = AuditLine(sequence, 1_000 + sequence, f"t-{sequence}", "user:alice", "decrypt", "app", "a1" * 16, "allowed")
         if sequence == first:
             line.after = before
-        content, before = write_line(line, before)
+        content, before = encode_line(line, before)
         lines.append(content[:-1])
     return lines
 
 
 GOOD = make()
-ENTRIES = [entry for raw in GOOD if (entry := read_line(raw))]
+ENTRIES = [entry for raw in GOOD if (entry := parse_line(raw))]
 
 
 def check(lines: list[bytes], **anchors: Head) -> list[str]:
-    checker = Checker(anchors)
-    return [finding for number, raw in enumerate(lines, 1) for finding in checker.read(str(number), raw)] + checker.end()
+    checker = ChainVerifier(anchors)
+    return [
+        finding for number, raw in enumerate(lines, 1) for finding in checker.check_line(str(number), raw)
+    ] + checker.check_end()
 
 
 def forge(sequence: int, before: str, subject: str = "forged") -> bytes:
-    return write_line(AuditLine(sequence, 1, "t", "user:mallory", "decrypt", subject, "", "allowed"), before)[0][:-1]
+    return encode_line(AuditLine(sequence, 1, "t", "user:mallory", "decrypt", subject, "", "allowed"), before)[0][:-1]
 
 
 def test_intact_log_passes_the_check() -> None:
@@ -114,9 +116,9 @@ def test_missing_end_is_found_by_every_later_anchor() -> None:
 
 def test_rewritten_log_is_found_by_an_anchor() -> None:
     """All its chain values fit together, but one differs from the value in the anchor."""
-    anew = [forge(1, BEGINNING.chain)]
+    anew = [forge(1, EMPTY_HEAD.chain)]
     while len(anew) < COUNT:
-        last = read_line(anew[-1])
+        last = parse_line(anew[-1])
         assert last is not None
         anew.append(forge(last.head.sequence + 1, last.chain))
     assert check(anew) == []
@@ -154,4 +156,4 @@ def test_any_changed_byte_is_found(at: int, data: st.DataObject) -> None:
 
 
 def test_chain_value_is_a_hash_of_the_previous_value_and_the_line() -> None:
-    assert chain_of("0" * 64, b"{") == hashlib.sha256(b"0" * 64 + b"{").hexdigest()
+    assert chain_hash("0" * 64, b"{") == hashlib.sha256(b"0" * 64 + b"{").hexdigest()

@@ -1,4 +1,4 @@
-"""Whether a ticket is valid, according to docs/ticket-format.md."""
+"""Whether a ticket is valid, according to docs/reference/formats.md."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from ssod.core import tickets
 from ssod.core.access import Caller
-from ssod.core.tickets import SKEW, Ticket
+from ssod.core.tickets import MAX_CLOCK_SKEW, Ticket
 from ssod.errors import TicketRejected
 
 NOW = 1_000_000
@@ -29,15 +29,15 @@ def test_ticket_matches_the_specification() -> None:
         "expires_at": NOW + 120,
     }
     assert tickets.decode(tickets.encode(TICKET)) == TICKET
-    assert tickets.place_of("app") == ("app", "ticket", "", "")
+    assert tickets.ticket_place("app") == ("app", "ticket", "", "")
     assert TICKET.holder == Caller("user:alice", frozenset({"group:staff", "user:alice"}))
 
 
-@pytest.mark.parametrize("now", [NOW - SKEW, NOW, NOW + 119.9])
+@pytest.mark.parametrize("now", [NOW - MAX_CLOCK_SKEW, NOW, NOW + 119.9])
 def test_ticket_is_accepted_until_it_expires(now: float) -> None:
-    tickets.check(TICKET, now, None, validated=False)
-    tickets.check(TICKET, now, "user:alice", validated=True)
-    tickets.check(TICKET, now, "user:alice", validated=False)
+    tickets.validate(TICKET, now, None, validated=False)
+    tickets.validate(TICKET, now, "user:alice", validated=True)
+    tickets.validate(TICKET, now, "user:alice", validated=False)
 
 
 @pytest.mark.parametrize(
@@ -45,7 +45,7 @@ def test_ticket_is_accepted_until_it_expires(now: float) -> None:
     [
         (NOW + 120, None, False, "expired, 0 s ago"),
         (NOW + 500, "user:alice", True, "expired, 380 s ago"),
-        (NOW - SKEW - 1, None, False, "not yet valid"),
+        (NOW - MAX_CLOCK_SKEW - 1, None, False, "not yet valid"),
         (NOW, None, True, "no sender was named"),
         (NOW, "user:bob", True, "not issued to this sender"),
         (NOW, "user:bob", False, "not issued to this sender"),
@@ -55,7 +55,7 @@ def test_ticket_is_accepted_until_it_expires(now: float) -> None:
 )
 def test_invalid_ticket_is_rejected_with_the_reason(now: float, sender: str | None, validated: bool, reason: str) -> None:
     with pytest.raises(TicketRejected, match=reason):
-        tickets.check(TICKET, now, sender, validated=validated)
+        tickets.validate(TICKET, now, sender, validated=validated)
 
 
 @pytest.mark.parametrize(

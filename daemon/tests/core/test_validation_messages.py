@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from ssod.api.requests import ApplicationBody, LoadBody, MappingBody
-from ssod.core.validation_messages import in_words
+from ssod.core.validation_messages import explain_validation_error
 
 CANARY = "canary-c0de"
 
@@ -32,7 +32,7 @@ CANARY = "canary-c0de"
 def test_error_names_the_field_its_type_and_the_solution(kind: type, body: str, told: str) -> None:
     with pytest.raises(msgspec.ValidationError) as raised:
         msgspec.json.decode(body, type=kind)
-    words = in_words(str(raised.value), msgspec.json.decode(body), kind)
+    words = explain_validation_error(str(raised.value), msgspec.json.decode(body), kind)
     begin, _, end = told.partition(".*")
     assert words.startswith(begin) and words.endswith(end)
     assert CANARY not in words and "`str`" not in words

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from ssod.core.ha.state import Mastership
-from ssod.daemon.loops import WATCH_AS_MASTER, WATCH_TOLD, Watcher
+from ssod.daemon.loops import POLL_INTERVAL_LISTENING, POLL_INTERVAL_MASTER, DatabasePoller
 
 
 class Watched:
@@ -25,7 +25,7 @@ class Watched:
             SimpleNamespace(cut=lambda before: None, replace_connections=lambda: None),
             SimpleNamespace(environment=asyncio.Event(), note_database=lambda reachable: None, hears=True),
         ]
-        self.watcher = Watcher(*parts)
+        self.watcher = DatabasePoller(*parts)
 
     async def observe(self) -> str:
         end = asyncio.Event()
@@ -39,13 +39,13 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
 
     async def story() -> None:
         server = Watched(refresh_interval=0)
-        first = asyncio.create_task(server.watcher.once())
+        first = asyncio.create_task(server.watcher.poll())
         hanging, repeated = await server.reads.get(), await server.reads.get()
         repeated.set()
         await first
         hanging.set()
         await asyncio.sleep(0)  # let the hanging read end
-        second = asyncio.create_task(server.watcher.once())
+        second = asyncio.create_task(server.watcher.poll())
         own = await server.reads.get()
         done, _ = await asyncio.wait({second}, timeout=0.2)
         assert not done
@@ -58,10 +58,10 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
 def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> None:
     async def story() -> None:
         server = Watched(refresh_interval=60)
-        watching = asyncio.create_task(server.watcher.once())
+        watching = asyncio.create_task(server.watcher.poll())
         (await server.reads.get()).set()
         await server.retargeted.wait()
         server.node.mastership = Mastership.ACTIVE
-        await asyncio.wait_for(watching, (WATCH_AS_MASTER + WATCH_TOLD) / 2)
+        await asyncio.wait_for(watching, (POLL_INTERVAL_MASTER + POLL_INTERVAL_LISTENING) / 2)
 
     asyncio.run(story())

@@ -9,11 +9,11 @@ from typing import Any, cast
 
 from waiting import LIMIT
 
-from ssod.access.authorizer import Authority
-from ssod.common.change_feed import Feed
-from ssod.common.executor import Offload
-from ssod.daemon.change_dispatcher import LISTEN_PAUSE, Listener
-from ssod.daemon.loops import Watcher
+from ssod.access.authorizer import Authorizer
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
+from ssod.daemon.change_dispatcher import RETRY_DELAY, ChangeDispatcher
+from ssod.daemon.loops import DatabasePoller
 from ssod.db.changes import Change
 from ssod.db.engine import connect
 from ssod.db.environment import Database
@@ -33,8 +33,10 @@ class Reads:
         self.done.append(names)
 
 
-def listening(reads: Reads) -> Listener:
-    return Listener(cast("Database", None), Feed(lambda: "a"), cast("Authority", reads), Offload(1), lambda _: None)
+def listening(reads: Reads) -> ChangeDispatcher:
+    return ChangeDispatcher(
+        cast("Database", None), ChangeFeed(lambda: "a"), cast("Authorizer", reads), BlockingExecutor(1), lambda _: None
+    )
 
 
 def test_roles_that_could_not_be_read_are_read_again() -> None:
@@ -43,15 +45,15 @@ def test_roles_that_could_not_be_read_are_read_again() -> None:
     async def story() -> None:
         reads = Reads([DatabaseUnavailable("gone"), KeyError("a defect")])
         listener = listening(reads)
-        listener._take([Change("role", name="sso_auditor")])
-        listener._take([Change("application", "a")])
+        listener._dispatch([Change("role", name="sso_auditor")])
+        listener._dispatch([Change("application", "a")])
         while not reads.done:
             try:
                 async with asyncio.timeout(LIMIT):
-                    await listener.keep_authority()
+                    await listener.reload_access()
             except KeyError:
                 pass
-        assert not listener.environment.is_set()
+        assert not listener.environment_changed.is_set()
         assert reads.done == [{"a"}]
         listener.close()
 
@@ -69,29 +71,29 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
             (Change("certificate", name="job"),),
         ]
         for changes in told:
-            listener._take(list(changes))
-            await listener.keep_authority()
-        for everything in (listener._begin, listener.read_anew):
-            listener._take([Change("application", "a")])
+            listener._dispatch(list(changes))
+            await listener.reload_access()
+        for everything in (listener._resynchronize, listener.invalidate_access):
+            listener._dispatch([Change("application", "a")])
             everything()
-            listener._take([Change("application", "b")])
-            await listener.keep_authority()
+            listener._dispatch([Change("application", "b")])
+            await listener.reload_access()
         assert reads.done == [{"a", "c"}, set(), None, None]
         listener.close()
 
     asyncio.run(story())
 
 
-def watcher_of(listener: Listener, database: Database, *, reachable: bool) -> Watcher:
+def watcher_of(listener: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
     """A watcher that reaches the database or not, and does not pause after a read."""
 
     async def observe() -> object:
         return "the environment" if reachable else None
 
-    node = SimpleNamespace(attached=False, mastership=None, state=SimpleNamespace(database_lost=None, refresh_interval=0))
+    node = SimpleNamespace(attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
     membership: Any = SimpleNamespace(node=node, observe=observe)
     follower: Any = SimpleNamespace(retarget=lambda: None)
-    return Watcher(membership, cast("Authority", Reads([])), follower, database, listener)
+    return DatabasePoller(membership, cast("Authorizer", Reads([])), follower, database, listener)
 
 
 def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path: Path) -> None:
@@ -99,14 +101,14 @@ def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path:
 
     async def story() -> None:
         database = Database(connect(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
-        reads = cast("Authority", Reads([DatabaseUnavailable("gone")]))
-        listener = Listener(database, Feed(lambda: "a"), reads, Offload(1), lambda _: None)
-        await watcher_of(listener, database, reachable=False).once()
-        listener.read_anew()
-        attempts = [asyncio.create_task(listener.once()), asyncio.create_task(listener.keep_authority())]
-        ended, _ = await asyncio.wait(attempts, timeout=2 * LISTEN_PAUSE)
+        reads = cast("Authorizer", Reads([DatabaseUnavailable("gone")]))
+        listener = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), lambda _: None)
+        await watcher_of(listener, database, reachable=False).poll()
+        listener.invalidate_access()
+        attempts = [asyncio.create_task(listener.listen()), asyncio.create_task(listener.reload_access())]
+        ended, _ = await asyncio.wait(attempts, timeout=2 * RETRY_DELAY)
         assert not ended
-        await watcher_of(listener, database, reachable=True).once()
+        await watcher_of(listener, database, reachable=True).poll()
         await asyncio.wait_for(asyncio.gather(*attempts), LIMIT)
         listener.close()
 

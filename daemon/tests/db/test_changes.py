@@ -10,10 +10,10 @@ import pytest
 from keys import secret
 from waiting import LIMIT
 
-from ssod.access.repository import StandingRepository
+from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.applications.repository import ApplicationRepository
-from ssod.db.changes import DATA, MOST, Change, announce, from_payloads
+from ssod.db.changes import APPLICATION_KINDS, MAX_CHANGES, Change, announce, decode_changes
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.db.records import (
     Application,
@@ -38,7 +38,7 @@ CHANGE = Change("config", "sftp", "in/ü")
 def heard(database: Database) -> list[Change]:
     """The changes that are reported to this process."""
     changes: list[Change] = []
-    database.hear = lambda announced: changes.extend(announced.changes)
+    database.on_commit = lambda announced: changes.extend(announced.changes)
     return changes
 
 
@@ -63,13 +63,13 @@ def test_rolled_back_change_is_not_reported(database: Database, heard: list[Chan
 def test_many_changes_are_reported_as_one_for_each_application(database: Database, heard: list[Change]) -> None:
     """So loading many mappings does not wake waiting clients a thousand times."""
     with database.transaction() as connection:
-        announce(connection, *(Change("mapping", f"a{number % 2}", f"user:{number}") for number in range(MOST + 1)))
+        announce(connection, *(Change("mapping", f"a{number % 2}", f"user:{number}") for number in range(MAX_CHANGES + 1)))
     assert heard == [Change("mapping", "a0"), Change("mapping", "a1")]
 
 
 def test_every_write_reports_what_it_changed(database: Database, heard: list[Change]) -> None:
     """Every cached copy needs these notifications. A write without a change reports nothing."""
-    environment, standing = EnvironmentRepository(database), StandingRepository(database)
+    environment, standing = EnvironmentRepository(database), AccessRepository(database)
     applications, mappings, units = ApplicationRepository(database), MappingRepository(database), UnitCredentialRepository(database)
     environment.activate("m1", 0, None)
     environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
@@ -79,7 +79,7 @@ def test_every_write_reports_what_it_changed(database: Database, heard: list[Cha
     people = store._replace(name="people", type=ApplicationType.INDIVIDUAL)
     grant = UnitCredential("job.service", "key", "store", "in", "a")
     mapping = MappingChange(Mapping("user:u", "x", 0, False, False, 0, NOW, {"a": KEY}), {"a": b"e"})
-    everything = [Change(kind, "store") for kind in DATA]
+    everything = [Change(kind, "store") for kind in APPLICATION_KINDS]
     writes: list[tuple[Callable[[], object], list[Change]]] = [
         (lambda: applications.put(store, None), [Change("application", "store")]),
         (lambda: applications.put(store, None), []),
@@ -101,9 +101,9 @@ def test_every_write_reports_what_it_changed(database: Database, heard: list[Cha
         (lambda: applications.delete_config("store", "in"), [Change("config", "store", "in")]),
         (lambda: applications.delete("store", with_data=True), [*everything, Change("application", "store")]),
         (lambda: standing.put_members("sso_auditor", ["group:g"]), [Change("role", "", "sso_auditor")]),
-        (lambda: standing.put_disabled(NOW), [Change("sso")]),
+        (lambda: standing.set_disabled(NOW), [Change("sso")]),
         (lambda: servers.enrol("s1", "s1:1", False, NOW), [Change("environment")]),
-        (lambda: certificates.note(shown, NOW), []),
+        (lambda: certificates.record(shown, NOW), []),
         (lambda: servers.remove("s1", NOW), [Change("certificate", name="s1"), Change("environment")]),
         (lambda: certificates.restore(shown.name, shown.key, {}), [Change("certificate", name="s1")]),
         (lambda: certificates.revoke(shown, NOW), [Change("certificate", name="s1")]),
@@ -125,4 +125,4 @@ def test_postgresql_notifies_listeners(database: Database, open_database: Callab
         with database.transaction() as writing:
             announce(writing, CHANGE, CHANGE, Change("sso"))
         payloads = [notify.payload for notify in listener.notifies(timeout=LIMIT, stop_after=2)]
-    assert from_payloads(payloads) == [CHANGE, Change("sso")]
+    assert decode_changes(payloads) == [CHANGE, Change("sso")]

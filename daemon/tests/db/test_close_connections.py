@@ -12,7 +12,7 @@ import pytest
 from db_connect import connect_patiently
 from postgres import Postgres
 
-from ssod.db.change_listener import LineLost, PostgresLine
+from ssod.db.change_listener import ListenerDisconnected, PostgresListener
 from ssod.db.engine import connect
 from ssod.db.environment import Database
 
@@ -32,22 +32,22 @@ def database(postgres: Postgres) -> Iterator[Database]:
 
 
 @pytest.fixture
-def lines(database: Database) -> Iterator[list[PostgresLine]]:
+def lines(database: Database) -> Iterator[list[PostgresListener]]:
     """Each has its own connection."""
-    made = [PostgresLine(database) for _ in range(ALIVE)]
+    made = [PostgresListener(database) for _ in range(ALIVE)]
     yield made
     for line in made:
         line.close()
 
 
-def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, lines: list[PostgresLine]) -> None:
+def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, lines: list[PostgresListener]) -> None:
     """Neither thread fails. All older connections are closed, and no new one."""
     failed: list[Exception] = []
 
     def make() -> None:
         try:
             for _ in range(MADE):
-                PostgresLine(database).close()
+                PostgresListener(database).close()
         except Exception as error:
             failed.append(error)
 
@@ -56,14 +56,14 @@ def test_connections_can_be_opened_while_older_ones_are_closed(database: Databas
     maker.start()
     try:
         while maker.is_alive():
-            database.cut(before)
+            database.close_connections(before)
     finally:
         maker.join()
     assert failed == []
-    database.cut(before)
+    database.close_connections(before)
     for line in lines:
-        with pytest.raises(LineLost):
-            line.hear()
+        with pytest.raises(ListenerDisconnected):
+            line.receive()
 
 
 def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgres) -> None:
@@ -71,7 +71,7 @@ def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgr
     the loss.
     """
     database = Database(connect(postgres.scratch_url()))
-    line = PostgresLine(database)
+    line = PostgresListener(database)
     end_those_who_listen = """
         SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE query LIKE 'LISTEN%%' AND datname = current_database()
     """
@@ -80,7 +80,7 @@ def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgr
     ended = select.poll()
     ended.register(line.descriptor(), select.POLLHUP)
     assert ended.poll(10_000)
-    with pytest.raises(LineLost):
-        line.hear()
+    with pytest.raises(ListenerDisconnected):
+        line.receive()
     line.close()
     database.dispose()

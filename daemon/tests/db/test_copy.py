@@ -12,11 +12,11 @@ from postgres import Postgres
 from sqlalchemy import Column, Engine, Table, delete, insert, inspect, select, text, update
 
 from ssod.db import schema as t
-from ssod.db.copy import ROWS, copy
+from ssod.db.copy import BATCH_ROWS, copy_database
 from ssod.db.engine import connect
-from ssod.db.environment import aware
+from ssod.db.environment import as_utc
 from ssod.db.migrations import upgrade
-from ssod.db.schema_version import look
+from ssod.db.schema_version import read_version
 from ssod.errors import RestoreRefused, SchemaRefused
 
 BEGAN = datetime(2026, 7, 1, 12, 30, 15, 123456, tzinfo=UTC)
@@ -45,7 +45,7 @@ def fill(engine: Engine) -> None:
     with engine.begin() as connection:
         for table in t.metadata.sorted_tables:
             connection.execute(delete(table))
-            numbers = range(1 if "one" in table.c else 2 * ROWS + 1)
+            numbers = range(1 if "one" in table.c else 2 * BATCH_ROWS + 1)
             connection.execute(insert(table), [{each.name: value(each, number) for each in table.c} for number in numbers])
         connection.execute(update(t.environment).values(roster="of the old database"))
 
@@ -53,7 +53,7 @@ def fill(engine: Engine) -> None:
 def rows(engine: Engine, table: Table) -> list[tuple[object, ...]]:
     with engine.connect() as connection:
         found = connection.execute(select(table)).all()
-    return sorted((tuple(aware(each) if isinstance(each, datetime) else each for each in row) for row in found), key=repr)
+    return sorted((tuple(as_utc(each) if isinstance(each, datetime) else each for each in row) for row in found), key=repr)
 
 
 @pytest.fixture
@@ -66,7 +66,7 @@ def old(tmp_path: Path) -> Iterator[Engine]:
 @pytest.fixture
 def new(postgres: Postgres) -> Iterator[Engine]:
     """The target database. Like many hosts, it has a time zone other than UTC."""
-    engine = connect(f"{postgres.scratch_url()}&options=-c%20timezone%3DAsia/Tokyo", patient=True)
+    engine = connect(f"{postgres.scratch_url()}&options=-c%20timezone%3DAsia/Tokyo", no_timeouts=True)
     yield engine
     engine.dispose()
 
@@ -74,12 +74,12 @@ def new(postgres: Postgres) -> Iterator[Engine]:
 def test_copy_has_the_same_rows_in_every_table(old: Engine, new: Engine) -> None:
     upgrade(old)
     fill(old)
-    copy(old, new)
+    copy_database(old, new)
     for table in t.metadata.sorted_tables:
         if table is not t.tolerance:
             assert rows(new, table) == rows(old, table), table.name
     with new.connect() as connection:
-        assert look(connection).revision == t.REVISION
+        assert read_version(connection).revision == t.REVISION
     assert inspect(new).get_sequence_names() == [], "a copy would have to set the next number of a sequence"
 
 
@@ -87,7 +87,7 @@ def test_copy_migrates_an_older_database(old: Engine, new: Engine) -> None:
     upgrade(old, "0002")
     with old.connect() as connection:
         environment = connection.execute(text("SELECT id FROM environment")).scalar()
-    copy(old, new)
+    copy_database(old, new)
     assert [row[1] for row in rows(new, t.environment)] == [environment]
 
 
@@ -96,19 +96,19 @@ def test_copy_refuses_a_database_that_has_tables(old: Engine, new: Engine) -> No
     upgrade(new)
     before = rows(new, t.environment)
     with pytest.raises(RestoreRefused, match="already"):
-        copy(old, new)
+        copy_database(old, new)
     assert rows(new, t.environment) == before
 
 
 def test_copy_refuses_other_files_and_newer_schemas(old: Engine, new: Engine) -> None:
     with pytest.raises(SchemaRefused, match="not an SSO database"):
-        copy(old, new)
+        copy_database(old, new)
     upgrade(old)
     with old.begin() as connection:
         connection.execute(text("UPDATE alembic_version SET version_num = '9999'"))
         connection.execute(text("UPDATE tolerance SET version = '99.1'"))
     with pytest.raises(SchemaRefused, match="schema 9999") as refused:
-        copy(old, new)
+        copy_database(old, new)
     assert refused.value.next_step == "use the ssoctl of ssod 99.1"
 
 
@@ -118,7 +118,7 @@ def test_copy_names_the_entry_that_postgresql_cannot_store(old: Engine, new: Eng
         row = {column.name: value(column, 0) for column in t.application.c}
         connection.execute(insert(t.application), row | {"name": "payroll", "contact": "a\0b"})
     with pytest.raises(RestoreRefused, match="application payroll contains a NUL"):
-        copy(old, new)
+        copy_database(old, new)
 
 
 def test_failed_copy_leaves_the_new_database_empty(old: Engine, new: Engine) -> None:
@@ -127,5 +127,5 @@ def test_failed_copy_leaves_the_new_database_empty(old: Engine, new: Engine) -> 
     with old.begin() as connection:
         connection.execute(insert(t.role_member), {"role": "r" * 41, "principal": "group:a"})
     with pytest.raises(Exception, match="too long"):
-        copy(old, new)
+        copy_database(old, new)
     assert inspect(new).get_table_names() == []

@@ -21,7 +21,7 @@ REPORT = ServerReport(True, "ab" * 16, None, 3, "0.1.0")
 
 
 def key(number: int) -> KeyRecord:
-    return KeyRecord(secret(number).id, secret(number).canary(counting()), NOW)
+    return KeyRecord(secret(number).id, secret(number).make_canary(counting()), NOW)
 
 
 def backup(digest: str, minutes: int = 0, number: int = 1) -> BackupRecord:
@@ -110,9 +110,9 @@ def test_nobody_waits_for_a_master_that_has_stepped_down(environment: Environmen
     confirmed = _confirmed(environment, "m1", 1).confirmation
     environment.activate("m2", 1, None)
     for epoch, confirmation in ((9, confirmed), (1, None), (1, 0.5)):
-        environment.stepped_down(epoch, confirmation)
+        environment.record_step_down(epoch, confirmation)
         assert environment.read().earlier_master_confirmed is not None
-    environment.stepped_down(1, confirmed)
+    environment.record_step_down(1, confirmed)
     assert environment.read().earlier_master_confirmed is None
 
 
@@ -125,7 +125,7 @@ def test_next_master_waits_until_the_deactivated_one_has_stopped(environment: En
     assert (
         environment.read().earlier_master_confirmed is not None
     )  # m1 still acts, because it does not know yet that it was deactivated
-    environment.stepped_down(1, confirmed)
+    environment.record_step_down(1, confirmed)
     assert environment.read().earlier_master_confirmed is None
 
 
@@ -157,7 +157,7 @@ def test_the_first_secret_becomes_current(environment: EnvironmentRepository) ->
     found = environment.read()
     assert found.current_key_id == secret(1).id
     assert found.keys == (key(1),)
-    assert secret(1).opens_canary(found.canaries[secret(1).id])
+    assert secret(1).can_open_canary(found.canaries[secret(1).id])
     assert found.backup is None
 
 
@@ -263,7 +263,7 @@ def test_database_records_when_the_epoch_has_changed(environment: EnvironmentRep
     assert first is not None
     assert before - timedelta(milliseconds=1) <= first <= datetime.now(UTC)  # SQLite stores milliseconds
     environment.confirm("m1", 1)
-    environment.stepped_down(1, None)
+    environment.record_step_down(1, None)
     assert environment.read().epoch_since == first
     wait_for(lambda: datetime.now(UTC) - first > timedelta(milliseconds=2), "the clock has gone on")
     environment.deactivate("m1", 1, acts=False)

@@ -71,9 +71,9 @@ def test_another_process_can_replace_a_master_that_has_stepped_down(instance: Op
     """There is no confirmation to wait for."""
     original, other = instance("original"), instance("other")
     original.activate("m1", 0, None)
-    original.stepped_down(1, original.confirm("m1", 1))
+    original.record_step_down(1, original.confirm("m1", 1))
     free = other.read().holder
-    assert free.at is None
+    assert free.confirmed_at is None
     assert other.confirm("m1", 1, free) is not None
 
 
@@ -88,7 +88,7 @@ def test_master_of_an_older_version_is_not_replaced_at_once(instance: Open, url:
     new = instance("new", "before")
     assert new.confirm("m1", 1) is None
     found = new.read().holder
-    assert (found.id, found.at) == (None, 1)
+    assert (found.id, found.confirmed_at) == (None, 1)
     assert new.confirm("m1", 1, found) is not None
 
 
@@ -100,7 +100,7 @@ def test_confirmation_changes_only_its_time(instance: Open) -> None:
     before = original.read()
     again = original.confirm("m1", 1)
     after = original.read()
-    assert before.holder.at != again == after.holder.at
+    assert before.holder.confirmed_at != again == after.holder.confirmed_at
     assert before[:6] == after[:6]
 
 
@@ -108,9 +108,9 @@ def test_master_learns_of_a_rival_for_its_role(instance: Open) -> None:
     """The rival is reported only while it wants the same role."""
     original, clone = instance("original"), instance("clone")
     original.activate("m1", 0, None)
-    clone.rival("m1", 9)
+    clone.record_rival("m1", 9)
     assert original.read().rival is None
-    clone.rival("m1", 1)
+    clone.record_rival("m1", 1)
     rival = original.read().rival
     assert rival is not None
     assert rival.id == "clone"

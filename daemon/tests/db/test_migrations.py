@@ -18,17 +18,17 @@ from sqlalchemy import text, update
 from ssod import __version__
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.migrations import OLDEST_TOLERATED, migrate, pending, upgrade
+from ssod.db.migrations import OLDEST_TOLERATED, is_pending, migrate, upgrade
 from ssod.db.schema import REVISION, metadata, tolerance
-from ssod.db.schema_version import Found, refusal
+from ssod.db.schema_version import SchemaVersion, find_incompatibility
 from ssod.errors import SchemaRefused
 
 
 def test_empty_database_is_migrated_only_once(empty_url: str) -> None:
     """The first migration changes the database, and the second finds nothing to do. `pending` reports this in advance."""
-    assert pending(empty_url)
+    assert is_pending(empty_url)
     assert migrate(empty_url)
-    assert not pending(empty_url)
+    assert not is_pending(empty_url)
     assert not migrate(empty_url)
 
 
@@ -56,9 +56,9 @@ def test_database_reports_its_schema_version(empty_url: str) -> None:
     """
     database = Database(connect(empty_url))
     try:
-        assert database.schema() == Found(None)
+        assert database.read_schema_version() == SchemaVersion(None)
         migrate(empty_url)
-        assert database.schema() == Found(REVISION, OLDEST_TOLERATED, __version__)
+        assert database.read_schema_version() == SchemaVersion(REVISION, OLDEST_TOLERATED, __version__)
     finally:
         database.dispose()
 
@@ -77,11 +77,11 @@ def tell(url: str, revision: str, oldest: str) -> None:
 def test_compatible_newer_schema_is_left_unchanged(url: str) -> None:
     """An older ssod finds nothing to do, and the newer version's entries stay."""
     tell(url, "9999", REVISION)
-    assert not pending(url)
+    assert not is_pending(url)
     assert not migrate(url)
     database = Database(connect(url))
     try:
-        assert database.schema() == Found("9999", REVISION, "99.1")
+        assert database.read_schema_version() == SchemaVersion("9999", REVISION, "99.1")
     finally:
         database.dispose()
 
@@ -89,7 +89,7 @@ def test_compatible_newer_schema_is_left_unchanged(url: str) -> None:
 def test_incompatible_newer_schema_is_refused(url: str) -> None:
     """The error contains both versions and the next step. A check in advance reports it too."""
     tell(url, "9999", "9998")
-    for act in (pending, migrate):
+    for act in (is_pending, migrate):
         with pytest.raises(SchemaRefused, match=rf"by ssod 99\.1.* schema 9998, and this is ssod {__version__}") as refused:
             act(url)
         assert "install ssod 99.1" in (refused.value.next_step or "")
@@ -105,29 +105,29 @@ def test_migration_is_refused_if_running_servers_would_fail(empty_url: str) -> N
         upgrade(engine, before)
     finally:
         engine.dispose()
-    for act in (pending, migrate):
+    for act in (is_pending, migrate):
         with pytest.raises(SchemaRefused, match="would fail") as refused:
             act(empty_url)
         assert "--stopped" in (refused.value.next_step or "")
-    assert pending(empty_url, stopped=True)
+    assert is_pending(empty_url, stopped=True)
     assert migrate(empty_url, stopped=True)
 
 
 @pytest.mark.parametrize(
     ("found", "works"),
     [
-        (Found(None), False),
-        (Found("0004"), False),
-        (Found("0005"), True),
-        (Found("0006"), False),
-        (Found("0006", "0006", "2"), False),
-        (Found("0006", "0005", "2"), True),
-        (Found("0006", "0004", "2"), True),
+        (SchemaVersion(None), False),
+        (SchemaVersion("0004"), False),
+        (SchemaVersion("0005"), True),
+        (SchemaVersion("0006"), False),
+        (SchemaVersion("0006", "0006", "2"), False),
+        (SchemaVersion("0006", "0005", "2"), True),
+        (SchemaVersion("0006", "0004", "2"), True),
     ],
 )
-def test_ssod_refuses_an_incompatible_schema(found: Found, works: bool) -> None:
+def test_ssod_refuses_an_incompatible_schema(found: SchemaVersion, works: bool) -> None:
     """This version uses schema 0005. A newer schema must say explicitly that it is compatible."""
-    assert (refusal(found, version="1", revision="0005") is None) is works
+    assert (find_incompatibility(found, version="1", revision="0005") is None) is works
 
 
 def test_migrations_create_the_schema_that_the_code_uses(database: Database) -> None:

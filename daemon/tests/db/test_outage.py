@@ -12,7 +12,7 @@ from postgres import Postgres
 from sqlalchemy import text
 from waiting import report_seconds
 
-from ssod.db.database import describe
+from ssod.db.database import describe_error
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.errors import DatabaseUnavailable
@@ -36,7 +36,7 @@ def test_stopped_database_causes_an_error_until_it_is_back(postgres: Postgres, d
     postgres.stop()
     try:
         began = time.monotonic()
-        for use in (environment.read, servers.all, environment.is_writable, database.schema):
+        for use in (environment.read, servers.all, environment.is_writable, database.read_schema_version):
             with pytest.raises(DatabaseUnavailable) as refusal:
                 use()
             assert "SELECT" not in refusal.value.detail
@@ -70,14 +70,14 @@ def test_error_names_every_host_that_failed() -> None:
     """The driver's first line is only about the last host."""
     database = Database(connect("postgresql+psycopg://ssod@/sso?host=/nowhere/db1,/nowhere/db2"))
     with pytest.raises(DatabaseUnavailable, match=r"/nowhere/db1.*/nowhere/db2"):
-        database.schema()
+        database.read_schema_version()
 
 
 def test_error_is_about_the_primary_and_not_about_a_working_standby() -> None:
     full, standby = "FATAL:  sorry, too many clients already", "server is in hot standby mode"
     hosts = f"- host: 'db1', port: None, hostaddr: None: {full}\n- host: 'db2', port: None, hostaddr: None: {standby}"
     error = psycopg.OperationalError(f"{standby}\nMultiple connection attempts failed. All failures were:\n{hosts}")
-    assert describe(error) == f"host: 'db1', port: None, hostaddr: None: {full}"
+    assert describe_error(error) == f"host: 'db1', port: None, hostaddr: None: {full}"
 
 
 def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) -> None:

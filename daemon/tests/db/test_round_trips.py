@@ -51,14 +51,14 @@ def test_reading_a_configuration_takes_one_query(database: Database, postgres: P
     """The query returns all fields. The connection was used before."""
     repository = ApplicationRepository(database)
     log = postgres.directory / "log"
-    assert len(statements(log, lambda: repository.config("app", "in"))) == 1
-    assert len(repository.config("app", "in").envelopes) == len(FIELDS)
+    assert len(statements(log, lambda: repository.get_config("app", "in"))) == 1
+    assert len(repository.get_config("app", "in").envelopes) == len(FIELDS)
 
 
 def test_reading_credentials_takes_one_query(database: Database, postgres: Postgres) -> None:
     """This holds no matter which of the caller's principals has credentials."""
     repository = MappingRepository(database)
-    assert len(statements(postgres.directory / "log", lambda: repository.first("app", ["user:u", "group:g"]))) == 1
+    assert len(statements(postgres.directory / "log", lambda: repository.find_first("app", ["user:u", "group:g"]))) == 1
 
 
 def test_regular_check_of_the_environment_takes_four_queries(database: Database, postgres: Postgres) -> None:
@@ -70,7 +70,7 @@ def test_regular_check_of_the_environment_takes_four_queries(database: Database,
 
     def selects(roster: str | None) -> list[str]:
         # without the check whether the connection still works
-        return [each for each in statements(log, lambda: environment.look(roster)) if "SELECT" in each]
+        return [each for each in statements(log, lambda: environment.read_snapshot(roster)) if "SELECT" in each]
 
     assert len(selects(None)) == 5
     known = selects(environment.read().roster)
@@ -81,6 +81,6 @@ def test_regular_check_of_the_environment_takes_four_queries(database: Database,
 def test_read_is_repeated_if_its_connection_was_closed(database: Database, postgres: Postgres) -> None:
     """The connection is not tested in advance. The second attempt uses another one."""
     repository = ApplicationRepository(database)
-    repository.config("app", "in")
+    repository.get_config("app", "in")
     postgres.execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'ssod'")
-    assert len(repository.config("app", "in").envelopes) == len(FIELDS)
+    assert len(repository.get_config("app", "in").envelopes) == len(FIELDS)

@@ -18,7 +18,7 @@ from sqlalchemy import text
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.migrations import migrate, pending
+from ssod.db.migrations import is_pending, migrate
 from ssod.db.records import Application, ConfigRecord, Field, KeyRecord
 from ssod.errors import DatabaseUnavailable, SchemaRefused
 
@@ -88,7 +88,7 @@ def test_new_database_must_have_utf_8(postgres: Postgres) -> None:
     """Otherwise, ssod would fail months later, at the first name with a character that the encoding lacks."""
     postgres.execute("CREATE DATABASE of_latin1 TEMPLATE template0 ENCODING 'LATIN1' LOCALE 'C'")
     url = re.sub("@/[^?]+", "@/of_latin1", postgres.url())
-    for act in (pending, migrate):
+    for act in (is_pending, migrate):
         with pytest.raises(SchemaRefused, match="encoding LATIN1") as refused:
             act(url)
         assert "ENCODING 'UTF8'" in str(refused.value.next_step)
@@ -100,11 +100,11 @@ def test_session_that_a_pooler_shares_is_refused(postgres: Postgres) -> None:
     """
     url = postgres.url()
     database = Database(connect(url))
-    database.schema()
+    database.read_schema_version()
     database.dispose()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET holdfast.session = 'used'")
     with pytest.raises(DatabaseUnavailable, match="pool_mode = session"):
-        database.schema()
+        database.read_schema_version()
 
 
 @pytest.mark.parametrize(
@@ -140,7 +140,7 @@ def test_patient_connection_has_no_time_limit(postgres: Postgres) -> None:
     """Such a connection is for a database that no server uses yet."""
     url = postgres.url()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET statement_timeout = '50ms'")
-    engine = connect(url, patient=True)
+    engine = connect(url, no_timeouts=True)
     with engine.connect() as connection:
         assert connection.execute(text("SELECT pg_sleep(0.2)")).all()
     engine.dispose()

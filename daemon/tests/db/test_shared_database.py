@@ -17,12 +17,12 @@ from sqlalchemy import create_engine, make_url, text
 from sqlalchemy.exc import DBAPIError
 from waiting import LIMIT
 
-from ssod.db.change_listener import PostgresLine
+from ssod.db.change_listener import PostgresListener
 from ssod.db.changes import Change, announce
 from ssod.db.engine import connect
 from ssod.db.environment import Database
-from ssod.db.migrations import bring_up, migrate, pending, upgrade
-from ssod.db.search_path import SchemaUnclear, select_schema
+from ssod.db.migrations import is_pending, migrate, upgrade, upgrade_in_transaction
+from ssod.db.search_path import AmbiguousSchema, select_schema
 from ssod.errors import DatabaseUnavailable, SchemaRefused
 
 
@@ -76,7 +76,7 @@ def opened(url: str, *, restored: bool = False) -> Iterator[Database]:
 
 def schema_in_use(url: str, *, restored: bool = False) -> str:
     question = text("SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = 'environment'::regclass")
-    with opened(url, restored=restored) as database, database.reads() as connection:
+    with opened(url, restored=restored) as database, database.read_only_connection() as connection:
         return str(connection.execute(question).scalar_one())
 
 
@@ -85,7 +85,7 @@ def schema_in_use(url: str, *, restored: bool = False) -> str:
 def test_second_environment_gets_its_own_tables(shared: Shared, where: str, first: str | None, path: str) -> None:
     shared.install_released(first)
     url = shared.url_with(where, path)
-    assert pending(url)
+    assert is_pending(url)
     assert migrate(url)
     assert not migrate(url)
     assert schema_in_use(url) == "staging"
@@ -115,7 +115,7 @@ def test_missing_schema_is_refused(shared: Shared, where: str, path: str) -> Non
     with pytest.raises(DBAPIError, match="the schema missing, which does not exist"):
         migrate(url)
     with opened(url) as database, pytest.raises(DatabaseUnavailable, match="the schema missing") as refused:
-        database.schema()
+        database.read_schema_version()
     assert "create the schema" in str(refused.value.next_step)
 
 
@@ -155,7 +155,7 @@ def test_released_environment_keeps_its_tables(shared: Shared, path: str | None,
 def test_restored_copy_needs_a_search_path_only_with_several_environments(shared: Shared) -> None:
     migrate(shared.url("production"))
     assert schema_in_use(shared.url(), restored=True) == "production"
-    assert pending(shared.url("staging"), restored=True)
+    assert is_pending(shared.url("staging"), restored=True)
     migrate(shared.url("staging"))
     with pytest.raises(DatabaseUnavailable, match="production, staging"):
         schema_in_use(shared.url(), restored=True)
@@ -163,7 +163,7 @@ def test_restored_copy_needs_a_search_path_only_with_several_environments(shared
 
 def test_search_path_that_a_pooler_drops_is_refused(shared: Shared) -> None:
     """As behind PgBouncer, the session does not have the options of the URL."""
-    with shared.session() as session, pytest.raises(SchemaUnclear, match="set it for the role"):
+    with shared.session() as session, pytest.raises(AmbiguousSchema, match="set it for the role"):
         select_schema(session, "-c search_path=staging", restored=False)
     shared.execute(f"ALTER DATABASE {shared.name} SET search_path = staging")
     with shared.session() as session:
@@ -181,13 +181,13 @@ def test_migrations_of_another_program_are_left_alone(shared: Shared) -> None:
 
 def test_migration_blocks_its_own_environment_and_released_versions_only(shared: Shared) -> None:
     with opened(shared.url("staging")) as staging, staging.transaction() as migrating, shared.session() as released:
-        bring_up(migrating)
+        upgrade_in_transaction(migrating)
         assert migrate(shared.url("production"))
         assert released.execute("SELECT pg_try_advisory_xact_lock(%s)", [0x686F6C64]).fetchone() == (False,)
         with opened(shared.url("staging")) as again, again.engine.connect() as second:
             second.execute(text("SET lock_timeout = 1"))
             with pytest.raises(DBAPIError, match=r"(?s)lock timeout.*pg_advisory"):
-                bring_up(second)
+                upgrade_in_transaction(second)
 
 
 def test_server_hears_its_own_environment_and_released_versions_only(shared: Shared) -> None:
@@ -195,7 +195,7 @@ def test_server_hears_its_own_environment_and_released_versions_only(shared: Sha
     with (
         opened(shared.url("production")) as production,
         opened(shared.url("staging")) as staging,
-        closing(PostgresLine(production)) as line,
+        closing(PostgresListener(production)) as line,
         shared.session() as released,
     ):
         with staging.transaction() as connection:
@@ -207,7 +207,7 @@ def test_server_hears_its_own_environment_and_released_versions_only(shared: Sha
         heard: list[Change] = []
         while last not in heard:
             assert select.select([line.descriptor()], [], [], LIMIT)[0]
-            heard += line.hear()
+            heard += line.receive()
     assert heard == [Change("role", "", "old"), ours, last]
 
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ssod.db.change_listener import LineLost, SqliteLine
-from ssod.db.changes import Announced, Change
+from ssod.db.change_listener import ListenerDisconnected, SqliteListener
+from ssod.db.changes import Change, TransactionChanges
 from ssod.db.engine import connect
 from ssod.db.environment import Database
 
@@ -18,23 +18,23 @@ def test_check_finds_only_changes_by_other_processes(tmp_path: Path) -> None:
     file = tmp_path / "sso.db"
     database = Database(connect(f"sqlite:///{file}"))
     other = sqlite3.connect(file, isolation_level=None)
-    line = SqliteLine(database)
-    own = Announced()
-    own.changes, own.numbers = [Change("role", name="a")], (0, 1)
+    line = SqliteListener(database)
+    own = TransactionChanges()
+    own.changes, own.counters = [Change("role", name="a")], (0, 1)
 
-    line.look()
+    line.poll()
     other.execute("PRAGMA user_version = 1")  # a write of this process, which announces it
-    assert line.own(own) == own.changes
-    assert line.hear() == []
-    line.look()
-    assert line.hear() == []
+    assert line.on_local_commit(own) == own.changes
+    assert line.receive() == []
+    line.poll()
+    assert line.receive() == []
 
     other.execute("PRAGMA user_version = 2")
-    line.look()
-    with pytest.raises(LineLost, match="another process"):
-        line.hear()
-    line.look()
-    assert line.hear() == []
+    line.poll()
+    with pytest.raises(ListenerDisconnected, match="another process"):
+        line.receive()
+    line.poll()
+    assert line.receive() == []
     line.close()
     other.close()
     database.dispose()

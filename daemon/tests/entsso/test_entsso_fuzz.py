@@ -18,11 +18,11 @@ from mutations import mutated
 
 from ssod.cli.common.errors import CliError
 from ssod.cli.entsso.accounts import read_accounts
-from ssod.entsso.detect import read
-from ssod.entsso.merge import Choices, prepare
-from ssod.entsso.model import BadFile
-from ssod.entsso.principals import people_in, uses_in
-from ssod.entsso.translate import translated
+from ssod.entsso.detect import parse_file
+from ssod.entsso.merge import ImportOptions, merge_files
+from ssod.entsso.model import InvalidFile
+from ssod.entsso.principals import find_account_uses, translate_principals
+from ssod.entsso.translate import translate_application
 
 fuzzed = settings(max_examples=int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200")))
 
@@ -47,22 +47,22 @@ appTicketTimeout="5"/></application><mapping><windowsDomain>D</windowsDomain><wi
 
 def original_file(content: bytes) -> None:
     """Every file that can be read can also be translated."""
-    prepared = prepare([("Quay", read(content, lambda: "password"))], Choices())
-    list(uses_in(prepared))
+    prepared = merge_files([("Quay", parse_file(content, lambda: "password"))], ImportOptions())
+    list(find_account_uses(prepared))
     types = {}
     for name, application in prepared.applications.items():
-        wanted, _ = translated(name, application, lambda _: ("user:u",), frozenset(), None)
+        wanted, _ = translate_application(name, application, lambda _: ("user:u",), frozenset(), None)
         declared = {field.name for field in wanted.fields}
         assert len(declared) == len(wanted.fields)
         assert all(values.keys() <= declared for values in wanted.configs.values())
         types[name] = wanted.type
-    people_in(prepared, types, lambda _: ("user:u",))
+    translate_principals(prepared, types, lambda _: ("user:u",))
 
 
 @fuzzed
 @given(content=mutated(*ORIGINAL))
 def test_mutated_file_is_read_or_refused(content: bytes) -> None:
-    with suppress(BadFile):
+    with suppress(InvalidFile):
         original_file(content)
 
 
@@ -89,11 +89,11 @@ def test_export_is_read_with_every_value_or_refused(entries: dict[str, str]) -> 
     """
     text = "".join(f'<add key="{key}" value="{value}" />' for key, value in entries.items())
     try:
-        (application,) = read(
+        (application,) = parse_file(
             f"<SSOApplicationExport><applicationData>{text}</applicationData></SSOApplicationExport>".encode(), str
         ).applications
-    except BadFile as refused:
-        assert "can be read in more than one way" in refused.what
+    except InvalidFile as refused:
+        assert "can be read in more than one way" in refused.message
         assert set('"<&') & set("".join([*entries, *entries.values()]))
         return
     if "&" not in text:

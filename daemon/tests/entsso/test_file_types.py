@@ -11,11 +11,11 @@ import pytest
 from Crypto.Cipher import DES3
 from Crypto.Util.Padding import pad
 
-from ssod.entsso.detect import read
-from ssod.entsso.merge import Choices, prepare
-from ssod.entsso.model import Application, BadFile, Found
-from ssod.entsso.principals import uses_in
-from ssod.entsso.translate import translated
+from ssod.entsso.detect import parse_file
+from ssod.entsso.merge import ImportOptions, merge_files
+from ssod.entsso.model import Application, InvalidFile, ParsedFile
+from ssod.entsso.principals import find_account_uses
+from ssod.entsso.translate import translate_application
 
 PASSWORD = "øl-og-vafler"
 EXPORT = "<SSOApplicationExport><applicationData>{}</applicationData></SSOApplicationExport>"
@@ -24,9 +24,9 @@ DECLARED = '<?xml version="1.0" encoding="{}"?>\n'
 APPLICATION = '<SSO><application name="Quay">{}</application></SSO>'
 
 
-def parsed(text: str | bytes, **options: str) -> Found:
+def parsed(text: str | bytes, **options: str) -> ParsedFile:
     content = text if isinstance(text, bytes) else text.encode()
-    return read(content, lambda: PASSWORD, **options)
+    return parse_file(content, lambda: PASSWORD, **options)
 
 
 def only(text: str | bytes, **options: str) -> Application:
@@ -107,16 +107,16 @@ def test_code_page_must_be_declared_or_given() -> None:
     text = '<settings><property name="City">Tromsø</property></settings>'
     assert values(only((DECLARED.format("windows-1252") + text).encode("cp1252"))) == {"City": "Tromsø"}
     assert values(only(text.encode("cp865"), encoding="cp865")) == {"City": "Tromsø"}
-    with pytest.raises(BadFile, match="line 1 is not text in UTF-8"):
+    with pytest.raises(InvalidFile, match="line 1 is not text in UTF-8"):
         only(text.encode("cp1252"))
 
 
 @pytest.mark.parametrize("declared", ["utf-8", "utf-16", "us-ascii"])
 def test_a_file_that_declares_a_wrong_encoding_needs_its_code_page(declared: str) -> None:
     content = (DECLARED.format(declared) + '<settings><property name="City">Tromsø</property></settings>').encode("cp850")
-    with pytest.raises(BadFile) as refused:
+    with pytest.raises(InvalidFile) as refused:
         only(content)
-    assert refused.value.what == "line 2 is not text in UTF-8"
+    assert refused.value.message == "line 2 is not text in UTF-8"
     assert "--encoding" in refused.value.next_step
     assert values(only(content, encoding="cp850")) == {"City": "Tromsø"}
 
@@ -144,14 +144,14 @@ def test_an_export_keeps_markup_in_a_value(value: str) -> None:
     ids=["escaped or not", "ends twice", "two values"],
 )
 def test_ambiguous_entry_is_refused_without_revealing_its_value(entry: str) -> None:
-    with pytest.raises(BadFile) as refused:
+    with pytest.raises(InvalidFile) as refused:
         only(EXPORT.format(f'<add key="Other" value="x&y" />{entry}'))
-    assert "entry 2 (Pin)" in refused.value.what
-    assert "0815" not in refused.value.what + refused.value.next_step
+    assert "entry 2 (Pin)" in refused.value.message
+    assert "0815" not in refused.value.message + refused.value.next_step
 
 
 def test_wrong_password_is_refused() -> None:
-    with pytest.raises(BadFile, match="the password does not open it"):
+    with pytest.raises(InvalidFile, match="the password does not open it"):
         only(encrypted(EXPORT.format(""), "another"))
 
 
@@ -163,15 +163,15 @@ def test_wrong_password_is_refused() -> None:
     ],
 )
 def test_a_dtd_is_refused(text: str) -> None:
-    with pytest.raises(BadFile, match="DTD"):
+    with pytest.raises(InvalidFile, match="DTD"):
         only(text)
 
 
 def test_invalid_xml_is_refused_with_its_line_but_not_its_text() -> None:
-    with pytest.raises(BadFile) as refused:
+    with pytest.raises(InvalidFile) as refused:
         only("\n\n" + APPLICATION.format('\n<field label="a">pass&word;</field>'))
-    assert refused.value.what.startswith("line 4, column")
-    assert "word" not in refused.value.what
+    assert refused.value.message.startswith("line 4, column")
+    assert "word" not in refused.value.message
 
 
 @pytest.mark.parametrize(
@@ -200,7 +200,7 @@ def test_system_settings_are_read() -> None:
 )
 def test_several_administrators_of_the_system_are_read(accounts: str) -> None:
     found = parsed(f"<sso><globalInfo><ssoAdminAccount>{accounts}</ssoAdminAccount></globalInfo></sso>")
-    used = uses_in(prepare([("", found)], Choices()))
+    used = find_account_uses(merge_files([("", found)], ImportOptions()))
     assert [account for account, _ in used] == ["D\\A", "D\\B"]
 
 
@@ -234,7 +234,7 @@ def test_a_spreadsheet_gives_the_settings_of_one_environment() -> None:
     """An empty cell means that the value of the default column is used."""
     assert values(only(SHEET, environment="test")) == {"Host": "d", "Empty": None, "Wide": "t"}
     assert values(only(SHEET, environment="Prod.xml")) == {"Host": "p", "Empty": None, "Wide": None}
-    with pytest.raises(BadFile) as refused:
+    with pytest.raises(InvalidFile) as refused:
         only(SHEET)
     assert refused.value.next_step.endswith("Test, Prod.xml")
 
@@ -246,9 +246,9 @@ def test_environments_with_the_same_name_are_named_by_their_settings_files() -> 
         cells("Settings:"),
         cells("Host", None, "t", "n", "s"),
     )
-    with pytest.raises(BadFile) as refused:
+    with pytest.raises(InvalidFile) as refused:
         only(sheet(*rows), environment="Live")
-    assert refused.value.what == "it has 2 environments named Live"
+    assert refused.value.message == "it has 2 environments named Live"
     assert refused.value.next_step.endswith("Test, north.xml, south.xml")
     assert values(only(sheet(*rows), environment="south.xml")) == {"Host": "s"}
 
@@ -304,9 +304,9 @@ def test_an_export_of_another_snap_in_does_not_know_what_is_masked() -> None:
     ],
 )
 def test_unusable_file_is_refused_with_the_reason(content: bytes, why: str) -> None:
-    with pytest.raises(BadFile) as refused:
+    with pytest.raises(InvalidFile) as refused:
         parsed(content)
-    assert why in refused.value.what
+    assert why in refused.value.message
 
 
 def test_export_of_a_running_server_keeps_every_configuration() -> None:
@@ -324,14 +324,14 @@ def test_export_of_a_running_server_keeps_every_configuration() -> None:
         ],
     }
     quay, mail = parsed("\ufeff" + json.dumps(exported)).applications
-    wanted, _ = translated("Quay", quay, lambda _: None, frozenset(), None)
+    wanted, _ = translate_application("Quay", quay, lambda _: None, frozenset(), None)
     assert [(each.name, each.masked) for each in wanted.fields] == [("Pin", True), ("New", None)]
     assert wanted.configs == {"0F3A": {"Pin": "1", "New": ""}}
     assert (mail.name, values(mail)) == ("Mail", {"Mail.Host": "m1"})
     btdf["{56D74464-67EA-464d-A9D4-3EBBA4090010}"]["AppConfig"] = "<settings>"
-    with pytest.raises(BadFile, match="Mail: line 1"):
+    with pytest.raises(InvalidFile, match="Mail: line 1"):
         parsed(json.dumps(exported))
-    with pytest.raises(BadFile, match="not as export_entsso"):
+    with pytest.raises(InvalidFile, match="not as export_entsso"):
         parsed('{"format": "holdfast original 2"}')
 
 
@@ -348,12 +348,12 @@ def test_repr_contains_no_values() -> None:
     "value", ['1" note="2', '1" VALUE="2', '1" xmlns:a="2', '1" /><b c="2', '1" />2<b c="3', '1">2</add><b c="3']
 )
 def test_value_that_makes_valid_xml_by_chance_is_not_cut(value: str) -> None:
-    with pytest.raises(BadFile, match="more than one way"):
+    with pytest.raises(InvalidFile, match="more than one way"):
         only(EXPORT.format(f'<add key="A" value="{value}" /><add key="B" value="b" />'))
 
 
 def test_end_of_the_last_entry_does_not_become_a_part_of_its_value() -> None:
-    with pytest.raises(BadFile, match="more than one way"):
+    with pytest.raises(InvalidFile, match="more than one way"):
         only(EXPORT.format('<add key="A" value="a&b"></add>'))
 
 
@@ -366,7 +366,7 @@ def test_xml_document_in_an_export_is_kept(value: str) -> None:
 
 
 def test_value_with_entries_of_its_own_is_not_divided() -> None:
-    with pytest.raises(BadFile, match="more than one way"):
+    with pytest.raises(InvalidFile, match="more than one way"):
         only(EXPORT.format('<add key="A" value="<c><d e="1" /><add key="f" value="2" /></c>" />'))
 
 
@@ -411,7 +411,7 @@ def test_correction_of_quotes_changes_no_attribute_in_plain_quotes() -> None:
     ("written", "why"), [('a<b c="1"/>', "has XML elements"), ("\n- <![CDATA[a]]>", "not XML"), ("a<!\u2014 b - >", "not XML")]
 )
 def test_markup_that_may_belong_to_a_value_is_refused(written: str, why: str) -> None:
-    with pytest.raises(BadFile, match=why):
+    with pytest.raises(InvalidFile, match=why):
         only(f'- <settings><property name="A">{written}</property></settings>')
 
 
@@ -419,5 +419,5 @@ def test_no_configuration_of_a_running_server_is_lost() -> None:
     btdf = {"{56D74464-67EA-464d-A9D4-3EBBA4090010}": {"AppConfig": SETTINGS}}
     application = {"name": "Quay", "fields": [], "configurations": btdf | {"a b": {"Pin": "1"}, "a_b": {"Pin": "2"}}}
     found = only(json.dumps({"format": "holdfast original 1", "applications": [application]}))
-    wanted, problems = translated("Quay", found, lambda _: None, frozenset(), None)
+    wanted, problems = translate_application("Quay", found, lambda _: None, frozenset(), None)
     assert (wanted.configs, problems) == ({"ConfigProperties": {"Mail.Host": "m1"}, "a_b_2": {"Pin": "1"}, "a_b": {"Pin": "2"}}, [])

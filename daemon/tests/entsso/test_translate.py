@@ -9,12 +9,12 @@ from dataclasses import dataclass
 
 import pytest
 
-from ssod.entsso.accounts import folded, is_placeholder
-from ssod.entsso.merge import Choices, Prepared, prepare
-from ssod.entsso.model import Application, Found, Setting, UserMapping
-from ssod.entsso.names import names_of
-from ssod.entsso.principals import People, people_in, uses_in
-from ssod.entsso.translate import Wanted, translated
+from ssod.entsso.accounts import is_placeholder, normalize_account
+from ssod.entsso.merge import ImportOptions, MergedFiles, merge_files
+from ssod.entsso.model import Application, ParsedFile, Setting, UserMapping
+from ssod.entsso.names import unique_names
+from ssod.entsso.principals import PrincipalImport, find_account_uses, translate_principals
+from ssod.entsso.translate import ApplicationSpec, translate_application
 
 WHO = {"d\\crew": ("group:crew",), "d\\pilots": ("group:pilots", "user:eve"), "d\\gone": (), "d\\mira": ("user:mira",)}
 ID = Setting("User ID", 0, False)
@@ -22,23 +22,23 @@ PIN = Setting("Pin Code", 1)
 
 
 def who(account: str) -> tuple[str, ...] | None:
-    return WHO.get(folded(account))
+    return WHO.get(normalize_account(account))
 
 
-def wanted(application: Application, *opened: str, minutes: int | None = None) -> Wanted:
-    translation, problems = translated("Quay", application, who, frozenset(opened), minutes)
+def wanted(application: Application, *opened: str, minutes: int | None = None) -> ApplicationSpec:
+    translation, problems = translate_application("Quay", application, who, frozenset(opened), minutes)
     assert problems == []
     return translation
 
 
 def prepared(
     *applications: Application, mappings: tuple[UserMapping, ...] = (), existing: tuple[str, ...] = (), **said: object
-) -> Prepared:
-    return prepare([("", Found("", applications, mappings))], Choices(**said), existing)  # type: ignore[arg-type]
+) -> MergedFiles:
+    return merge_files([("", ParsedFile("", applications, mappings))], ImportOptions(**said), existing)  # type: ignore[arg-type]
 
 
-def people(*mappings: UserMapping, kind: str = "individual", users: tuple[str, ...] = ()) -> People:
-    return people_in(prepared(Application("Quay", users=users), mappings=mappings), {"Quay": kind}, who)
+def people(*mappings: UserMapping, kind: str = "individual", users: tuple[str, ...] = ()) -> PrincipalImport:
+    return translate_principals(prepared(Application("Quay", users=users), mappings=mappings), {"Quay": kind}, who)
 
 
 def test_first_field_is_left_out_unless_it_has_a_value() -> None:
@@ -49,7 +49,7 @@ def test_first_field_is_left_out_unless_it_has_a_value() -> None:
     store = Application("Quay", (Setting("Host", 0, False, "h"), PIN), flags={"configstoreapp": True})
     translation = wanted(store, "pin code")
     assert [(each.name, each.masked) for each in translation.fields] == [("Host", False), ("Pin_Code", False)]
-    assert (translation.configs, translation.empty) == ({"ConfigProperties": {"Host": "h"}}, ("Pin_Code",))
+    assert (translation.configs, translation.empty_fields) == ({"ConfigProperties": {"Host": "h"}}, ("Pin_Code",))
 
 
 def test_credentials_with_the_same_label_stay_apart() -> None:
@@ -112,14 +112,14 @@ class Stored:
 def test_an_update_keeps_the_type_that_it_does_not_name(present: str, flags: Mapping[str, bool], kind: str) -> None:
     """The manual's file for `ssomanage -updateapps` has no type, because the type never changes."""
     update = Application("Quay", description="new", flags=flags)
-    assert translated("Quay", update, who, frozenset(), None, Stored(present))[0].type == kind
+    assert translate_application("Quay", update, who, frozenset(), None, Stored(present))[0].type == kind
 
 
 def test_an_update_enables_an_application_that_has_users() -> None:
     update = Application("Quay", flags={"enableapp": True})
-    translation, _ = translated("Quay", update, who, frozenset(), None, Stored("individual"))
+    translation, _ = translate_application("Quay", update, who, frozenset(), None, Stored("individual"))
     assert (translation.enabled, translation.notes) == (True, ())
-    assert translated("Quay", update, who, frozenset(), None, Stored("individual", ()))[0].enabled is None
+    assert translate_application("Quay", update, who, frozenset(), None, Stored("individual", ()))[0].enabled is None
 
 
 def test_flags_are_translated_and_unsupported_ones_reported() -> None:
@@ -171,7 +171,7 @@ def test_an_application_is_enabled_only_if_somebody_may_use_it() -> None:
     ],
 )
 def test_unsupported_application_is_refused_with_the_reason(application: Application, why: str) -> None:
-    _, (problem,) = translated("Quay", application, who, frozenset(), None)
+    _, (problem,) = translate_application("Quay", application, who, frozenset(), None)
     assert why in problem
 
 
@@ -182,7 +182,7 @@ def test_placeholders_are_distinguished_from_accounts() -> None:
 
 def test_each_label_gets_a_unique_name() -> None:
     labels = ["a b", "a_b", "Größe", "密码", "Client No.", "x" * 200]
-    names = names_of(labels)
+    names = unique_names(labels)
     assert len(set(names.values())) == len(labels)
     assert [names[label] for label in labels[:5]] == ["a_b_2", "a_b", "Grosse", "field_3", "Client_No"]
     assert len(names["x" * 200]) == 128
@@ -224,8 +224,8 @@ def test_options_accept_the_application_name_that_messages_show() -> None:
     host = Application("Host App", windows_account="D\\svc")
     mapping = UserMapping("D\\Mira", "host app", "m")
     (name,) = prepared(host).applications
-    left_out = prepared(host, mappings=(mapping,), without=frozenset({name}))
-    assert (left_out.applications, left_out.problems, list(uses_in(left_out))) == ({}, [], [])
+    left_out = prepared(host, mappings=(mapping,), excluded=frozenset({name}))
+    assert (left_out.applications, left_out.problems, list(find_account_uses(left_out))) == ({}, [], [])
     assert list(prepared(host, renamed={name: "Quay"}).applications) == ["Quay"]
     (problem,) = people(UserMapping("D\\Mira", "Pier 7", "m")).problems
     assert problem.endswith("--without 'Pier 7'")
@@ -241,8 +241,8 @@ def test_application_without_a_name_gets_the_given_one() -> None:
 
 
 def test_settings_of_btdf_get_their_name_beside_an_export_that_its_file_names() -> None:
-    settings, export = Found("", (Application(""),)), Found("", (Application("", (PIN,)),))
-    named = prepare([("", settings), ("Pier", export)], Choices("Quay"))
+    settings, export = ParsedFile("", (Application(""),)), ParsedFile("", (Application("", (PIN,)),))
+    named = merge_files([("", settings), ("Pier", export)], ImportOptions("Quay"))
     assert (list(named.applications), named.problems) == (["Quay", "Pier"], [])
 
 
@@ -260,7 +260,7 @@ def test_mapping_finds_its_account_and_application_in_any_case() -> None:
 
 def test_every_setting_of_the_system_is_a_role_or_a_note() -> None:
     system = {"ssoadminaccount": "D\\Crew", "tickettimeout": "5", "credcachetimeout": "60", "ssoadminacount": "D\\Crew"}
-    found = people_in(prepare([("", Found("", system=system))], Choices()), {}, who)
+    found = translate_principals(merge_files([("", ParsedFile("", system=system))], ImportOptions()), {}, who)
     assert found.roles == {"sso_administrator": ("group:crew",)}
     assert [each.split()[0] for each in found.notes] == ["ticketTimeout:", "credCacheTimeout:", "ssoadminacount"]
 
@@ -274,7 +274,7 @@ def test_group_mappings_have_the_order_of_the_users() -> None:
 def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_later() -> None:
     """Otherwise, a member of two groups would get the credentials of the wrong one."""
     later = prepared(mappings=(UserMapping("D\\Mira", "quay", "m"), UserMapping("D\\Crew", "Quay", "c")), existing=("Quay",))
-    found = people_in(later, {"Quay": "group"}, who, {"Quay": ["group:crew", "user:mira"]})
+    found = translate_principals(later, {"Quay": "group"}, who, {"Quay": ["group:crew", "user:mira"]})
     assert [(each.principal, each.position) for each in found.mappings] == [("user:mira", 1), ("group:crew", 0)]
 
 
@@ -298,5 +298,5 @@ def test_only_accounts_that_are_needed_are_listed() -> None:
     """Excluded applications need none. With adminAccountSame, an application has no administrators of its own."""
     mappings = (UserMapping("D\\Mira", "pier", "a"),)
     application = Application("Quay", users=("D\\Crew",), administrators=("D\\A",), flags={"adminaccountsame": True})
-    found = prepared(application, mappings=mappings, without=frozenset({"Pier"}))
-    assert (list(uses_in(found)), found.problems) == ([("D\\Crew", "users of Quay")], [])
+    found = prepared(application, mappings=mappings, excluded=frozenset({"Pier"}))
+    assert (list(find_account_uses(found)), found.problems) == ([("D\\Crew", "users of Quay")], [])

@@ -11,13 +11,13 @@ from keys import secret
 from query_plans import planned
 from sqlalchemy import insert, text
 
-from ssod.applications.repository import ApplicationRepository, StaleKey
+from ssod.applications.repository import ApplicationRepository
 from ssod.db.environment import Database, EnvironmentRepository
 from ssod.db.records import Application, ApplicationType, ConfigRecord, Field, KeyRecord, Mapping, SealedMapping, UnitCredential
 from ssod.db.schema import master_key
-from ssod.errors import VersionConflict
-from ssod.export.export_repository import PAGE_BYTES, Cursor, StorePages
-from ssod.export.import_repository import OwnedMapping, Rows, StoreRepository
+from ssod.errors import StaleKey, VersionConflict
+from ssod.export.export_repository import PAGE_BYTES, Cursor, ExportRepository
+from ssod.export.import_repository import ImportRepository, OwnedMapping, Rows
 from ssod.mappings.repository import MappingRepository
 
 
@@ -31,7 +31,7 @@ def test_no_application_is_left_out_between_two_pages(database: Database) -> Non
     found: list[str] = []
     after: Cursor | None = None
     while True:
-        rows, after = StorePages(database).page(after, 1)
+        rows, after = ExportRepository(database).read_page(after, 1)
         found += [each.name for each in rows.applications]
         if after is None:
             break
@@ -40,11 +40,11 @@ def test_no_application_is_left_out_between_two_pages(database: Database) -> Non
 
 def test_entries_are_refused_if_their_application_has_changed(database: Database) -> None:
     """The application may have been changed or deleted after the entries were checked."""
-    applications, store = ApplicationRepository(database), StoreRepository(database)
+    applications, store = ApplicationRepository(database), ImportRepository(database)
     now = datetime(2026, 1, 2, tzinfo=UTC)
     applications.put(Application("app", "", "", False, (), (), (), 0), None)
     rows = Rows([], {}, [ConfigRecord("app", "in", 0, now, {})], [], [])
-    judged_by = store.existing(rows).applications
+    judged_by = store.find_existing(rows).applications
     changed = applications.put(Application("app", "changed", "", False, (), (), (), 0), None)
     with pytest.raises(VersionConflict):
         store.add(rows, None, now, judged_by)
@@ -52,8 +52,8 @@ def test_entries_are_refused_if_their_application_has_changed(database: Database
     with pytest.raises(VersionConflict):
         store.add(rows, None, now, [changed])
     applications.put(changed, None)
-    store.add(rows, None, now, store.existing(rows).applications)
-    assert [each.name for each in applications.configs("app")] == ["in"]
+    store.add(rows, None, now, store.find_existing(rows).applications)
+    assert [each.name for each in applications.list_configs("app")] == ["in"]
 
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)
@@ -62,12 +62,12 @@ KEY = secret(1).id
 
 def filled(database: Database, envelope: bytes = b"e") -> Rows:
     """Two applications of each kind, with three entries each, one of them without values. There are as many unit credentials."""
-    environment, store = EnvironmentRepository(database), StoreRepository(database)
+    environment, store = EnvironmentRepository(database), ImportRepository(database)
     environment.activate("m1", 0, None)
     environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
     fields = (Field("a"), Field("b"))
     envelopes = [{"a": envelope, "b": envelope}, {}, {"b": envelope}]
-    rows = Rows.none()
+    rows = Rows.empty()
     for number in "12":
         rows.applications.append(Application(f"c{number}", "", "", False, (), (), fields, 1))
         rows.applications.append(Application(f"m{number}", "", "", False, (), (), fields, 1, ApplicationType.GROUP))
@@ -84,26 +84,26 @@ def filled(database: Database, envelope: bytes = b"e") -> Rows:
 def test_entries_are_refused_unless_their_key_is_current(database: Database) -> None:
     """The master secret was changed after the values were encrypted. Nothing is added."""
     filled(database)
-    store, coming = StoreRepository(database), secret(2).id
+    store, coming = ImportRepository(database), secret(2).id
     rows = Rows([], {}, [ConfigRecord("c1", "new", 1, NOW, {"a": b"e"})], [], [])
-    judged_by = store.existing(rows).applications
+    judged_by = store.find_existing(rows).applications
     with database.transaction() as connection:
         connection.execute(insert(master_key).values(key_id=coming, canary=b"canary", created_at=NOW))
         connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": coming})
     with pytest.raises(StaleKey):
         store.add(rows, KEY, NOW, judged_by)
-    assert store.existing(rows).configs == []
+    assert store.find_existing(rows).configs == []
     store.add(rows, coming, NOW, judged_by)
-    assert store.existing(rows).configs == rows.configs
+    assert store.find_existing(rows).configs == rows.configs
 
 
 @pytest.mark.parametrize("limit", [1, 4, 5, 100])
 def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: int) -> None:
     """Each entry appears once, with all its values."""
-    wanted, found = filled(database), Rows.none()
+    wanted, found = filled(database), Rows.empty()
     after: Cursor | None = None
     while True:
-        rows, after = StorePages(database).page(after, limit)
+        rows, after = ExportRepository(database).read_page(after, limit)
         assert sum(map(len, rows)) <= limit
         for mine, theirs in zip(found, rows, strict=True):
             mine.update(theirs) if isinstance(mine, dict) else mine.extend(theirs)  # type: ignore[attr-defined]
@@ -114,7 +114,7 @@ def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: in
 
 def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:
     filled(database, bytes(PAGE_BYTES // 2))
-    rows, after = StorePages(database).page(Cursor(2, ("c1", "1")), 100)
+    rows, after = ExportRepository(database).read_page(Cursor(2, ("c1", "1")), 100)
     assert [config.name for config in rows.configs] == ["2", "3", "1"]
     assert after == Cursor(2, ("c2", "1"))
 
@@ -123,11 +123,11 @@ def test_no_page_reads_a_table_from_its_beginning(database: Database) -> None:
     """So each page costs as much as the first, even without statistics. The same holds for the check for existing entries."""
     wanted = filled(database)
     with planned(database) as plans:
-        StorePages(database).page(None, 100)
-        StorePages(database).page(Cursor(2, ("c1", "2")), 100)
-        StorePages(database).page(Cursor(3, ("m1", "group:2")), 100)
-        MappingRepository(database).page("m1", "group:1", 100)
-        found = StoreRepository(database).existing(wanted._replace(applications=[]))
+        ExportRepository(database).read_page(None, 100)
+        ExportRepository(database).read_page(Cursor(2, ("c1", "2")), 100)
+        ExportRepository(database).read_page(Cursor(3, ("m1", "group:2")), 100)
+        MappingRepository(database).list_page("m1", "group:1", 100)
+        found = ImportRepository(database).find_existing(wanted._replace(applications=[]))
     assert plans.seen > 15
     assert plans.growing == []
     assert sorted(found.configs, key=lambda each: (each.application, each.name)) == wanted.configs

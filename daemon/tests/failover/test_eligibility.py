@@ -12,10 +12,11 @@ from keys import keyring_of, secret
 from simulation import ADMIN, BEGAN, Host, World
 from waiting import LIMIT, report_seconds
 
+from ssod.common.ports import CHECK_TIMEOUT
 from ssod.core.crypto.keyring import Keyring
-from ssod.db.records import Look
+from ssod.db.records import EnvironmentSnapshot
 from ssod.errors import ActivationRefused, DatabaseUnavailable, InvalidValue
-from ssod.failover.eligibility import LOOK_LIMIT, Verdict
+from ssod.failover.eligibility import ClusterScore
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -26,8 +27,8 @@ def test_healthy_standby_gets_the_full_score(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m2.mandate.gone = True
-        assert await m1.fitness.verdict() == Verdict("active", True, 100, "")  # type: ignore[arg-type]
-        assert await m2.fitness.verdict() == Verdict("passive", False, 100, "")  # type: ignore[arg-type]
+        assert await m1.fitness.cluster_score() == ClusterScore("active", True, 100, "")  # type: ignore[arg-type]
+        assert await m2.fitness.cluster_score() == ClusterScore("passive", False, 100, "")  # type: ignore[arg-type]
         assert await m2.fitness.takeover_problems() == []
 
     run(story)
@@ -39,7 +40,7 @@ def test_server_is_fit_before_the_first_secret_exists(run: Run) -> None:
     async def story(world: World) -> None:
         m1 = world.host("m1")
         m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
-        assert (await m1.fitness.verdict()).score == 100
+        assert (await m1.fitness.cluster_score()).score == 100
 
     run(story)
 
@@ -85,7 +86,7 @@ def test_unfit_server_reports_the_reason(run: Run, harm: Callable[[Host], None],
         harm(m2)
         world.network.cut.add("m1")  # otherwise m2 would get a missing secret from it
         world.clock.seconds += 1
-        verdict = await m2.fitness.verdict()
+        verdict = await m2.fitness.cluster_score()
         assert verdict.score == 0
         assert reason in verdict.reason
         assert any(reason in each for each in await m2.fitness.takeover_problems())
@@ -134,13 +135,13 @@ def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         path = world.root / "m2.sealed"
         path.unlink()
-        assert (await m2.fitness.verdict()).score == 100
+        assert (await m2.fitness.cluster_score()).score == 100
         assert path.exists()
         path.write_bytes(b"damaged")
-        assert (await m2.fitness.verdict()).score == 100
-        held = m2.node.for_decryption()
+        assert (await m2.fitness.cluster_score()).score == 100
+        held = m2.node.keyring_for_decryption()
         m2.sealed.write(keyring_of(9, environment=held.environment))
-        assert (await m2.fitness.verdict()).score == 100
+        assert (await m2.fitness.cluster_score()).score == 100
         kept = m2.kept()
         assert kept is not None
         assert (kept.current.id, kept.keys.keys()) == (held.current.id, {held.current.id, secret(9).id})
@@ -156,7 +157,7 @@ def test_server_is_unfit_if_it_cannot_write_its_sealed_copy(run: Run) -> None:
         path = world.root / "m2.sealed"
         path.unlink()
         path.mkdir()
-        verdict = await m2.fitness.verdict()
+        verdict = await m2.fitness.cluster_score()
         assert (verdict.score, "missing" in verdict.reason) == (0, True)
 
     run(story)
@@ -169,14 +170,14 @@ def test_server_gets_a_low_score_while_the_database_is_lost(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         m2.database.lost = True
         world.clock.seconds += 1
-        verdict = await m2.fitness.verdict()
+        verdict = await m2.fitness.cluster_score()
         assert (verdict.score, verdict.reason) == (10, "the cable is pulled")
         assert await m2.fitness.takeover_problems() == []
         with pytest.raises(DatabaseUnavailable) as refusal:
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert refusal.value.conditions == ("the SSO database cannot be reached: the cable is pulled",)
         expired(m2)
-        verdict = await m2.fitness.verdict()
+        verdict = await m2.fitness.cluster_score()
         assert (verdict.score, verdict.reason) == (0, "its certificate expired; the cable is pulled")
 
     run(story)
@@ -188,7 +189,7 @@ def test_server_gets_a_low_score_while_the_database_is_read_only(run: Run) -> No
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         m2.database.read_only = True
-        assert await m2.fitness.verdict() == Verdict("passive", True, 10, "the SSO database is read-only")  # type: ignore[arg-type]
+        assert await m2.fitness.cluster_score() == ClusterScore("passive", True, 10, "the SSO database is read-only")  # type: ignore[arg-type]
 
     run(story)
 
@@ -199,21 +200,21 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         release = Event()
-        look = m2.environment.look
+        look = m2.environment.read_snapshot
 
-        def hanging(roster: str | None = None) -> Look:
+        def hanging(roster: str | None = None) -> EnvironmentSnapshot:
             release.wait(LIMIT)
             return look(roster)
 
-        m2.environment.look = hanging  # type: ignore[method-assign]
+        m2.environment.read_snapshot = hanging  # type: ignore[method-assign]
         try:
             world.clock.seconds += 1
             began = time.monotonic()
-            assert (await m2.fitness.verdict()).score == 100
+            assert (await m2.fitness.cluster_score()).score == 100
             world.clock.seconds += 10
-            verdict = await m2.fitness.verdict()
+            verdict = await m2.fitness.cluster_score()
             assert (verdict.score, "has not answered" in verdict.reason) == (10, True)
-            report_seconds("two verdicts", time.monotonic() - began, target=2 * LOOK_LIMIT + 0.5)
+            report_seconds("two verdicts", time.monotonic() - began, target=2 * CHECK_TIMEOUT + 0.5)
         finally:
             release.set()
 

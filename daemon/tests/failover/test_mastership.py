@@ -12,7 +12,7 @@ import pytest
 from simulation import ADMIN, APP, NOBODY, HeldCall, World
 from waiting import timed
 
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.state import HANDOVER_LIMIT, Mastership
 from ssod.db.database import TableLocked
 from ssod.errors import (
@@ -56,7 +56,7 @@ def test_server_that_asks_a_new_master_early_waits_for_the_keyring(run: Run) -> 
         activation = asyncio.create_task(m2.mastership.activate(ADMIN, 1, dry_run=False))
         while m2.environment.read().master != "m2":  # noqa: ASYNC110  nothing reports this here
             await asyncio.sleep(0)
-        epoch, _, document = await m2.mastership.keyring_for(ADMIN, "s1", None, 0)
+        epoch, _, document = await m2.mastership.serve_keyring(ADMIN, "s1", None, 0)
         assert (epoch, document is not None) == (2, True)
         await activation
 
@@ -67,7 +67,7 @@ def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> No
     async def story(world: World) -> None:
         _, m2, _, _ = await world.servers("m1", "m2", "s1", "s2")
         world.network.cut |= {"s1", "s2"}
-        with m2.membership.followers.attached("s1"):
+        with m2.membership.followers.track_attached("s1"):
             _, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
         assert {each.name: each.attached for each in noticed} == {"m2": True, "s1": True, "s2": False}
 
@@ -77,12 +77,12 @@ def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> No
 def test_server_is_attached_only_with_the_current_keyring(run: Run) -> None:
     async def story(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
-        attaching = asyncio.create_task(m1.membership.followers.attaches("s1", 10))
-        _, etag, document = await m1.mastership.keyring_for(ADMIN, "s1", '"an old one"', 60)
+        attaching = asyncio.create_task(m1.membership.followers.wait_attached("s1", 10))
+        _, etag, document = await m1.mastership.serve_keyring(ADMIN, "s1", '"an old one"', 60)
         await asyncio.sleep(0)
         assert document is not None
         assert not attaching.done()
-        waiting = asyncio.create_task(m1.mastership.keyring_for(ADMIN, "s1", etag, 60))
+        waiting = asyncio.create_task(m1.mastership.serve_keyring(ADMIN, "s1", etag, 60))
         assert await attaching
         waiting.cancel()
 
@@ -138,7 +138,7 @@ def test_requests_are_refused_while_the_audit_log_is_full(run: Run) -> None:
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert refusal.value.conditions == ("no space left",)
         with pytest.raises(AuditUnavailable):
-            await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
+            await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
         assert m1.environment.read().master == "m1"
 
     run(story)
@@ -159,7 +159,7 @@ def test_two_activations_at_once_leave_one_master(run: Run) -> None:
     run(story)
 
 
-@pytest.mark.parametrize(("step", "number"), [("look", 3), ("confirm", 1)], ids=["reads again", "confirms"])
+@pytest.mark.parametrize(("step", "number"), [("read_snapshot", 3), ("confirm", 1)], ids=["reads again", "confirms"])
 def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, number: int) -> None:
     """The restarted master stays the master, and the epoch does not increase. This also holds if another regular check has
     overtaken the check that the activation started.
@@ -169,13 +169,13 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, 
         (m1,) = await world.servers("m1")
         m1.close()
         again = world.host("m1")
-        await again.membership.sealing.open()
+        await again.membership.sealing.load()
         again.database.hold = first_read = HeldCall()
         resuming = HeldCall(getattr(again.environment, step), number)
         setattr(again.environment, step, resuming)
         activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
         await first_read.wait_until_held()
-        regular = asyncio.create_task(again.membership.observe())
+        regular = asyncio.create_task(again.membership.sync())
         await resuming.wait_until_held()
         first_read.release()
         await asyncio.wait([activating], timeout=0.5)  # time enough to begin a new epoch by mistake
@@ -200,11 +200,11 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
         await m2.membership.refresh()
         for host in (m1, m2):  # their next master is expected soon
             assert host.node.can_encrypt
-            assert not host.node.attached
+            assert not host.node.is_attached
         world.clock.seconds += HANDOVER_LIMIT
         for host in (m1, m2):
             with pytest.raises(MasterLost, match="no server is the master"):
-                host.node.for_encryption()
+                host.node.keyring_for_encryption()
         assert m2.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
         assert m2.environment.read().earlier_master_confirmed is None, "the next master would have to wait"
         with timed("m2 becomes the master", target=3):
@@ -247,7 +247,7 @@ def test_caller_without_a_role_is_refused(run: Run) -> None:
             lambda: m1.mastership.activate(NOBODY, None, dry_run=False),
             lambda: m1.mastership.deactivate(NOBODY, dry_run=False),
             lambda: m1.secret.generate(NOBODY),
-            lambda: m1.secret.show(NOBODY),
+            lambda: m1.secret.read_environment(NOBODY),
             lambda: m1.secret.backup(NOBODY, None, [], None),
             lambda: m1.secret.distribute(NOBODY, None, 1),
         ):
@@ -266,7 +266,7 @@ def test_blocked_database_call_times_out() -> None:
     release = threading.Event()
 
     async def story() -> None:
-        offload = Offload(limit=0.1)
+        offload = BlockingExecutor(timeout=0.1)
         with pytest.raises(DatabaseUnavailable, match=r"has not answered for 0\.1 s"):
             await offload(release.wait)
         release.set()
@@ -289,7 +289,7 @@ def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
         return OSError()
 
     async def story() -> None:
-        offload = Offload(1, 0.1, late)
+        offload = BlockingExecutor(1, 0.1, late)
         answers = await asyncio.gather(offload(wait_for_lock), offload(release.wait), offload(list), return_exceptions=True)
         release.set()
         offload.close()
@@ -303,7 +303,7 @@ def test_slow_database_call_is_reported_while_it_runs() -> None:
     reported = threading.Event()
 
     async def story() -> None:
-        offload = Offload(limit=1, slow=reported.set)
+        offload = BlockingExecutor(timeout=1, on_slow=reported.set)
         assert await offload(reported.wait, 1)
         offload.close()
 
@@ -324,8 +324,8 @@ def test_standby_does_not_take_over_for_another_epoch(run: Run, seen: int) -> No
 def test_master_gives_its_keyring_only_to_enrolled_servers(run: Run) -> None:
     async def story(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
-        assert (await m1.mastership.keyring_for(ADMIN, "s1", None, 0))[2] is not None
+        assert (await m1.mastership.serve_keyring(ADMIN, "s1", None, 0))[2] is not None
         with pytest.raises(NotEnrolled):
-            await m1.mastership.keyring_for(ADMIN, "stranger", None, 0)
+            await m1.mastership.serve_keyring(ADMIN, "stranger", None, 0)
 
     run(story)

@@ -12,8 +12,8 @@ from simulation import ADMIN, APP, BEGAN, Host, World
 from timeline import Timeline, drain
 
 from ssod.common.ports import LedgerRequest
-from ssod.core.ha.ledger import PRUNE, LedgerRecord, cancellation, sign
-from ssod.core.ha.takeover import Promotion
+from ssod.core.ha.ledger import PRUNE, LedgerRecord, cancellation_record, sign_records
+from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db.records import Certificate, Field
 from ssod.errors import ActivationRefused, DatabaseRolledBack, NoKeyring, NotMaster, RevocationNotFound
 
@@ -30,7 +30,7 @@ def decrypts(host: Host, ciphertext: list[str]) -> bool:
 
 
 def sentence(host: Host) -> str:
-    return host.node.rollback.sentence(host.node.keyring) or ""
+    return host.node.rollback.describe(host.node.keyring) or ""
 
 
 @pytest.mark.parametrize("other", ["m2", "s1"])
@@ -90,8 +90,8 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
         s1 = await timeline.start("s1")
         await timeline.settle()
         for host in (m1, m2, s1):
-            assert host.node.rollback.lost == lost
-            assert "ssoctl database repair" in host.node.sentence()
+            assert host.node.rollback.loss_descriptions == lost
+            assert "ssoctl database repair" in host.node.health_summary()
             assert decrypts(host, today)
             with pytest.raises(DatabaseRolledBack):
                 encrypt(host)
@@ -122,7 +122,7 @@ def test_plain_server_remembers_a_rollback_without_storing_a_key(run: Run) -> No
         night = timeline.moment()
         gone = await timeline.rotate(m1)
         await timeline.poll(s1)
-        stored, key = (world.root / "s1.ledger").read_bytes(), s1.node.for_decryption().current.secret.reveal()
+        stored, key = (world.root / "s1.ledger").read_bytes(), s1.node.keyring_for_decryption().current.secret.reveal()
         assert [each in stored for each in (gone.hex().encode(), key.hex().encode(), b64encode(key))] == [True, False, False]
         timeline.stop("s1")
         timeline.restore_database(night)
@@ -151,7 +151,7 @@ def test_server_without_the_current_secret_does_not_use_its_retired_one(run: Run
         s1.node.encrypt_while_detached = True
         world.network.cut.add("s1")
         await timeline.rotate(m1)
-        await s1.membership.observe()
+        await s1.membership.sync()
         with pytest.raises(NoKeyring, match="is retired"):
             encrypt(s1)
 
@@ -170,7 +170,11 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         timeline.restore_database(night)
         m1, m2, s1 = [await timeline.start(name) for name in ("m1", "m2", "s1")]
         assert s1.node.keyring is None
-        assert m1.node.rollback.lost == m2.node.rollback.lost == ["the revocation of s1", "the removal of server s1"]
+        assert (
+            m1.node.rollback.loss_descriptions
+            == m2.node.rollback.loss_descriptions
+            == ["the revocation of s1", "the removal of server s1"]
+        )
         assert m1.node.can_encrypt
         await m1.repair.repair(ADMIN, dry_run=False)
         assert [each.name for each in m1.standing.read().revoked] == ["s1"]
@@ -228,8 +232,8 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
         timeline.restore_database(night)
         await timeline.promote(await timeline.start("m2"))
         await timeline.poll(m3)
-        m3.node.promotion = Promotion(is_automatic=True)
-        await m3.takeovers.look()
+        m3.node.promotion = PromotionPolicy(is_automatic=True)
+        await m3.takeovers.check_master()
         assert m3.node.situation is not None
         assert m3.node.situation.is_master_unfit
         timeline.sql("UPDATE environment SET confirmed_at = NULL, confirmed_epoch = NULL")
@@ -344,7 +348,7 @@ def test_restarted_plain_server_decrypts_while_the_database_lacks_a_change_of_ma
         timeline.restore_database(night)
         await timeline.settle()
         s1 = await timeline.start("s1")
-        assert (s1.node.state.epoch, s1.node.rollback.lost) == (2, ["the change of master in epoch 2"])
+        assert (s1.node.state.epoch, s1.node.rollback.loss_descriptions) == (2, ["the change of master in epoch 2"])
         assert decrypts(s1, value)
         assert not s1.node.can_encrypt
 
@@ -363,13 +367,13 @@ def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) ->
         with pytest.raises(RevocationNotFound):
             await m1.certificates.restore(ADMIN, JOB.key)
         s1 = await timeline.start("s1")
-        assert (s1.authority.refused, s1.warnings) == ([], [])
+        assert (s1.authority.revocations, s1.warnings) == ([], [])
         timeline.restore_database(revoked)
         await timeline.settle()
-        assert JOB.key in s1.authority.revoked, "in doubt, a server refuses"
+        assert JOB.key in s1.authority.revoked_keys, "in doubt, a server refuses"
         assert (await m1.repair.repair(ADMIN, dry_run=False)).repaired == [f"the cancelled revocation of key {JOB.key}"]
         await timeline.settle()
-        assert s1.authority.refused == []
+        assert s1.authority.revocations == []
 
     run(story)
 
@@ -383,10 +387,10 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
         await m1.certificates.revoke(ADMIN, JOB)
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
-        assert JOB.key in s1.authority.revoked
+        assert JOB.key in s1.authority.revoked_keys
         await s1.certificates.restore(ADMIN, JOB.key)
         await timeline.settle()
-        assert [(host.authority.refused, sentence(host)) for host in (m1, s1)] == [([], "")] * 2
+        assert [(host.authority.revocations, sentence(host)) for host in (m1, s1)] == [([], "")] * 2
 
     run(story)
 
@@ -396,19 +400,19 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
-        old = m1.node.for_decryption()
+        old = m1.node.keyring_for_decryption()
         await m1.certificates.revoke(ADMIN, JOB)
         await timeline.rotate(m1)
         await timeline.settle()
-        records = [LedgerRecord(PRUNE, old.current.id.hex(), "now"), cancellation(m1.node.ledger.revocations[0])]
-        m1.environment.add_records(sign(records, keyring_of(9) if forger == "a stranger" else old, counting()))
+        records = [LedgerRecord(PRUNE, old.current.id.hex(), "now"), cancellation_record(m1.node.ledger.revocations[0])]
+        m1.environment.add_records(sign_records(records, keyring_of(9) if forger == "a stranger" else old, counting()))
         timeline.sql("DELETE FROM master_key WHERE retired_at IS NOT NULL")
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
         for host in (m1, m2):
             assert old.current.id.hex() in host.node.held_key_ids
-            assert JOB.key in host.authority.revoked
-            assert len(host.node.rollback.lost) == 2
+            assert JOB.key in host.authority.revoked_keys
+            assert len(host.node.rollback.loss_descriptions) == 2
 
     run(story)
 
@@ -436,7 +440,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
-        old = m1.node.for_decryption()
+        old = m1.node.keyring_for_decryption()
         if has_values:
             m1.applications.put(APP._replace(fields=(Field("x"),)), 1)
             await m1.authority.reload()
@@ -480,12 +484,12 @@ def test_server_keeps_its_secrets_beside_a_master_of_an_earlier_version(run: Run
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         world.network.old.add("m1")
-        await m2.membership.sealing.alter(lambda keyring: keyring.with_secret(secret(9)))
+        await m2.membership.sealing.update_if_present(lambda keyring: keyring.with_secret(secret(9)))
         await timeline.poll(m2)
         lines = len(m1.audit.lines)
         await timeline.settle()
         assert secret(9).id.hex() in m2.node.held_key_ids
-        assert (len(m1.audit.lines), m2.node.attached) == (lines, True)
+        assert (len(m1.audit.lines), m2.node.is_attached) == (lines, True)
 
     run(story)
 
@@ -494,7 +498,7 @@ def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(ru
     async def story(world: World) -> None:
         _, m2, _ = await Timeline(world).begin("m1", "m2", "s1")
         request = LedgerRequest("", [], wants_secrets=True, call_back=False)
-        assert [m2.membership.sync.answer(ADMIN, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
+        assert [m2.membership.ledger_sync.handle_pull(ADMIN, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
             True,
             False,
             False,
@@ -532,7 +536,7 @@ def test_ledger_of_the_first_format_is_read(run: Run) -> None:
             "records": [{"kind": "prune", "subject": "KEY", "at": "2026-01-03T00:00:00.000000Z"}]}]}""".replace("KEY", "ab" * 16)
         )
         s1 = world.host("s1")
-        assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authority.revoked)) == (7, {b"\xab" * 16}, ["c"])
+        assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authority.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
 
     run(story)
 
@@ -561,12 +565,12 @@ def test_ledger_that_cannot_be_written_is_reported_and_written_later(run: Run) -
         path.mkdir()
         await m1.certificates.revoke(ADMIN, JOB)
         await timeline.poll(s1)
-        assert "s1.ledger cannot be written" in s1.node.sentence()
+        assert "s1.ledger cannot be written" in s1.node.health_summary()
         assert s1.node.can_encrypt
         path.rmdir()
         await timeline.poll(s1)
         await drain()
         assert JOB.key in path.read_text()
-        assert "cannot be written" not in s1.node.sentence()
+        assert "cannot be written" not in s1.node.health_summary()
 
     run(story)

@@ -76,7 +76,7 @@ class Model:
     async def rotate(self) -> None:
         if master := self.master():
             await self.timeline.rotate(master)
-            self.backups.append(master.node.for_decryption())
+            self.backups.append(master.node.keyring_for_decryption())
 
     async def prune(self) -> None:
         if master := self.master():
@@ -92,7 +92,7 @@ class Model:
 
     async def readmit(self) -> None:
         name = self.chance.choice(REMOVABLE)
-        if (host := self.anybody()) and name in host.authority.revoked:
+        if (host := self.anybody()) and name in host.authority.revoked_keys:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
             await host.certificates.restore(ADMIN, name)
@@ -154,16 +154,16 @@ class Model:
     def use(self) -> None:
         for name, host in self.running.items():
             refused = {server for server, _ in self.knows[name].revoked - self.cancelled}
-            assert refused <= host.authority.revoked.keys(), f"{name} has forgotten a revocation"
+            assert refused <= host.authority.revoked_keys.keys(), f"{name} has forgotten a revocation"
             with suppress(SsodError):
                 (ciphertext,) = host.encryption.encrypt(ADMIN, APP, "c", [b"value"])
-                key_id = envelope.key_id_of(envelope.from_text(ciphertext))
+                key_id = envelope.read_key_id(envelope.from_text(ciphertext))
                 assert key_id not in self.knows[name].retired, f"{name} has encrypted with a retired secret"
                 self.ciphertexts[key_id] = ciphertext
 
     def enrolled(self) -> list[Host]:
         """The enrolled servers that nobody refuses."""
-        refused = {name for host in self.running.values() for name in host.authority.revoked}
+        refused = {name for host in self.running.values() for name in host.authority.revoked_keys}
         return [self.running[name] for name in self.running["m1"].membership.enrolled if name not in refused]
 
     async def recover(self) -> None:
@@ -179,12 +179,12 @@ class Model:
         await self.timeline.promote(master)
         await self.timeline.settle()
         await master.repair.repair(ADMIN, dry_run=False)
-        if master.node.rollback.lost == ["the retirement of its current secret"]:
+        if master.node.rollback.loss_descriptions == ["the retirement of its current secret"]:
             await self.timeline.rotate(master)
         await self.timeline.settle()
         for host in self.enrolled():
-            assert host.node.can_encrypt, host.node.sentence()
-            assert host.node.rollback.sentence(host.node.keyring) is None
+            assert host.node.can_encrypt, host.node.health_summary()
+            assert host.node.rollback.describe(host.node.keyring) is None
             for key_id in self.ciphertexts.keys() - self.pruned:
                 assert host.encryption.decrypt(ADMIN, APP, "c", [self.ciphertexts[key_id]]) == [b"value"]
         self.use()
@@ -195,7 +195,7 @@ def test_ciphertext_stays_readable_until_its_secret_is_pruned(run: Run, seed: in
     async def story(world: World) -> None:
         model = Model(world, seed)
         master, *_ = await model.timeline.begin(*NAMES)
-        model.backups.append(master.node.for_decryption())
+        model.backups.append(master.node.keyring_for_decryption())
         try:
             for number in range(1, STEPS + 1):
                 await model.step()

@@ -8,10 +8,10 @@ from simulation import World
 from sqlalchemy import delete
 from timeline import Timeline
 
-from ssod.core.ha.takeover import Promotion
+from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
-from ssod.failover.master_check import ATTACH_SECONDS, UNREACHED, Serving
+from ssod.failover.master_check import ATTACH_SECONDS, UNREACHABLE, MasterSelfCheck
 from ssod.status.metrics import Metrics
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -22,9 +22,9 @@ def test_plain_server_does_not_report_a_pause_that_has_ended(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        s1.node.promotion = Promotion(is_automatic=True)
+        s1.node.promotion = PromotionPolicy(is_automatic=True)
         m1.pauses.pause("upgrade", "user:ann", None)
-        await s1.takeovers.see()
+        await s1.takeovers.refresh_state()
         assert s1.node.situation is not None
         assert len(s1.node.situation.pauses) == 1
         m1.pauses.resume(None)
@@ -41,15 +41,15 @@ def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
 
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
-        await m2.takeovers.look()
+        await m2.takeovers.check_master()
         with m2.database.transaction() as connection:
             connection.execute(delete(t.takeover_standby))
         m2.database.lost = True
-        await m2.membership.observe()
-        await m2.takeovers.look()
+        await m2.membership.sync()
+        await m2.takeovers.check_master()
         m2.database.lost = False
-        await m2.takeovers.look()
-        assert [each.server for each in m2.pauses.said()] == ["m2"]
+        await m2.takeovers.check_master()
+        assert [each.server for each in m2.pauses.read_reports()] == ["m2"]
 
     run(story)
 
@@ -62,11 +62,11 @@ def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
         for host in others:
             await timeline.poll(host)
         m1 = await timeline.start("m1")
-        serving = Serving(m1.membership, m1.fitness)
+        serving = MasterSelfCheck(m1.membership, m1.fitness)
         for host in others:
             host.servers.report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
         assert await serving.problems(is_new_master=False) == []
         await timeline.wait(ATTACH_SECONDS)
-        assert await serving.problems(is_new_master=False) == [UNREACHED]
+        assert await serving.problems(is_new_master=False) == [UNREACHABLE]
 
     run(story)

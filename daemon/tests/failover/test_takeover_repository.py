@@ -13,7 +13,7 @@ from db_connect import connect_patiently
 from sqlalchemy import update
 
 from ssod.core.ha.lease import Instance
-from ssod.core.ha.takeover import MOST_TAKEOVERS, PERIOD, TOO_MANY, Situation
+from ssod.core.ha.takeover import MAX_TAKEOVERS, TAKEOVER_WINDOW, TOO_MANY_TAKEOVERS, TakeoverState
 from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.failover.repository import TakeoverRepository
@@ -30,7 +30,7 @@ class Server:
         self.environment = EnvironmentRepository(database)
         self.takeovers = TakeoverRepository(database)
 
-    def take_over(self, seen: Situation) -> int | None:
+    def take_over(self, seen: TakeoverState) -> int | None:
         return self.takeovers.take_over(self.name, seen, "m1 was silent", seen.now - 10)
 
 
@@ -61,23 +61,23 @@ def m1(start: Start) -> Server:
 def test_a_standby_takes_over(m1: Server, start: Start) -> None:
     """The standby gets the next epoch, the old master's confirmations are refused, and the database stores the details."""
     m2 = start("m2")
-    assert m2.take_over(m2.takeovers.read_situation()) == 2
+    assert m2.take_over(m2.takeovers.read_state()) == 2
     assert m1.environment.confirm("m1", 1) is None
     assert m2.environment.confirm("m2", 2) is not None
-    (taken,) = m1.takeovers.read_situation().takeovers
+    (taken,) = m1.takeovers.read_state().takeovers
     assert (taken.epoch, taken.server, taken.earlier, taken.reason, taken.acted_at) == (2, "m2", "m1", "m1 was silent", None)
-    acted = m2.takeovers.acted(2)
+    acted = m2.takeovers.mark_completed(2)
     assert acted is not None
     assert acted.seconds is not None
     assert acted.seconds >= 10
-    assert m1.takeovers.read_situation().takeovers == (acted,)
-    assert m2.takeovers.acted(2) == acted, "it began once"
-    assert m2.takeovers.acted(1) is None, "nobody took that epoch over"
+    assert m1.takeovers.read_state().takeovers == (acted,)
+    assert m2.takeovers.mark_completed(2) == acted, "it began once"
+    assert m2.takeovers.mark_completed(1) is None, "nobody took that epoch over"
 
 
 def test_only_one_of_many_standbys_takes_over(m1: Server, start: Start) -> None:
     others = [start(f"m{number}") for number in range(2, 6)]
-    seen = m1.takeovers.read_situation()
+    seen = m1.takeovers.read_state()
     outcomes = at_once([partial(each.take_over, seen) for each in others])
     assert sorted(map(str, outcomes)) == ["2", "None", "None", "None"]
 
@@ -85,12 +85,12 @@ def test_only_one_of_many_standbys_takes_over(m1: Server, start: Start) -> None:
 def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, start: Start) -> None:
     """This includes a master that had stopped normally and is back."""
     m2 = start("m2")
-    seen = m2.takeovers.read_situation()
+    seen = m2.takeovers.read_state()
     confirmation = m1.environment.confirm("m1", 1)
     assert m2.take_over(seen) is None
-    m1.environment.stepped_down(1, confirmation)
-    left = m2.takeovers.read_situation()
-    assert left.holder.at is None
+    m1.environment.record_step_down(1, confirmation)
+    left = m2.takeovers.read_state()
+    assert left.holder.confirmed_at is None
     m1.environment.confirm("m1", 1)
     assert m2.take_over(left) is None
     assert m1.environment.read().master == "m1"
@@ -99,7 +99,7 @@ def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, star
 def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start: Start) -> None:
     """A standby that read the state before the deactivation comes too late."""
     m2 = start("m2")
-    seen = m2.takeovers.read_situation()
+    seen = m2.takeovers.read_state()
     m1.environment.deactivate("m1", 1, acts=False)
     assert m2.take_over(seen) is None
 
@@ -107,10 +107,10 @@ def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start:
 def test_a_pause_prevents_a_takeover_that_was_decided_before(m1: Server, start: Start) -> None:
     """This holds until the last reason for a pause is gone, or until the pause has ended."""
     m2 = start("m2")
-    seen = m2.takeovers.read_situation()
+    seen = m2.takeovers.read_state()
     m1.takeovers.pause("", "user:ann", None)
     m1.takeovers.pause("upgrade", "user:bob", 3600)
-    assert [(each.reason, each.by, each.until is None) for each in m2.takeovers.read_situation().pauses] == [
+    assert [(each.reason, each.by, each.until is None) for each in m2.takeovers.read_state().pauses] == [
         ("", "user:ann", True),
         ("upgrade", "user:bob", False),
     ]
@@ -118,7 +118,7 @@ def test_a_pause_prevents_a_takeover_that_was_decided_before(m1: Server, start: 
     assert [each.reason for each in m1.takeovers.resume("")] == [""]
     assert m2.take_over(seen) is None
     m1.takeovers.pause("upgrade", "user:bob", 0)
-    assert m2.takeovers.read_situation().pauses == ()
+    assert m2.takeovers.read_state().pauses == ()
     assert m2.take_over(seen) == 2
 
 
@@ -128,37 +128,37 @@ def test_resuming_without_a_reason_ends_every_pause(m1: Server) -> None:
     assert m1.takeovers.resume("other") == ()
     assert len(m1.takeovers.resume(None)) == 2
     assert m1.takeovers.resume(None) == ()
-    assert m1.takeovers.read_situation().pauses == ()
+    assert m1.takeovers.read_state().pauses == ()
 
 
 def take_turns(server: Server, times: int) -> list[int | None]:
     """Take over repeatedly from the current master, even if that is the same server."""
-    return [server.take_over(server.takeovers.read_situation()) for _ in range(times)]
+    return [server.take_over(server.takeovers.read_state()) for _ in range(times)]
 
 
 def test_takeovers_pause_after_three_in_ten_minutes(m1: Server) -> None:
     """A person can allow them again."""
-    assert take_turns(m1, MOST_TAKEOVERS + 1) == [2, 3, 4, None]
-    (pause,) = m1.takeovers.read_situation().pauses
-    assert (pause.reason, pause.by, pause.until) == (TOO_MANY, "ssod", None)
+    assert take_turns(m1, MAX_TAKEOVERS + 1) == [2, 3, 4, None]
+    (pause,) = m1.takeovers.read_state().pauses
+    assert (pause.reason, pause.by, pause.until) == (TOO_MANY_TAKEOVERS, "ssod", None)
     m1.takeovers.resume(None)
     assert take_turns(m1, 1) == [5]
 
 
 def test_old_takeovers_do_not_count_toward_the_limit(m1: Server) -> None:
-    assert take_turns(m1, MOST_TAKEOVERS - 1) == [2, 3]
+    assert take_turns(m1, MAX_TAKEOVERS - 1) == [2, 3]
     with m1.database.transaction() as connection:
-        connection.execute(update(t.takeover).values(at=t.takeover.c.at - PERIOD))
-    assert take_turns(m1, MOST_TAKEOVERS) == [4, 5, 6]
+        connection.execute(update(t.takeover).values(at=t.takeover.c.at - TAKEOVER_WINDOW))
+    assert take_turns(m1, MAX_TAKEOVERS) == [4, 5, 6]
 
 
 def test_takeovers_are_in_order_after_the_database_clock_was_set_back(m1: Server) -> None:
     """Earlier ones seem to be in the future. They neither hide the newest one nor count toward the limit."""
-    assert take_turns(m1, MOST_TAKEOVERS - 1) == [2, 3]
+    assert take_turns(m1, MAX_TAKEOVERS - 1) == [2, 3]
     with m1.database.transaction() as connection:
         connection.execute(update(t.takeover).values(at=t.takeover.c.at + 3600))
     assert take_turns(m1, 1) == [4]
-    found = m1.takeovers.read_situation()
+    found = m1.takeovers.read_state()
     assert ([each.epoch for each in found.takeovers], found.pauses) == ([4, 3, 2], ())
 
 
@@ -166,10 +166,10 @@ def test_report_of_a_standby_is_kept_until_it_is_removed(m1: Server) -> None:
     servers = ServerRepository(m1.database)
     for name in ("m1", "m2", "m3"):
         servers.enrol(name, f"{name}:1", True, NOW)
-    m1.takeovers.say("m2", 1, 10.0, [])
-    m1.takeovers.say("m2", 2, 12.0, ["its disk is full"])
-    (said,) = m1.takeovers.said()
+    m1.takeovers.put_report("m2", 1, 10.0, [])
+    m1.takeovers.put_report("m2", 2, 12.0, ["its disk is full"])
+    (said,) = m1.takeovers.read_reports()
     assert said[:4] == ("m2", 2, 12.0, ("its disk is full",))
     servers.remove("m2", NOW)
-    m1.takeovers.say("m3", 1, 10.0, [])
-    assert [each.server for each in m1.takeovers.said()] == ["m3"]
+    m1.takeovers.put_report("m3", 1, 10.0, [])
+    assert [each.server for each in m1.takeovers.read_reports()] == ["m3"]

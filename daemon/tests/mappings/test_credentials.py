@@ -12,7 +12,7 @@ from ssod.core.access import Caller
 from ssod.db.changes import Change
 from ssod.db.records import Application, ApplicationType, Field, Flags
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, Forbidden, MappingNotFound, MasterLost, NotBackedUp, TicketRejected
-from ssod.mappings.service import Wanted
+from ssod.mappings.service import MappingSpec
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -32,7 +32,7 @@ async def with_bank(world: World) -> tuple[Host, Host]:
 
 
 async def put(host: Host, **wanted: object) -> None:
-    await host.mappings.put(ADMIN, "bank", Wanted("user:alice", "A", **wanted), None, dry_run=False)  # type: ignore[arg-type]
+    await host.mappings.put(ADMIN, "bank", MappingSpec("user:alice", "A", **wanted), None, dry_run=False)  # type: ignore[arg-type]
 
 
 async def lose_master(world: World, host: Host) -> None:
@@ -47,7 +47,7 @@ def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> 
     async def story(world: World) -> None:
         _, s1 = await with_bank(world)
         await lose_master(world, s1)
-        assert (await s1.credentials.look_up(ALICE, "bank")).credentials == {"pin": "1234"}
+        assert (await s1.credentials.lookup(ALICE, "bank")).credentials == {"pin": "1234"}
         with pytest.raises(MasterLost):
             await put(s1, credentials={"pin": "5678"})
         await put(s1, credentials={"pin": "1234"})
@@ -55,7 +55,7 @@ def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> 
         assert (await s1.tickets.redeem(ADMIN, "bank", ticket, None)).credentials == {"pin": "1234"}
         await put(s1, disabled_by_administrator=True)
         with pytest.raises(Forbidden, match="disabled by an administrator"):
-            await s1.credentials.look_up(ALICE, "bank")
+            await s1.credentials.lookup(ALICE, "bank")
         await put(s1, credentials={})
 
     run(story)
@@ -112,18 +112,18 @@ def test_credentials_are_unavailable_while_the_audit_log_is_full(run: Run) -> No
         ticket, _ = await m1.tickets.issue(ALICE, "bank")
         m1.audit.full = True
         for act in (
-            lambda: m1.credentials.look_up(ALICE, "bank"),
+            lambda: m1.credentials.lookup(ALICE, "bank"),
             lambda: m1.tickets.issue(ALICE, "bank"),
             lambda: m1.tickets.redeem(ADMIN, "bank", ticket, None),
             lambda: put(m1, credentials={"pin": "9"}),
             lambda: m1.mappings.delete(ADMIN, "bank", "user:alice", dry_run=False),
-            lambda: m1.mappings.load(ADMIN, "bank", [Wanted("user:bob", "B")], dry_run=False),
+            lambda: m1.mappings.put_many(ADMIN, "bank", [MappingSpec("user:bob", "B")], dry_run=False),
         ):
             with pytest.raises(AuditUnavailable):
                 await act()
         m1.audit.full = False
         assert (await m1.tickets.redeem(ADMIN, "bank", ticket, None)).credentials == {"pin": "1234"}
-        assert len(await m1.mappings.page(ADMIN, "bank", "", 10, None)) == 1
+        assert len(await m1.mappings.list_page(ADMIN, "bank", "", 10, None)) == 1
 
     run(story)
 
@@ -135,9 +135,12 @@ def test_bulk_load_writes_an_audit_line_for_each_mapping(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, _ = await with_bank(world)
-        wanted = [Wanted("user:alice", "A", credentials={"pin": "1234"}), *(Wanted(f"user:u{n}", f"U{n}") for n in range(120))]
+        wanted = [
+            MappingSpec("user:alice", "A", credentials={"pin": "1234"}),
+            *(MappingSpec(f"user:u{n}", f"U{n}") for n in range(120)),
+        ]
         before = len(m1.audit.lines)
-        loaded = await m1.mappings.load(ADMIN, "bank", wanted, dry_run=False)
+        loaded = await m1.mappings.put_many(ADMIN, "bank", wanted, dry_run=False)
         assert (loaded.created, loaded.changed, loaded.unchanged) == (120, 0, 1)
         assert m1.audit.lines[before] == ("user:admin", "compare credentials", "bank/user:alice", "allowed")
         made = [("user:admin", "change mapping", f"bank/user:u{n}", "allowed") for n in range(120)]
@@ -151,16 +154,16 @@ def test_only_cached_credentials_are_available_while_the_database_is_lost(run: R
 
     async def story(world: World) -> None:
         m1, s1 = await with_bank(world)
-        assert (await s1.credentials.look_up(ALICE, "bank")).cached_at is None
+        assert (await s1.credentials.lookup(ALICE, "bank")).cached_at is None
         for host in (m1, s1):
             host.database.lost = True
         world.clock.seconds += 100
-        found = await s1.credentials.look_up(ALICE, "bank")
+        found = await s1.credentials.lookup(ALICE, "bank")
         assert found.credentials == {"pin": "1234"}
         assert found.cached_at is not None
         assert (world.clock.now().utc - found.cached_at).total_seconds() == 100
         with pytest.raises(DatabaseUnavailable):
-            await m1.credentials.look_up(ALICE, "bank")
+            await m1.credentials.lookup(ALICE, "bank")
 
     run(story)
 
@@ -172,13 +175,13 @@ def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> Non
         m1, s1 = await with_bank(world)
         m1.applications.put(BANK._replace(flags=Flags(credential_cache=False)), None)
         await s1.authority.reload()
-        s1.feed.begin()
-        await s1.credentials.look_up(ALICE, "bank")
+        s1.feed.mark_connected()
+        await s1.credentials.lookup(ALICE, "bank")
         await put(m1, credentials={"pin": "5678"})
-        assert (await s1.credentials.look_up(ALICE, "bank")).credentials == {"pin": "5678"}
+        assert (await s1.credentials.lookup(ALICE, "bank")).credentials == {"pin": "5678"}
         s1.database.lost = True
         with pytest.raises(DatabaseUnavailable):
-            await s1.credentials.look_up(ALICE, "bank")
+            await s1.credentials.lookup(ALICE, "bank")
 
     run(story)
 
@@ -188,21 +191,21 @@ def test_credentials_stay_cached_until_their_mapping_changes(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, s1 = await with_bank(world)
-        s1.feed.begin()
+        s1.feed.mark_connected()
 
         async def pin() -> str:
-            found = await s1.credentials.look_up(ALICE, "bank")
+            found = await s1.credentials.lookup(ALICE, "bank")
             assert found.cached_at is None
             return found.credentials["pin"]
 
         assert await pin() == "1234"
         await put(m1, credentials={"pin": "2"})
-        s1.feed.hear([Change("mapping", "bank", "user:bob"), Change("config", "bank", "user:alice"), Change("mapping", "other")])
+        s1.feed.publish([Change("mapping", "bank", "user:bob"), Change("config", "bank", "user:alice"), Change("mapping", "other")])
         assert await pin() == "1234"
-        s1.feed.hear([Change("mapping", "bank", "user:alice")])
+        s1.feed.publish([Change("mapping", "bank", "user:alice")])
         assert await pin() == "2"
         await put(m1, credentials={"pin": "3"})
-        s1.feed.hear([Change("mapping", "bank")])
+        s1.feed.publish([Change("mapping", "bank")])
         assert await pin() == "3"
 
     run(story)
@@ -216,14 +219,14 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
         m1.applications.put(BANK._replace(name="team", type=ApplicationType.GROUP), None)
         for host in (m1, s1):
             await host.authority.reload()
-            host.feed.begin()
+            host.feed.mark_connected()
 
         async def account_after(principal: str) -> str:
-            s1.feed.hear([Change("mapping", "team", principal)])
-            return (await s1.credentials.look_up(ALICE, "team")).external_id
+            s1.feed.publish([Change("mapping", "team", principal)])
+            return (await s1.credentials.lookup(ALICE, "team")).external_id
 
         for principal, position in (("group:staff", 2), ("user:alice", 1)):
-            wanted = Wanted(principal, f"of {principal}", position, credentials={"pin": "1"})
+            wanted = MappingSpec(principal, f"of {principal}", position, credentials={"pin": "1"})
             await m1.mappings.put(ADMIN, "team", wanted, None, dry_run=False)
             assert await account_after(principal) == f"of {principal}"
         await m1.mappings.delete(ADMIN, "team", "user:alice", dry_run=False)

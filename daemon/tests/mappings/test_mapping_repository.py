@@ -11,12 +11,12 @@ from concurrently import at_once
 from keys import counting, secret
 from sqlalchemy import text
 
-from ssod.applications.repository import ApplicationRepository, StaleKey
+from ssod.applications.repository import ApplicationRepository
 from ssod.db.environment import Database, EnvironmentRepository
 from ssod.db.records import Application, ApplicationType, Field, KeyRecord, Mapping, MappingChange
-from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
+from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, StaleKey, VersionConflict
 from ssod.mappings.repository import MappingRepository
-from ssod.mappings.ticket_repository import KEPT, TicketRepository
+from ssod.mappings.ticket_repository import RETENTION, TicketRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY, OTHER = secret(1).id, secret(2).id
@@ -36,7 +36,7 @@ def change(principal: str, account: str, version: int = 0, position: int = 0, **
 def repository(database: Database) -> MappingRepository:
     environment = EnvironmentRepository(database)
     environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).canary(counting()), NOW))
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}
@@ -48,7 +48,7 @@ def repository(database: Database) -> MappingRepository:
 
 
 def accounts(repository: MappingRepository, name: str = "individual") -> dict[str, str]:
-    return {mapping.principal: mapping.external_id for mapping in repository.page(name, "", 1000)}
+    return {mapping.principal: mapping.external_id for mapping in repository.list_page(name, "", 1000)}
 
 
 def test_mapping_is_stored_unchanged(repository: MappingRepository) -> None:
@@ -58,7 +58,7 @@ def test_mapping_is_stored_unchanged(repository: MappingRepository) -> None:
     repository.put("individual", [wanted], KEY, NOW)
     stored = wanted.mapping._replace(version=1, updated_at=NOW)
     assert repository.find("individual", ["user:a", "user:b"]) == {"user:a": (stored, {"password": b"p", "pin": b"n"})}
-    assert repository.page("individual", "", 10) == [stored]
+    assert repository.list_page("individual", "", 10) == [stored]
 
 
 def test_new_values_replace_all_values_of_a_mapping(repository: MappingRepository) -> None:
@@ -77,14 +77,14 @@ def test_mappings_are_listed_page_by_page(repository: MappingRepository) -> None
     """The list is sorted by principal, and the number of values does not matter. It can also be limited to one account."""
     repository.put("individual", [change(f"user:{n:02}", f"A{n}", password=b"p", pin=b"n") for n in range(25)], KEY, NOW)
     seen, after = [], ""
-    while page := repository.page("individual", after, 10):
+    while page := repository.list_page("individual", after, 10):
         assert all(sorted(each.key_ids) == ["password", "pin"] for each in page)
         seen += [each.principal for each in page]
         after = page[-1].principal
     assert seen == [f"user:{n:02}" for n in range(25)]
-    assert [each.principal for each in repository.page("individual", "", 10, "A7", exclusive=True)] == ["user:07"]
+    assert [each.principal for each in repository.list_page("individual", "", 10, "A7", exclusive=True)] == ["user:07"]
     repository.put("group", [change(f"group:{n}", "shared") for n in range(3)], None, NOW)
-    assert [each.principal for each in repository.page("group", "group:0", 10, "shared")] == ["group:1", "group:2"]
+    assert [each.principal for each in repository.list_page("group", "group:0", 10, "shared")] == ["group:1", "group:2"]
 
 
 def test_lookup_returns_the_mapping_with_the_lowest_position(repository: MappingRepository) -> None:
@@ -93,7 +93,7 @@ def test_lookup_returns_the_mapping_with_the_lowest_position(repository: Mapping
     repository.put("group", [change(name, "X", position=at, password=b"p") for name, at in placed], KEY, NOW)
 
     def first(*principals: str) -> str | None:
-        found = repository.first("group", principals)
+        found = repository.find_first("group", principals)
         assert found is None or found.envelopes == {"password": b"p"}
         return found.mapping.principal if found else None
 
@@ -208,8 +208,8 @@ def test_redeemed_ticket_is_deleted_long_after_it_has_expired(database: Database
     """The next redeemed ticket removes the old row."""
     tickets = TicketRepository(database)
     assert tickets.redeem(bytes(16), NOW, NOW)
-    assert not tickets.redeem(bytes(16), NOW, NOW + KEPT)
-    tickets.redeem(b"1" * 16, NOW + 2 * KEPT, NOW + 2 * KEPT)
+    assert not tickets.redeem(bytes(16), NOW, NOW + RETENTION)
+    tickets.redeem(b"1" * 16, NOW + 2 * RETENTION, NOW + 2 * RETENTION)
     with database.transaction() as connection:
         assert connection.execute(text("SELECT count(*) FROM redeemed_ticket")).scalar_one() == 1
 
@@ -218,6 +218,6 @@ def test_redeemed_ticket_stays_redeemed_when_clock_of_another_server_is_ahead(da
     """That server deletes old tickets when it redeems one of its own."""
     tickets, now = TicketRepository(database), datetime.now(UTC)
     assert tickets.redeem(bytes(16), now, now)
-    ahead = now + 2 * KEPT
+    ahead = now + 2 * RETENTION
     assert tickets.redeem(b"1" * 16, ahead, ahead)
     assert not tickets.redeem(bytes(16), now, now)

@@ -14,7 +14,7 @@ from ssod.core.ha.state import Mastership
 from ssod.db import schema as t
 from ssod.errors import ActivationRefused, BackupTooOld
 from ssod.recovery.repository import RecoveryRepository
-from ssod.recovery.service import prove
+from ssod.recovery.service import verify_pair
 from ssod.secret import backup as backups
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -31,7 +31,7 @@ def damage_the_canary(host: Host) -> None:
 
 def add_a_retired_secret(host: Host) -> None:
     """The database needs it, but no keyring has it."""
-    row = {"key_id": RETIRED.id, "canary": RETIRED.canary(counting()), "created_at": BEGAN, "retired_at": BEGAN}
+    row = {"key_id": RETIRED.id, "canary": RETIRED.make_canary(counting()), "created_at": BEGAN, "retired_at": BEGAN}
     with host.database.transaction() as connection:
         connection.execute(insert(t.master_key).values(row))
 
@@ -60,8 +60,8 @@ def test_master_does_not_resume_if_a_canary_fails(run: Run, fault: Fault) -> Non
         fault(m1)
         m1.close()
         again = world.host("m1")
-        await again.membership.sealing.open()
-        await again.membership.observe()
+        await again.membership.sealing.load()
+        await again.membership.sync()
         assert again.node.keyring is not None
         assert again.node.mastership is Mastership.PASSIVE
         assert any("cannot act as one" in warning for warning in again.warnings)
@@ -75,14 +75,14 @@ def test_backup_does_not_fit_if_a_canary_fails(run: Run, fault: Fault) -> None:
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        keyring = m1.node.for_decryption()
-        content, _ = await backups.seal(keyring, None, [str(IDENTITY.to_public())])
-        opener = backups.Opener(identity=str(IDENTITY))
+        keyring = m1.node.keyring_for_decryption()
+        content, _ = await backups.encrypt_backup(keyring, None, [str(IDENTITY.to_public())])
+        opener = backups.BackupKey(identity=str(IDENTITY))
         fault(m1)
         assert (await m1.secret.compare(ADMIN, content, opener)).reasons
         with pytest.raises(BackupTooOld):
             await m1.secret.restore(ADMIN, content, opener, dry_run=False)
         with pytest.raises(BackupTooOld):
-            prove(RecoveryRepository(m1.database), "", 1, keyring, 1)
+            verify_pair(RecoveryRepository(m1.database), "", 1, keyring, 1)
 
     run(story)

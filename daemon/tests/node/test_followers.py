@@ -13,16 +13,16 @@ from ssod.node.followers import Followers
 
 
 def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(followers, "RETURN_SECONDS", 3600.0)
+    monkeypatch.setattr(followers, "RECONNECT_SECONDS", 3600.0)
 
     async def story() -> None:
         following = Followers(asyncio.get_running_loop().time)
-        with following.asking("s1"):
+        with following.track_request("s1"):
             pass
-        telling = asyncio.create_task(following.informed())
+        telling = asyncio.create_task(following.wait_informed())
         await asyncio.sleep(0)
         assert not telling.done()
-        with pytest.raises(NotMaster), following.asking("s1"):
+        with pytest.raises(NotMaster), following.track_request("s1"):
             raise NotMaster("it is being stopped")
         async with asyncio.timeout(LIMIT):
             await telling
@@ -33,25 +33,25 @@ def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pyt
 def test_server_is_attached_while_it_waits_with_the_current_keyring() -> None:
     async def story() -> None:
         following = Followers(asyncio.get_running_loop().time)
-        attaching = asyncio.create_task(following.attaches("s1", 10))
-        with following.asking("s1"):
+        attaching = asyncio.create_task(following.wait_attached("s1", 10))
+        with following.track_request("s1"):
             await asyncio.sleep(0)
-            assert not await following.attaches("s1", 0)
-        with following.attached("s1"):
+            assert not await following.wait_attached("s1", 0)
+        with following.track_attached("s1"):
             assert await attaching
-        assert not await following.attaches("s1", 0)
+        assert not await following.wait_attached("s1", 0)
 
     asyncio.run(story())
 
 
 def test_stopping_master_gives_up_on_a_server_that_does_not_ask_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(followers, "RETURN_SECONDS", 0.01)
+    monkeypatch.setattr(followers, "RECONNECT_SECONDS", 0.01)
 
     async def story() -> None:
         following = Followers(asyncio.get_running_loop().time)
-        with following.asking("s1"):
+        with following.track_request("s1"):
             pass
         async with asyncio.timeout(LIMIT):
-            await following.informed()
+            await following.wait_informed()
 
     asyncio.run(story())

@@ -9,7 +9,7 @@ import pytest
 from simulation import ADMIN, Host, World
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.daemon.loops import Follower
+from ssod.daemon.loops import KeyringPoller
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -20,8 +20,8 @@ PATIENCE = 10
 async def open_poll(master: Host) -> asyncio.Task[tuple[int, str | None, bytes | None]]:
     """Let s1 ask for a newer keyring with a wait of 60 s. Returns as soon as the master holds the request open."""
     assert master.node.keyring is not None
-    poll = asyncio.create_task(master.mastership.keyring_for(ADMIN, "s1", master.node.keyring.etag, 60))
-    assert await master.membership.followers.attaches("s1", PATIENCE)
+    poll = asyncio.create_task(master.mastership.serve_keyring(ADMIN, "s1", master.node.keyring.etag, 60))
+    assert await master.membership.followers.wait_attached("s1", PATIENCE)
     return poll
 
 
@@ -32,7 +32,7 @@ def test_master_answers_a_long_poll_as_soon_as_it_has_a_newer_keyring(run: Run) 
         prepared = await m1.rotation.prepare(ADMIN)
         _, _, document = await asyncio.wait_for(poll, PATIENCE)
         assert document is not None
-        assert prepared.coming in Keyring.from_document(document).keys
+        assert prepared.next_key_id in Keyring.from_document(document).keys
 
     run(story)
 
@@ -44,9 +44,9 @@ def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> 
         m1, _ = await world.servers("m1", "s1")
         poll = await open_poll(m1)
         world.clock.seconds += 59.99
-        await m1.membership.observe()  # confirms the mastership
+        await m1.membership.sync()  # confirms the mastership
         # The master's timer runs in real time. Wake the request, so that it sets the timer to what is left on the simulated clock.
-        m1.node.release_waiters()
+        m1.node.wake_waiters()
         done, _ = await asyncio.wait([poll], timeout=0.02)
         assert not done
         world.clock.seconds += 0.02
@@ -60,9 +60,9 @@ def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> 
 def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitter(run: Run, jitter: float, wait: float) -> None:
     async def story(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
-        s1.node.refresh_every(30)
+        s1.node.set_refresh_interval(30)
         world.network.waits.clear()
-        await Follower(s1.membership, lambda: jitter).once()
+        await KeyringPoller(s1.membership, lambda: jitter).poll()
         assert world.network.waits == [pytest.approx(wait)]
 
     run(story)

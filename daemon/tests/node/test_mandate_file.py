@@ -10,13 +10,13 @@ from ssod.node.mandate import ClusterMandate, OperatorMandate
 def test_server_has_a_mandate_if_the_file_exists(tmp_path: Path) -> None:
     """Its content does not matter. If the file cannot be checked, there is no mandate."""
     mandate = ClusterMandate(str(tmp_path / "mandate"))
-    assert not mandate.given()
-    assert str(tmp_path / "mandate") in mandate.missing()
+    assert not mandate.is_granted()
+    assert str(tmp_path / "mandate") in mandate.missing_reason()
     (tmp_path / "mandate").touch()
-    assert mandate.given()
-    assert not ClusterMandate(str(tmp_path / "mandate" / "below")).given()
+    assert mandate.is_granted()
+    assert not ClusterMandate(str(tmp_path / "mandate" / "below")).is_granted()
 
 
 def test_operator_needs_no_mandate_file() -> None:
     """If operators manage the master, only the database decides."""
-    assert OperatorMandate().given()
+    assert OperatorMandate().is_granted()

@@ -12,11 +12,11 @@ from keys import secret
 from simulation import ADMIN, APP, BEGAN, Host, World
 
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.common.ports import Fetched
+from ssod.common.ports import KeyringResponse
 from ssod.db.records import Certificate
 from ssod.errors import MasterLost, NoKeyring
-from ssod.node.keyring_store import sealing_of
-from ssod.seal.keys import CREDENTIAL, KeyInMemory, SealUnavailable
+from ssod.node.keyring_store import create_sealing
+from ssod.seal.keys import CREDENTIAL, InMemoryKey, SealUnavailable
 from ssod.seal.sealed_file import is_cache
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -35,7 +35,7 @@ async def with_a_value(world: World) -> tuple[Host, Host, str]:
 async def restarted(world: World) -> Host:
     """Restart s1: it reads its cache first, and then contacts the database and the master."""
     again = world.host("s1")
-    await again.membership.sealing.open()
+    await again.membership.sealing.load()
     await again.membership.refresh()
     await again.authority.reload()
     return again
@@ -58,7 +58,7 @@ def test_sealed_cache_decrypts_for_a_limited_time_without_the_master(run: Run) -
         with pytest.raises(MasterLost):
             again.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         assert not again.node.can_encrypt
-        assert "decrypting from the sealed cache until 2026-01-02T04:20:45Z, refusing to encrypt" in again.node.sentence()
+        assert "decrypting from the sealed cache until 2026-01-02T04:20:45Z, refusing to encrypt" in again.node.health_summary()
         world.clock.seconds += HOUR - 601
         assert opens(again, sealed)
         world.clock.seconds += 1
@@ -100,12 +100,12 @@ def test_confirmation_by_the_master_is_saved_once_a_minute(run: Run) -> None:
         def written() -> float:
             kept = s1.sealed.read()
             assert kept is not None
-            assert kept.vouched is not None
-            return kept.vouched.at
+            assert kept.confirmed is not None
+            return kept.confirmed.at
 
         async def a_while(seconds: float) -> None:
             world.clock.seconds += seconds
-            await m1.membership.observe()
+            await m1.membership.sync()
             await s1.membership.refresh()
 
         first = written()
@@ -114,7 +114,7 @@ def test_confirmation_by_the_master_is_saved_once_a_minute(run: Run) -> None:
         await a_while(1)
         assert written() == first + 60
         assert m1.node.keyring is not None
-        world.network.answer = Fetched(1, m1.node.keyring.with_secret(secret(9)))
+        world.network.answer = KeyringResponse(1, m1.node.keyring.with_secret(secret(9)))
         await a_while(1)
         assert written() == first + 61
         s1.sealed.destroy()
@@ -133,7 +133,7 @@ def test_sealed_cache_is_not_used_if_the_clock_was_turned_back(run: Run) -> None
         again = await restarted(world)
         world.clock.seconds += 1800
         assert again.cache is not None
-        await again.cache.note_use()
+        await again.cache.record_age()
         world.clock.seconds -= 1800
         with pytest.raises(NoKeyring, match="set the clock"):
             opens(await restarted(world), sealed)
@@ -148,7 +148,7 @@ def test_sealed_cache_is_not_used_if_the_clock_was_turned_back(run: Run) -> None
 
 
 def remove_s1(master: Host) -> None:
-    CertificateRepository(master.database).note(Certificate("s1", "s1", "1", BEGAN + timedelta(days=9)), BEGAN)
+    CertificateRepository(master.database).record(Certificate("s1", "s1", "1", BEGAN + timedelta(days=9)), BEGAN)
     master.servers.remove("s1", BEGAN)
 
 
@@ -161,10 +161,10 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
         world.network.cut.add("m1")
         again = await restarted(world)
         remove_s1(m1)
-        await s1.membership.observe()
+        await s1.membership.sync()
         assert not (world.root / "s1.sealed").exists()
         assert opens(s1, sealed)
-        await again.membership.observe()
+        await again.membership.sync()
         with pytest.raises(NoKeyring, match="this server was removed from the environment, and its sealed cache is destroyed"):
             opens(again, sealed)
         assert again.node.sealed_key_id is None
@@ -178,7 +178,7 @@ def test_server_learns_of_its_removal_from_the_master(run: Run) -> None:
     async def story(world: World) -> None:
         m1, s1, _ = await with_a_value(world)
         remove_s1(m1)
-        await m1.membership.observe()
+        await m1.membership.sync()
         s1.database.lost = True
         master = m1.membership.enrolled["m1"]
         await s1.membership.follow(master, 0)
@@ -194,10 +194,10 @@ def test_sealed_cache_is_destroyed_when_it_is_turned_off(run: Run) -> None:
         _, s1, _ = await with_a_value(world)
         world.cache_max_age = 0
         path, disk = world.root / "s1.sealed", s1.membership.sealing._disk
-        sealing_of(s1.node, disk, s1.warnings.append, path, lambda: pytest.fail("no key is needed"), 0)
+        create_sealing(s1.node, disk, s1.warnings.append, path, lambda: pytest.fail("no key is needed"), 0)
         assert not path.exists()
         copy = world.root / "m1.sealed"
-        sealing_of(s1.node, disk, s1.warnings.append, copy, lambda: pytest.fail("no key is needed"), 0)
+        create_sealing(s1.node, disk, s1.warnings.append, copy, lambda: pytest.fail("no key is needed"), 0)
         assert copy.exists()
 
     run(story)
@@ -217,7 +217,7 @@ def test_former_standby_does_not_use_its_sealed_copy_as_a_cache(run: Run) -> Non
         await restarted(world)
         kept = s1.sealed.read()
         assert kept is not None
-        assert kept.vouched is not None
+        assert kept.confirmed is not None
 
     run(story)
 
@@ -225,7 +225,7 @@ def test_former_standby_does_not_use_its_sealed_copy_as_a_cache(run: Run) -> Non
 def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
     """For example, the token is missing. The reason is in the status, and the service continues."""
 
-    class Fickle(KeyInMemory):
+    class Fickle(InMemoryKey):
         away = False
 
         def seal(self, plaintext: bytes, associated: bytes) -> bytes:
@@ -241,12 +241,12 @@ def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
     async def story(world: World) -> None:
         _, s1, sealed = await with_a_value(world)
         key = s1.sealed._keys[0]
-        assert isinstance(key, KeyInMemory)
+        assert isinstance(key, InMemoryKey)
         fickle = Fickle(CREDENTIAL, key._key, key._random)
         again = world.host("s1")
         again.sealed._keys = (fickle,)
         fickle.away = True
-        await again.membership.sealing.open()
+        await again.membership.sealing.load()
         assert "the token is not there" in again.warnings[0]
         await again.membership.refresh()
         await again.authority.reload()

@@ -13,15 +13,15 @@ from simulation import ADMIN, APP, BEGAN, HeldCall, World
 from sqlalchemy import event, text
 from waiting import LIMIT
 
-from ssod.applications.encryption import PROBE_PAUSE
-from ssod.common.ports import Fetched
+from ssod.applications.encryption import PROBE_INTERVAL
+from ssod.common.ports import KeyringResponse
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.lease import Instance
-from ssod.core.ha.staleness import REPORT_SECONDS
+from ssod.core.ha.staleness import REPORT_INTERVAL
 from ssod.core.ha.state import ATTACHMENT_SLACK, CONFIRMATION_WINDOW, Mastership
 from ssod.db.records import BackupRecord, ServerReport
 from ssod.errors import ActivationRefused, MasterLost, MastershipUnconfirmed, NotMaster
-from ssod.node.sync import LOOK_PAUSE
+from ssod.node.sync import MAX_READ_AGE
 
 REPORT = ServerReport(True, "ab" * 16, None, 1, "9.9.9")
 
@@ -34,7 +34,7 @@ def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         for host in (m2, s1):
-            assert host.node.attached
+            assert host.node.is_attached
             assert host.node.key_id == m1.node.key_id
             assert host.node.can_encrypt
         kept = m2.kept()
@@ -56,10 +56,10 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
         assert s1.node.state.epoch == 2
         await m1.membership.refresh()
         held, sealed = s1.node.keyring, m1.kept()
-        world.network.answer = Fetched(1, old)
+        world.network.answer = KeyringResponse(1, old)
         for host in (s1, m1):
             await host.membership.refresh()
-            assert not host.node.attached
+            assert not host.node.is_attached
             assert "epoch 1, older than epoch 2" in host.node.state.reason
         assert s1.node.keyring is held
         assert sealed is not None
@@ -77,10 +77,10 @@ def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str,
         m1, s1 = await world.servers("m1", "s1")
         held, environment = s1.node.keyring, m1.environment.read()
         stranger = keyring_of(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
-        world.network.answer = Fetched(1, stranger)
+        world.network.answer = KeyringResponse(1, stranger)
         s1.database.lost = database == "lost"
         await s1.membership.refresh()
-        assert not s1.node.attached
+        assert not s1.node.is_attached
         assert "keyring" in s1.node.state.reason
         assert s1.node.keyring is held
 
@@ -92,11 +92,11 @@ def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -
         m1, s1 = await world.servers("m1", "s1")
         assert m1.node.keyring is not None
         newer = m1.node.keyring.with_secret(secret(9))
-        world.network.answer = Fetched(1, newer)
+        world.network.answer = KeyringResponse(1, newer)
         s1.database.lost = True
         await s1.membership.refresh()
-        assert s1.node.attached
-        assert s1.node.for_decryption().etag == newer.etag
+        assert s1.node.is_attached
+        assert s1.node.keyring_for_decryption().etag == newer.etag
 
     run(story)
 
@@ -109,20 +109,20 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
         world.clock.seconds += CONFIRMATION_WINDOW + 0.1
         assert m1.node.mastership is Mastership.UNCONFIRMED
         assert not m1.node.can_encrypt
-        for use in (m1.node.require_master, m1.node.for_encryption):
+        for use in (m1.node.require_master, m1.node.keyring_for_encryption):
             with pytest.raises(MastershipUnconfirmed):
                 use()
         with pytest.raises(MastershipUnconfirmed):
-            await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
-        await m1.membership.observe()
+            await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
+        await m1.membership.sync()
         assert m1.node.mastership is Mastership.ACTIVE
 
         world.clock.seconds += CONFIRMATION_WINDOW + 0.1
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         with pytest.raises(NotMaster):
-            await m1.mastership.keyring_for(ADMIN, "m2", None, 0)
+            await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
         assert m1.node.mastership is Mastership.PASSIVE
-        assert any("It has stepped down" in each.sentence for each in m1.said)
+        assert any("It has stepped down" in each.text for each in m1.said)
 
     run(story)
 
@@ -137,16 +137,16 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
         (sealed,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         m1.database.lost = True
         world.clock.seconds += CONFIRMATION_WINDOW - 1
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert m1.node.can_encrypt
         world.clock.seconds += 2
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert m1.node.mastership is Mastership.UNCONFIRMED
         with pytest.raises(MastershipUnconfirmed, match="the cable is pulled"):
-            m1.node.for_encryption()
+            m1.node.keyring_for_encryption()
         assert m1.encryption.decrypt(ADMIN, APP, "c", [sealed]) == [b"value"]
         m1.database.lost = False
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert m1.node.can_encrypt
 
     run(story)
@@ -161,7 +161,7 @@ def test_server_stops_encrypting_when_a_refresh_is_overdue(run: Run) -> None:
         assert s1.node.can_encrypt
         world.clock.seconds += 0.1
         with pytest.raises(MasterLost, match="master m1 not seen for"):
-            s1.node.for_encryption()
+            s1.node.keyring_for_encryption()
 
     run(story)
 
@@ -175,7 +175,7 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
         _, s1 = await world.servers("m1", "s1")
         world.network.cut.add("m1")
         await s1.membership.refresh()
-        assert not s1.node.attached
+        assert not s1.node.is_attached
         world.network.fetches.clear()
         for _ in range(3):
             with pytest.raises(MasterLost):
@@ -183,11 +183,11 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
         assert world.network.fetches == ["m1"], "one question within the pause between two"
 
         world.network.cut.clear()
-        world.clock.seconds += PROBE_PAUSE + 0.01
+        world.clock.seconds += PROBE_INTERVAL + 0.01
         world.network.fetches.clear()
         keyrings = await asyncio.gather(*(s1.encryption.keyring_for_encryption() for _ in range(20)))
         assert all(keyring is s1.node.keyring for keyring in keyrings)
-        assert s1.node.attached
+        assert s1.node.is_attached
         assert world.network.fetches == ["m1"], "twenty that ask at once share one question"
 
     run(story)
@@ -203,7 +203,7 @@ def test_server_attaches_to_the_new_master_while_the_old_one_hangs(run: Run) -> 
         await world.network.in_vain.wait()
         await m1.mastership.deactivate(ADMIN, dry_run=False)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
-        assert s1.node.attached
+        assert s1.node.is_attached
         assert s1.node.state.master == "m2"
         assert not hopeless.done()
         hopeless.cancel()
@@ -218,7 +218,7 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
         m1, s1 = await world.servers("m1", "s1")
         reads: list[str] = []
         for host in (m1, s1):
-            await host.membership.look(reports=True)
+            await host.membership.sync_if_stale(reports=True)
             event.listen(host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: reads.append(statement))
 
         def of_servers() -> int:
@@ -229,7 +229,7 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
 
         for _ in range(5):
             for host in (m1, s1):
-                await host.membership.report_again()
+                await host.membership.force_report()
                 await host.membership.refresh()
         assert of_servers() == 0
         assert m1.membership.enrolled.keys() == s1.membership.enrolled.keys() == {"m1", "s1"}
@@ -237,22 +237,22 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
         m1.servers.enrol("s2", "s2:7443", False, world.clock.now().utc)
         for host in (m1, s1):
             reads.clear()
-            await host.membership.observe()
+            await host.membership.sync()
             assert of_servers() == 1
             assert "s2" in host.membership.enrolled
 
         # The reports of other servers are read only on request.
-        world.clock.seconds += LOOK_PAUSE
+        world.clock.seconds += MAX_READ_AGE
         s1.servers.report("m1", REPORT)
-        await s1.membership.look(reports=True)
+        await s1.membership.sync_if_stale(reports=True)
         assert of_servers() == 1
         assert s1.membership.enrolled["m1"].version == REPORT.version
 
         s1.database.lost = True
-        await s1.membership.observe()
+        await s1.membership.sync()
         s1.database.lost = False
         reads.clear()
-        await s1.membership.observe()
+        await s1.membership.sync()
         assert of_servers() == 1, "it may have come back as an older copy"
 
     run(story)
@@ -271,7 +271,7 @@ def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
         for old in (m2, s1):
             old.close()
         for host in (again, plain):
-            await host.membership.sealing.open()
+            await host.membership.sealing.load()
             await host.membership.refresh()
             await host.authority.reload()
         assert again.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
@@ -292,7 +292,7 @@ def test_altered_sealed_copy_is_reported_and_not_used(run: Run) -> None:
         content[-1] ^= 1
         file.write_bytes(content)
         again = world.host("m2")
-        await again.membership.sealing.open()
+        await again.membership.sealing.load()
         assert again.node.keyring is None
         assert "does not open with this host's sealing key" in again.warnings[0]
 
@@ -313,7 +313,7 @@ def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_cana
             with m1.database.transaction() as connection:
                 connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
         m2.node.adopt(None)
-        await m2.membership.observe()
+        await m2.membership.sync()
         assert m2.kept() is not None
         assert m2.node.keyring is None
 
@@ -328,7 +328,7 @@ def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
         (world.root / "m1.sealed").unlink()
         again = world.host("m1")
         for _ in range(3):
-            await again.membership.observe()
+            await again.membership.sync()
         assert len(again.warnings) == 1
         assert "cannot act as one: this host holds no keyring" in again.warnings[0]
 
@@ -342,9 +342,9 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
         m1, _ = await world.servers("m1", "s1")
         m1.servers.report("s1", REPORT)
         m1.database.hold = database = HeldCall()
-        slow = asyncio.create_task(m1.membership.observe(reports=True))
+        slow = asyncio.create_task(m1.membership.sync(reports=True))
         await database.wait_until_held()
-        await m1.membership.observe()
+        await m1.membership.sync()
         database.release()
         await slow
         assert m1.membership.enrolled["s1"].version == REPORT.version
@@ -360,18 +360,18 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
         m1.servers.enrol("m1", "m1:7443", True, BEGAN)
         await m1.mastership.activate(ADMIN, None, dry_run=False)
         await m1.secret.generate(ADMIN)
-        backup = BackupRecord("a" * 64, m1.node.for_decryption().current.id, BEGAN, "m1:/backup", "passphrase")
+        backup = BackupRecord("a" * 64, m1.node.keyring_for_decryption().current.id, BEGAN, "m1:/backup", "passphrase")
         m1.environment.record_backup("m1", m1.node.state.epoch, backup)
         m1.database.hold = database = HeldCall()
         m1.sealed.write = disk = HeldCall(m1.sealed.write)  # type: ignore[method-assign]
 
         async def read_and_check() -> bool:
-            await m1.membership.observe()
+            await m1.membership.sync()
             return m1.node.can_encrypt
 
         overtaken = asyncio.create_task(read_and_check())
         await database.wait_until_held()
-        later = asyncio.create_task(m1.membership.observe())
+        later = asyncio.create_task(m1.membership.sync())
         await disk.wait_until_held()
         database.release()
         await asyncio.wait([overtaken], timeout=0.3)  # time enough to return too early
@@ -387,14 +387,14 @@ def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> N
         m1, s1 = await world.servers("m1", "s1")
         s1.servers.report = database = HeldCall(s1.servers.report)  # type: ignore[method-assign]
         world.network.cut.add("m1")
-        detaching = asyncio.create_task(s1.membership.noticed())
+        detaching = asyncio.create_task(s1.membership.handle_notification())
         await database.wait_until_held()
         world.network.cut.clear()
         attaching = asyncio.create_task(s1.membership.follow(s1.membership.enrolled["m1"], 0))
         await s1.node.wait_for_change(LIMIT)
         database.release()
         await asyncio.gather(detaching, attaching)
-        await m1.membership.observe(reports=True)
+        await m1.membership.sync(reports=True)
         assert m1.membership.enrolled["s1"].attached
 
     run(story)
@@ -407,7 +407,7 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
         hosts = await world.servers("m1", "s1")
         world.network.cut.add("m1")
         await hosts[1].membership.refresh()
-        assert not hosts[1].node.attached
+        assert not hosts[1].node.is_attached
 
         reports: list[str] = []
         for host in hosts:
@@ -418,11 +418,11 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
             reports.clear()
             world.clock.seconds += seconds
             for host in hosts:
-                await host.membership.observe()
+                await host.membership.sync()
             return reports
 
-        assert await look(REPORT_SECONDS) == ["m1", "s1"]
-        assert await look(REPORT_SECONDS - 1) == []
+        assert await look(REPORT_INTERVAL) == ["m1", "s1"]
+        assert await look(REPORT_INTERVAL - 1) == []
         assert await look(1) == ["m1", "s1"]
 
     run(story)
@@ -439,9 +439,9 @@ def test_age_of_a_report_does_not_depend_on_the_clocks_of_servers(run: Run, minu
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await s1.membership.report_again()
+        await s1.membership.force_report()
         world.clock.began = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
-        await m1.membership.observe(reports=True)
+        await m1.membership.sync(reports=True)
         seen = m1.membership.enrolled["s1"].last_seen
         assert seen is not None
         assert abs(world.clock.now().utc - seen) < timedelta(seconds=60)
@@ -454,8 +454,8 @@ def test_simultaneous_reports_do_not_disturb_each_other(run: Run) -> None:
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        await asyncio.gather(*(m1.membership.report_again() for _ in range(20)))
-        assert m1.node.state.database_lost is None
+        await asyncio.gather(*(m1.membership.force_report() for _ in range(20)))
+        assert m1.node.state.database_error is None
 
     run(story)
 
@@ -467,19 +467,19 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
         original = world.host("m1", Instance("original"))
         await world.make_ready([original])
         clone = world.host("m1", Instance("clone"))
-        await clone.membership.sealing.open()
+        await clone.membership.sealing.load()
         for host in (clone, original, clone, original):
             world.clock.seconds += 1
-            await host.membership.observe()
+            await host.membership.sync()
         assert original.node.mastership is Mastership.ACTIVE
         assert clone.node.mastership is Mastership.PASSIVE
-        assert "another running ssod is the master as m1" in clone.node.sentence()
-        assert "another running ssod calls itself m1 too" in original.node.sentence()
+        assert "another running ssod is the master as m1" in clone.node.health_summary()
+        assert "another running ssod calls itself m1 too" in original.node.health_summary()
         await clone.authority.reload()
         assert not (await clone.mastership.deactivate(ADMIN, dry_run=False)).changed
         with pytest.raises(ActivationRefused):
             await clone.mastership.activate(ADMIN, None, dry_run=False)
-        await original.membership.observe()
+        await original.membership.sync()
         assert original.node.mastership is Mastership.ACTIVE
 
     run(story)

@@ -17,11 +17,11 @@ from postgres import free_port
 from waiting import LIMIT, wait_for
 from webhook_server import Listener, listening
 
-from ssod.core.alerts.alertmanager import Occurrence, Origin, message
+from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
 
 pytestmark = pytest.mark.needs("prometheus-alertmanager")
 
-NEWS = Occurrence("SsoServerDown", "s1", "", datetime.now(UTC), None)
+NEWS = AlertEvent("SsoServerDown", "s1", "", datetime.now(UTC), None)
 
 
 @contextmanager
@@ -63,7 +63,7 @@ def shape(value: Any) -> Any:
 
 def test_webhook_message_matches_the_one_from_alertmanager(tmp_path: Path) -> None:
     """The fields, texts, labels, group and fingerprint are the same. Only the sender's address is different."""
-    ours = json.loads(message(NEWS, Origin("prod", "m1:7443", "https://wiki.example")))
+    ours = json.loads(encode_message(NEWS, AlertSource("prod", "m1:7443", "https://wiki.example")))
     (alert,) = ours["alerts"]
     given = {name: alert[name] for name in ("labels", "annotations", "startsAt", "generatorURL")}
     with listening() as listener, alertmanager(tmp_path, listener) as port:

@@ -120,7 +120,7 @@ def age_at_a_terminal(file: Path, passphrase: str) -> bytes:
 
 
 def check_document(document: bytes, server: Server) -> None:
-    """Check the document according to docs/backup-format.md. Except for the key id, no code of ssod is used."""
+    """Check the document according to docs/reference/formats.md. Except for the key id, no code of ssod is used."""
     keyring = json.loads(document)
     assert keyring.keys() == {"format", "environment", "epoch", "current", "backed_up", "keys"}
     assert keyring["format"] == "holdfast keyring 1"
@@ -197,16 +197,16 @@ def test_compare_reports_whether_a_backup_fits(m1: Server, m2: Server) -> None:
 
 
 def sealed(keyring: Keyring) -> bytes:
-    return asyncio.run(backups.seal(keyring, None, [str(IDENTITY.to_public())]))[0]
+    return asyncio.run(backups.encrypt_backup(keyring, None, [str(IDENTITY.to_public())]))[0]
 
 
 @pytest.mark.parametrize("end", [b"\r\n", b"\r", b" \n", b"\t\r\n"])
 def test_armored_backup_opens_with_changed_line_endings(end: bytes) -> None:
     """Editors and mail programs change them, and add spaces before them."""
     keyring = Keyring("environment", 1, secret(5), backed_up=True)
-    armored = pyrage.encrypt(keyring.document(), [IDENTITY.to_public()], armored=True).replace(b"\n", end)
-    opened = asyncio.run(backups.open_backup(armored, backups.Opener(identity=str(IDENTITY))))
-    assert opened.document() == keyring.document()
+    armored = pyrage.encrypt(keyring.to_document(), [IDENTITY.to_public()], armored=True).replace(b"\n", end)
+    opened = asyncio.run(backups.decrypt_backup(armored, backups.BackupKey(identity=str(IDENTITY))))
+    assert opened.to_document() == keyring.to_document()
 
 
 def wrong(server: Server) -> dict[str, Callable[[], tuple[bytes, dict[str, str], str]]]:

@@ -28,7 +28,7 @@ from ssod.client import (
     Unreachable,
 )
 
-DOCUMENTATION = Path(__file__).parents[3] / "docs" / "client.md"
+DOCUMENTATION = Path(__file__).parents[3] / "docs" / "guide" / "python-client.md"
 
 
 @pytest.fixture(scope="module")
@@ -249,7 +249,7 @@ def test_cancelled_request_leaves_no_answer_for_the_next_one(m1: Server) -> None
 
 
 def test_the_examples_of_the_documentation_work(m1: Server) -> None:
-    """The test runs every block of docs/client.md in order, with this server's socket."""
+    """The test runs every block of docs/guide/python-client.md in order, with this server's socket."""
     put(m1, "db1", CANARY)
     blocks = re.findall(r"```python\n(.*?)```", DOCUMENTATION.read_text(), re.DOTALL)
     assert len(blocks) >= 7

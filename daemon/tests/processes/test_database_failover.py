@@ -84,14 +84,14 @@ def test_hanging_query_is_retried_on_the_new_primary(pair: Pair) -> None:
     """The old server never answers, but its connections stay open, as behind a proxy."""
     database, found = Database(connect(pair.url)), []
     try:
-        database.rows(select(1))
+        database.fetch_all(select(1))
         pair.address.lead_to(None)
-        reader = threading.Thread(target=lambda: found.extend(database.rows(select(2))), daemon=True)
+        reader = threading.Thread(target=lambda: found.extend(database.fetch_all(select(2))), daemon=True)
         reader.start()
         pair.standby.promote()
         pair.address.lead_to(pair.standby.port)
         wait_for(lambda: not database.engine.pool.checkedin(), "the reader has the old connection")  # type: ignore[attr-defined]
-        assert database.rows(select(3)) == [(3,)]
+        assert database.fetch_all(select(3)) == [(3,)]
         reader.join(LIMIT)
         assert found == [(2,)]
     finally:

@@ -10,7 +10,7 @@ from servers import Fleet, Server
 from waiting import wait_for
 
 from ssod.rotation.worker import NICENESS
-from ssod.rotation.worker_client import IDLE_SECONDS
+from ssod.rotation.worker_client import IDLE_TIMEOUT
 
 
 def re_encrypts(server: Server) -> list[int]:
@@ -39,4 +39,4 @@ def test_re_encryption_runs_in_its_own_temporary_process(fleet: Callable[..., Fl
     renew(server)
     (second,) = re_encrypts(server)
     assert second != first
-    wait_for(lambda: not re_encrypts(server), "nobody asks any more", IDLE_SECONDS + 5)
+    wait_for(lambda: not re_encrypts(server), "nobody asks any more", IDLE_TIMEOUT + 5)

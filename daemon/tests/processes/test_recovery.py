@@ -23,7 +23,7 @@ from sqlalchemy import create_engine, text
 from waiting import wait_for
 
 from ssod.core.crypto.shares import split
-from ssod.recovery.repository import EPOCHS_APART
+from ssod.recovery.repository import EPOCH_GAP
 
 CONFIGS = 5
 PASSWORD = "the password that nobody prints"
@@ -185,14 +185,14 @@ def test_recovered_dump_works_with_new_servers(left: Left, authority: Authority)
     done = left.recover({"group:old-users": "group:new-users", "group:old-admins": "group:new-admins"})
     assert done.returncode == 0, done.stderr
     taken = json.loads(done.stdout)
-    assert taken["epoch"] == known + EPOCHS_APART
+    assert taken["epoch"] == known + EPOCH_GAP
     assert (taken["removed_servers"], taken["moved_mappings"]) == (["m1"], 1)
     proof = left.proof()
     assert (proof["servers"], proof["opened"]) == (0, CONFIGS + 2)
     assert set(proof["principals"]) == {"group:new-admins", "group:new-users", OWN_GROUP}
 
     with new_servers(left) as (n1, s9):
-        assert n1.status()["epoch"] > known + EPOCHS_APART
+        assert n1.status()["epoch"] > known + EPOCH_GAP
         for server in (n1, s9):
             config = server.ok("GET", "/v1/applications/app/config/c0?reveal=true")
             assert config["properties"] == {"password": PASSWORD}

@@ -14,10 +14,10 @@ from servers import Fleet, Server
 from waiting import wait_for
 
 from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.failover.auto_takeover import FITNESS_PAUSE
+from ssod.failover.auto_takeover import SELF_CHECK_INTERVAL
 
 # A standby would have taken over after this time (seconds).
-DUE = 2 * FITNESS_PAUSE + CONFIRMATION_WINDOW + 3
+DUE = 2 * SELF_CHECK_INTERVAL + CONFIRMATION_WINDOW + 3
 ASKS = "asks a standby to take over"
 
 
@@ -82,7 +82,7 @@ def test_it_stays_without_a_fit_standby_and_after_it_has_recovered(fleet: Callab
         server.authority.issue(server.root, server.name)
         server.send(signal.SIGHUP)
         wait_for(lambda server=server: "EXPIRED" not in server.status()["sentence"], "the certificate is renewed")
-        time.sleep(FITNESS_PAUSE if server is m1 else DUE)  # the time in which a wrong takeover would happen
+        time.sleep(SELF_CHECK_INTERVAL if server is m1 else DUE)  # the time in which a wrong takeover would happen
     assert (m2.status()["master"], m2.status()["epoch"]) == ("m1", 1)
 
 
@@ -99,7 +99,7 @@ def test_master_that_accepts_no_new_connection_is_replaced(fleet: Callable[..., 
 
         _, m2, s1 = fleet("m1", "m2", "s1", prepare=prepare).servers
         s1.stop()
-        time.sleep(3 * FITNESS_PAUSE)  # the master connects to itself once, and closes this idle connection
+        time.sleep(3 * SELF_CHECK_INTERVAL)  # the master connects to itself once, and closes this idle connection
         firewalls["m1"].ignore_new_connections()
         s1.start()
         assert "accepts no new connection" in takeover_reason(m2)

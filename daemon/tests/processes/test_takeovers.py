@@ -16,7 +16,7 @@ from servers import Fleet, Server
 from waiting import report_seconds, wait_for
 
 from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.core.ha.takeover import STEP
+from ssod.core.ha.takeover import STAGGER_SECONDS
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 AFTER = CONFIRMATION_WINDOW
@@ -151,7 +151,7 @@ def nobody_takes_over(ready: Fleet, said: str) -> Iterator[None]:
         wait_for(
             lambda standby=standby: said in standby.log.read_text()[offsets[standby.name] :],
             f"{standby.name} says why it does not take over",
-            target=AFTER + STEP + SLACK,
+            target=AFTER + STAGGER_SECONDS + SLACK,
         )
         assert not acts(standby)
 
@@ -199,7 +199,7 @@ def test_standby_without_a_sealed_copy_does_not_take_over(ready: Fleet) -> None:
     m2.sealed.mkdir()
     try:
         m1.stop(signal.SIGKILL)
-        wait_for(lambda: acts(m3), "m3 acts as the master", target=AFTER + STEP + SLACK)
+        wait_for(lambda: acts(m3), "m3 acts as the master", target=AFTER + STAGGER_SECONDS + SLACK)
         found = m3.ok("GET", "/v1/master/candidates")["candidates"]
         assert [(each["name"], each["fit"]) for each in found if each["name"] == "m2"] == [("m2", False)]
     finally:

@@ -57,7 +57,7 @@ def test_status_is_true_during_and_after_a_takeover(fleet: Make) -> None:
     m2.send(signal.SIGSTOP)  # so that the takeover waits for the test
     m1.stop(signal.SIGKILL)
     wait_for(lambda: not s1.status()["can_encrypt"], "s1 has lost the master")
-    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.TAKEOVER
+    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_TAKEOVER
     assert shown(s1, "m1") == "LOST"
     m2.send(signal.SIGCONT)
     wait_for(lambda: s1.status()["can_encrypt"], "m2 has taken over")
@@ -89,7 +89,7 @@ def test_frozen_master_is_shown_as_lost_and_its_loss_is_dated(fleet: Make) -> No
     killed = time.monotonic()
     seconds = wait_for(lambda: re.search(r"not seen for (\d+) s", s1.status()["sentence"]), "s1 has lost the master")[1]
     assert int(seconds) <= time.monotonic() - killed + 3  # the master confirms every 2 s, and the number is rounded
-    assert s1.status()["next"] == hints.NO_STANDBY
+    assert s1.status()["next"] == hints.HINT_NO_STANDBY
 
 
 def test_locked_table_of_the_servers_makes_nobody_silent(fleet: Make, postgres: Postgres) -> None:
@@ -107,8 +107,8 @@ def test_server_with_an_expired_certificate_advises_its_renewal(fleet: Make) -> 
     s1.authority.issue(s1.root, "s1", days=-1)
     s1.send(signal.SIGHUP)
     wait_for(lambda: not s1.status()["can_encrypt"], "the master refuses s1")
-    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.RENEW
-    assert f"\nnext: {hints.RENEW}\n" in ssoctl(s1, "status")
+    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_RENEW
+    assert f"\nnext: {hints.HINT_RENEW}\n" in ssoctl(s1, "status")
 
 
 def test_server_names_the_expired_certificate_of_its_master(fleet: Make) -> None:
@@ -116,7 +116,7 @@ def test_server_names_the_expired_certificate_of_its_master(fleet: Make) -> None
     m1.stop()
     m1.authority.issue(m1.root, "m1", days=-1)
     m1.start()
-    wait_for(lambda: s1.status()["next"] == hints.RENEW_MASTER, "s1 names the cause")
+    wait_for(lambda: s1.status()["next"] == hints.HINT_RENEW_MASTER, "s1 names the cause")
 
 
 def demand(postgres: Postgres, rule: str) -> None:

@@ -10,7 +10,7 @@ import pytest
 from servers import OWN_GROUP, Fleet, Server
 from waiting import timed
 
-from ssod.api.response_stream import PATIENCE
+from ssod.api.response_stream import STALLED_READER_SECONDS
 from ssod.daemon.main import STOP_GRACE
 
 pytestmark = pytest.mark.slow
@@ -33,7 +33,7 @@ def test_server_stops_soon_although_a_client_reads_nothing(fleet: Callable[..., 
     connection = m1.connection()
     connection.request("GET", f"{BIG}/config/c")
     answer = connection.getresponse()
-    time.sleep(PATIENCE)  # the client reads nothing more for this long
+    time.sleep(STALLED_READER_SECONDS)  # the client reads nothing more for this long
     with timed("m1 stops", target=STOP_GRACE):
         assert m1.stop() == 0
     answer.close()
@@ -49,8 +49,8 @@ def test_client_that_has_not_read_for_longest_is_disconnected(fleet: Callable[..
         for connection in connections:
             connection.request("GET", f"{BIG}/config/c")
             answers.append(connection.getresponse())  # this reads only the head
-            time.sleep(PATIENCE / 4)  # so that the clients stall one after the other
-        time.sleep(PATIENCE)
+            time.sleep(STALLED_READER_SECONDS / 4)  # so that the clients stall one after the other
+        time.sleep(STALLED_READER_SECONDS)
         assert len(m1.exchange("GET", f"{BIG}/config/c", files=files)[1]) > 10_000_000
         with pytest.raises((http.client.IncompleteRead, ConnectionError)):
             answers[0].read()

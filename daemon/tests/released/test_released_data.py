@@ -23,7 +23,7 @@ from servers import Server
 from sqlalchemy import NullPool, create_engine, text
 from waiting import wait_for
 
-from ssod.failover.repository import read_said
+from ssod.failover.repository import read_standby_reports
 
 ENVIRONMENTS = [left for release in RELEASES for left in sorted(release.glob("*/"))]
 # The first release was recorded with one server only.
@@ -203,7 +203,7 @@ def test_takeovers_pauses_and_reports_of_standbys_are_kept(with_standbys: Left) 
     (endless,) = (pause for pause in stored["pauses"] if pause["until"] is None)
     assert missing([endless], [pause for pause in found["pauses"] if pause["until"] is None]) == []
     with create_engine(with_standbys.database, poolclass=NullPool).connect() as connection:
-        reports = {each.server: (each.rank, each.after, each.unfit) for each in read_said(connection)}
+        reports = {each.server: (each.rank, each.after, each.problems) for each in read_standby_reports(connection)}
     assert reports["m2"] == (2, 6.0, ())
 
 

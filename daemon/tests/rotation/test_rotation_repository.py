@@ -34,7 +34,7 @@ OLD, NEW = secret(1).id, secret(2).id
 
 
 def key(number: int) -> KeyRecord:
-    return KeyRecord(secret(number).id, secret(number).canary(counting()), NOW)
+    return KeyRecord(secret(number).id, secret(number).make_canary(counting()), NOW)
 
 
 def backup(held: bytes) -> BackupRecord:
@@ -44,7 +44,7 @@ def backup(held: bytes) -> BackupRecord:
 def stored(environment: EnvironmentRepository) -> Environment:
     """The environment without the age of the master's confirmation, which always differs."""
     found = environment.read()
-    return found._replace(holder=found.holder._replace(ago=0.0))
+    return found._replace(holder=found.holder._replace(age=0.0))
 
 
 @pytest.fixture
@@ -168,7 +168,7 @@ def filled(database: Database, environment: EnvironmentRepository) -> Applicatio
 
 def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) -> list[StoredValue]:
     """Re-encrypt one batch."""
-    values = rotation.under_others(NEW, after, limit)
+    values = rotation.read_outdated(NEW, after, limit)
     assert {value.envelope for value in values} <= {b"old"}
     assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == len(values)
     return values
@@ -176,7 +176,7 @@ def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) ->
 
 def test_values_left_to_re_encrypt_are_counted_by_key(rotation: RotationRepository, filled: ApplicationRepository) -> None:
     """Values of configurations and of mappings count. Without any key, the result is 0."""
-    assert [rotation.left(keys) for keys in ([OLD], [NEW], [], [OLD, NEW])] == [len(PLACES), 0, 0, len(PLACES)]
+    assert [rotation.count_values(keys) for keys in ([OLD], [NEW], [], [OLD, NEW])] == [len(PLACES), 0, 0, len(PLACES)]
 
 
 @pytest.mark.parametrize("limit", [1, 3, 6, 7, 8, 100])
@@ -185,14 +185,14 @@ def test_all_values_are_re_encrypted_with_any_batch_size(
 ) -> None:
     """Each value comes once and in order, and is not returned again afterwards."""
     rotated(environment, rotation)
-    assert rotation.counts() == {OLD: 8}
+    assert rotation.count_by_key() == {OLD: 8}
     seen: list[ValuePlace] = []
     while batch := renew(rotation, seen[-1] if seen else None, limit):
         seen += [value.place for value in batch]
     assert seen == PLACES
-    assert rotation.counts() == {NEW: 8}
-    assert filled.config("store", "b").envelopes == {"x": b"new", "y": b"new"}
-    assert rotation.under_others(NEW, None, limit) == []
+    assert rotation.count_by_key() == {NEW: 8}
+    assert filled.get_config("store", "b").envelopes == {"x": b"new", "y": b"new"}
+    assert rotation.read_outdated(NEW, None, limit) == []
 
 
 def test_re_encryption_keeps_values_that_were_changed_meanwhile(
@@ -200,11 +200,11 @@ def test_re_encryption_keeps_values_that_were_changed_meanwhile(
 ) -> None:
     """All other values are replaced."""
     rotated(environment, rotation)
-    values = rotation.under_others(NEW, None, 100)
+    values = rotation.read_outdated(NEW, None, 100)
     filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, 1)
     assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
-    assert filled.config("store", "b").envelopes == {"x": b"newer"}
-    assert rotation.counts() == {NEW: 7}
+    assert filled.get_config("store", "b").envelopes == {"x": b"newer"}
+    assert rotation.count_by_key() == {NEW: 7}
 
 
 def test_values_are_re_encrypted_only_with_the_current_key(
@@ -213,8 +213,8 @@ def test_values_are_re_encrypted_only_with_the_current_key(
     """A caller that works for an earlier rotation gets an error."""
     rotated(environment, rotation)
     with pytest.raises(VersionConflict):
-        rotation.replace("m1", 1, OLD, [(value, b"new") for value in rotation.under_others(NEW, None, 100)])
-    assert rotation.counts() == {OLD: 8}
+        rotation.replace("m1", 1, OLD, [(value, b"new") for value in rotation.read_outdated(NEW, None, 100)])
+    assert rotation.count_by_key() == {OLD: 8}
 
 
 def prunes(*key_ids: bytes) -> dict[LedgerRecord, bytes]:
@@ -234,7 +234,7 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     rotation.prune("m1", 1, prunes(OLD, NEW))
     found = environment.read()
     assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
-    assert environment.look().stored.tags == prunes(OLD)
+    assert environment.read_snapshot().stored.tags == prunes(OLD)
 
 
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)
@@ -243,8 +243,8 @@ def test_re_encryption_skips_locked_values(
 ) -> None:
     """PostgreSQL locks rows, so nobody has to wait. SQLite allows only one writer at a time."""
     rotated(environment, rotation)
-    values = rotation.under_others(NEW, None, 100)
+    values = rotation.read_outdated(NEW, None, 100)
     with database.transaction() as connection:
         connection.execute(text("SELECT * FROM config_value WHERE name = 'b' FOR UPDATE"))
         assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
-    assert rotation.counts() == {OLD: 2, NEW: 6}
+    assert rotation.count_by_key() == {OLD: 2, NEW: 6}

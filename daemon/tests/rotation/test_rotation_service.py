@@ -11,11 +11,10 @@ from datetime import timedelta
 import pytest
 from simulation import ADMIN, APP, BEGAN, NOBODY, Host, World
 
-from ssod.applications.repository import StaleKey
-from ssod.core.crypto.envelope import key_id_of
+from ssod.core.crypto.envelope import read_key_id
 from ssod.db.records import BackupRecord, Field
-from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound
-from ssod.rotation.service import Kept
+from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleKey
+from ssod.rotation.service import RetainedSecret
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -35,8 +34,8 @@ async def rotate(master: Host, *others: Host) -> bytes:
     backed_up(master)
     assert (await master.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
     for host in others:
-        await host.membership.noticed()
-    return prepared.coming
+        await host.membership.handle_notification()
+    return prepared.next_key_id
 
 
 async def written(host: Host, name: str, value: str, version: int = 0) -> None:
@@ -78,10 +77,10 @@ def test_next_secret_is_not_used_before_the_switch(run: Run) -> None:
         m1, s1 = await world.servers("m1", "s1")
         current = m1.node.key_id
         prepared = await m1.rotation.prepare(ADMIN)
-        await s1.membership.noticed()
+        await s1.membership.handle_notification()
         for host in (m1, s1):
             assert host.node.key_id == current
-            assert prepared.coming.hex() in host.node.held_key_ids
+            assert prepared.next_key_id.hex() in host.node.held_key_ids
         assert await m1.rotation.prepare(ADMIN) == prepared._replace(changed=False)
 
     run(story)
@@ -99,7 +98,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         if who == "s1 is cut off":
             world.network.cut.add("s1")
         if who == "m2 has no sealed copy":
-            await m2.membership.noticed()
+            await m2.membership.handle_notification()
             m2.node.sealed_key_id = None
         with pytest.raises(RotationRefused) as refusal:
             await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
@@ -108,7 +107,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         assert m1.node.key_id == prepared.current.hex() == m1.environment.read().current_key_id.hex()  # type: ignore[union-attr]
         world.network.cut.clear()
         backed_up(m1)
-        await m2.membership.sealing.check()
+        await m2.membership.sealing.check_sealed_copy()
         assert (await m1.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
 
     run(story)
@@ -126,10 +125,10 @@ def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
             await m1.rotation.switch(ADMIN, ["s9"], 1, dry_run=False)
         assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=True)).changed
         assert m1.node.key_id == prepared.current.hex()
-        assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)).current == prepared.coming
+        assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)).current == prepared.next_key_id
         assert s1.node.key_id == prepared.current.hex()
-        await s1.membership.noticed()
-        assert s1.node.key_id == prepared.coming.hex()
+        await s1.membership.handle_notification()
+        assert s1.node.key_id == prepared.next_key_id.hex()
 
     run(story)
 
@@ -143,8 +142,8 @@ def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
         backed_up(m1)
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
         world.network.cut.add("m1")
-        await s1.membership.observe()
-        assert s1.node.key_id == prepared.coming.hex()
+        await s1.membership.sync()
+        assert s1.node.key_id == prepared.next_key_id.hex()
         assert s1.node.keyring is not None
         assert s1.node.keyring.backed_up
 
@@ -179,7 +178,7 @@ def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> Non
         coming = await rotate(m1)
         assert s1.node.key_id != coming.hex()
         await written(s1, "in", "value")
-        assert key_id_of(m1.applications.config("app", "in").envelopes["x"]) == coming
+        assert read_key_id(m1.applications.get_config("app", "in").envelopes["x"]) == coming
         assert await read(m1, "in") == "value"
 
     run(story)
@@ -217,7 +216,7 @@ def test_re_encrypted_values_stay_readable(run: Run) -> None:
         for name in ("a", "b", "c"):
             await written(s1, name, f"value of {name}")
         coming = await rotate(m1, s1)
-        assert (await m1.rotation.progress(ADMIN)).left == 3
+        assert (await m1.rotation.progress(ADMIN)).remaining == 3
         last = None
         for _ in range(3):
             batch = await m1.rotation.re_encrypt(ADMIN, last, 1)
@@ -225,7 +224,7 @@ def test_re_encrypted_values_stay_readable(run: Run) -> None:
             last = batch.last
         assert (await m1.rotation.re_encrypt(ADMIN, last, 1)).last is None
         progress = await m1.rotation.progress(ADMIN)
-        assert (progress.left, progress.counts) == (0, {coming: 3})
+        assert (progress.remaining, progress.counts) == (0, {coming: 3})
         for host in (m1, s1):
             assert [await read(host, name) for name in ("a", "b", "c")] == ["value of a", "value of b", "value of c"]
 
@@ -261,21 +260,21 @@ def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
         await with_fields(m1, s1)
         for name in ("a", "b", "c"):
             await written(s1, name, "value")
-        await m1.tally.count()
-        assert (m1.tally.phase, m1.tally.left) == ("idle", 0)
+        await m1.tally.recount()
+        assert (m1.tally.phase, m1.tally.remaining) == ("idle", 0)
         await m1.rotation.prepare(ADMIN)
         assert m1.tally.phase == "prepared"
         backed_up(m1)
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert m1.tally.phase == "backed_up"
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
-        assert (await m1.rotation.progress(ADMIN)).left == m1.tally.left == 3
+        assert (await m1.rotation.progress(ADMIN)).remaining == m1.tally.remaining == 3
         await m1.rotation.re_encrypt(ADMIN, None, 2)
-        assert (m1.tally.phase, m1.tally.left, m1.tally.re_encrypted) == ("re_encrypting", 1, 2)
+        assert (m1.tally.phase, m1.tally.remaining, m1.tally.re_encrypted) == ("re_encrypting", 1, 2)
         await m1.rotation.re_encrypt(ADMIN, None, 2)
-        assert (m1.tally.phase, m1.tally.left, m1.tally.re_encrypted) == ("idle", 0, 3)
-        await s1.tally.count()
-        assert (s1.tally.phase, s1.tally.left, s1.tally.re_encrypted) == (None, None, 0)
+        assert (m1.tally.phase, m1.tally.remaining, m1.tally.re_encrypted) == ("idle", 0, 3)
+        await s1.tally.recount()
+        assert (s1.tally.phase, s1.tally.remaining, s1.tally.re_encrypted) == (None, None, 0)
 
     run(story)
 
@@ -291,14 +290,14 @@ def test_new_master_counts_the_values_left_by_an_unfinished_rotation(run: Run) -
         await rotate(m1, m2)
         await m1.rotation.re_encrypt(ADMIN, None, 1)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
-        assert m2.tally.left is None
-        await m2.tally.count()
-        assert (m2.tally.phase, m2.tally.left) == ("re_encrypting", 1)
+        assert m2.tally.remaining is None
+        await m2.tally.recount()
+        assert (m2.tally.phase, m2.tally.remaining) == ("re_encrypting", 1)
         current = m2.environment.read().current_key_id
         assert current is not None
         await m2.rotation.re_encrypt(ADMIN, None, 1)
-        m2.tally.know(current, 1, 0)  # this count began before the batch and ends after it
-        assert m2.tally.left == 0
+        m2.tally.set_remaining(current, 1, 0)  # this count began before the batch and ends after it
+        assert m2.tally.remaining == 0
 
     run(story)
 
@@ -309,13 +308,13 @@ def test_new_master_continues_a_rotation(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         prepared = await m1.rotation.prepare(ADMIN)
-        await m2.membership.noticed()
+        await m2.membership.handle_notification()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert await m2.rotation.prepare(ADMIN) == prepared._replace(changed=False)
         backed_up(m2)
         await m2.rotation.switch(ADMIN, [], 1, dry_run=False)
-        await m1.membership.noticed()
-        assert m1.node.key_id == m2.node.key_id == prepared.coming.hex()
+        await m1.membership.handle_notification()
+        assert m1.node.key_id == m2.node.key_id == prepared.next_key_id.hex()
         with pytest.raises(NotMaster):
             await m1.rotation.prepare(ADMIN)
 
@@ -334,7 +333,7 @@ def test_new_master_replaces_a_next_secret_that_was_lost(run: Run) -> None:
             await m2.rotation.switch(ADMIN, ["m1"], 1, dry_run=False)
         again = await m2.rotation.prepare(ADMIN)
         assert again.changed
-        assert again.coming != prepared.coming
+        assert again.next_key_id != prepared.next_key_id
 
     run(story)
 
@@ -350,7 +349,7 @@ def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
         before = keyring.with_current(next(key for key in keyring.keys if key != coming))
         m2.node.adopt(None)
         m2.sealed.write(before)
-        await m2.membership.observe()
+        await m2.membership.sync()
         assert m2.node.key_id == coming.hex()
 
     run(story)
@@ -372,13 +371,13 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         if moved:
             await m1.mastership.deactivate(ADMIN, dry_run=False)
             await m1.mastership.activate(ADMIN, None, dry_run=False)
-            await s1.membership.noticed()
+            await s1.membership.handle_notification()
         newest = await rotate(m1, s1)
         await m1.rotation.re_encrypt(ADMIN, None, 100)
         await written(s1, "in", "after", 1)
         with sqlite3.connect(copy) as kept, sqlite3.connect(world.root / "sso.db") as live:
             kept.backup(live)
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert not m1.node.can_encrypt
         seen = m1.node.state.epoch
         if moved:
@@ -406,16 +405,16 @@ def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
         assert first is not None
         await rotate(m1, s1)
         found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)
-        assert found.kept == [Kept(first, "1 values are sealed under it: re-encrypt them first")]
+        assert found.kept == [RetainedSecret(first, "1 values are sealed under it: re-encrypt them first")]
         await m1.rotation.re_encrypt(ADMIN, None, 100)
         assert "retired last" in (await m1.rotation.prune(ADMIN, 0, 1, dry_run=False)).kept[0].reason
         assert "only" in (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).kept[0].reason
         world.clock.seconds += timedelta(days=2).total_seconds()
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert (await m1.rotation.prune(ADMIN, 1, 0, dry_run=True)).pruned == [first]
         assert len(m1.environment.read().keys) == 2
         assert (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).pruned == [first]
-        await s1.membership.noticed()
+        await s1.membership.handle_notification()
         for host in (m1, s1):
             assert first.hex() not in host.node.held_key_ids
             assert await read(host, "in") == "value"
@@ -438,7 +437,7 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
             world.network.cut.add("s1")
         else:
             s1.node.adopt(before)
-            s1.membership.noticed = nothing  # type: ignore[method-assign]
+            s1.membership.handle_notification = nothing  # type: ignore[method-assign]
         for dry_run in (True, False):
             found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=dry_run)
             assert found.pruned == []
@@ -517,13 +516,13 @@ def test_database_of_an_older_epoch_does_not_change_the_current_secret(run: Run)
 
     async def story(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        old = m1.node.for_decryption().current.id
+        old = m1.node.keyring_for_decryption().current.id
         await m1.mastership.deactivate(ADMIN, dry_run=False)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         coming = await rotate(m2, m1)
         with m1.database.transaction() as connection:
             connection.exec_driver_sql("UPDATE environment SET epoch = 1, current_key_id = ?", (old,))
-        await m1.membership.observe()
+        await m1.membership.sync()
         assert m1.node.key_id == coming.hex()
 
     run(story)

@@ -15,13 +15,13 @@ from keys import keyring_of
 from pkcs11 import Attribute, KeyType
 from softhsm import MODULE, PIN, SoftHsm
 
-from ssod.core.crypto.aead import DoesNotOpen
+from ssod.core.crypto.aead import DecryptionFailed
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.seal.keys import SealUnavailable
-from ssod.seal.pkcs11_token import TokenDescription, TokenKey
-from ssod.seal.sealed_file import MAGIC_2, SealBroken, SealedCopy
+from ssod.seal.pkcs11_token import TokenConfig, TokenKey
+from ssod.seal.sealed_file import MAGIC_2, SealedCopy, UnsealError
 
-HOLDFAST = TokenDescription(MODULE, "holdfast", "holdfast m1")
+HOLDFAST = TokenConfig(MODULE, "holdfast", "holdfast m1")
 
 
 @pytest.fixture
@@ -40,7 +40,7 @@ def chance(count: int) -> bytes:
     return Path("/dev/urandom").open("rb").read(count)
 
 
-def token_key(description: TokenDescription = HOLDFAST, pin: str | None = PIN) -> TokenKey:
+def token_key(description: TokenConfig = HOLDFAST, pin: str | None = PIN) -> TokenKey:
     return TokenKey(description, SecretBytes(pin.encode()) if pin is not None else None, chance)
 
 
@@ -54,7 +54,7 @@ def test_sealing_key_never_leaves_the_token(hsm: SoftHsm, tmp_path: Path) -> Non
     pkcs11.lib(MODULE).reinitialize()  # ends every session, as a restart does
     found = SealedCopy(tmp_path / "keyring.sealed", [token_key()]).read()
     assert found is not None
-    assert found.keyring.document() == keyring_of(1, 2).document()
+    assert found.keyring.to_document() == keyring_of(1, 2).to_document()
     assert (tmp_path / "keyring.sealed").read_bytes().startswith(MAGIC_2 + b"pkcs11\n")
     (key,) = session().get_objects({Attribute.LABEL: "holdfast m1"})
     assert (key[Attribute.SENSITIVE], key[Attribute.EXTRACTABLE], key[Attribute.VALUE_LEN]) == (True, False, 32)
@@ -69,29 +69,29 @@ def test_data_with_any_altered_part_is_refused(hsm: SoftHsm) -> None:
     assert key.open(sealed, b"header") == b"secret"
     for at in (0, 12, 59, 60, 84, len(sealed) - 1):
         altered = sealed[:at] + bytes([sealed[at] ^ 1]) + sealed[at + 1 :]
-        with pytest.raises(DoesNotOpen):
+        with pytest.raises(DecryptionFailed):
             key.open(altered, b"header")
     for wrong, associated in ((sealed[:59], b"header"), (sealed[:-1], b"header"), (sealed, b"other")):
-        with pytest.raises(DoesNotOpen):
+        with pytest.raises(DecryptionFailed):
             key.open(wrong, associated)
 
 
 def test_reading_with_another_token_fails_and_creates_no_key(hsm: SoftHsm, tmp_path: Path) -> None:
     hsm.make("other")
     pkcs11.lib(MODULE).reinitialize()
-    other = TokenDescription(MODULE, "other", "holdfast m1")
+    other = TokenConfig(MODULE, "other", "holdfast m1")
     SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(keyring_of(1))
     reading = SealedCopy(tmp_path / "keyring.sealed", [token_key(other)])
     for _ in range(2):
         with pytest.raises(SealUnavailable, match="has no key with the label 'holdfast m1'"):
             reading.read()
     token_key(other).seal(b"", b"")
-    with pytest.raises(SealBroken):
+    with pytest.raises(UnsealError):
         SealedCopy(tmp_path / "keyring.sealed", [token_key(other)]).read()
 
 
 def test_missing_token_is_reported_and_used_once_it_is_back(hsm: SoftHsm) -> None:
-    away = token_key(TokenDescription(MODULE, "nowhere", "k"))
+    away = token_key(TokenConfig(MODULE, "nowhere", "k"))
     with pytest.raises(SealUnavailable, match="the token 'nowhere' is not there"):
         away.seal(b"", b"")
     hsm.make("nowhere")
@@ -127,7 +127,7 @@ def test_a_refused_pin_is_not_tried_again(hsm: SoftHsm) -> None:
 def test_missing_pin_or_bad_module_is_reported(hsm: SoftHsm, tmp_path: Path, module: str, pin: str | None, reason: str) -> None:
     (tmp_path / "text.so").write_text("no library")
     with pytest.raises(SealUnavailable, match=reason):
-        token_key(TokenDescription(str(tmp_path / module), "holdfast", "k"), pin).seal(b"", b"")
+        token_key(TokenConfig(str(tmp_path / module), "holdfast", "k"), pin).seal(b"", b"")
 
 
 def test_extractable_or_duplicate_keys_are_refused(hsm: SoftHsm) -> None:
@@ -139,7 +139,7 @@ def test_extractable_or_duplicate_keys_are_refused(hsm: SoftHsm) -> None:
     opened.close()
     for label, reason in (("weak", "can be taken out of it"), ("two", "has 2 keys with the label")):
         with pytest.raises(SealUnavailable, match=reason):
-            token_key(TokenDescription(MODULE, "holdfast", label)).seal(b"", b"")
+            token_key(TokenConfig(MODULE, "holdfast", label)).seal(b"", b"")
 
 
 def test_pkcs11_library_is_not_loaded_without_a_token() -> None:

@@ -13,20 +13,20 @@ from keys import counting, keyring_of
 
 from ssod.core.crypto.aead import Xaes256Gcm
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.core.ha.cache_expiry import Vouched
+from ssod.core.ha.cache_expiry import LastConfirmed
 from ssod.errors import ConfigurationRefused
 from ssod.seal.files import destroy
-from ssod.seal.keys import CREDENTIAL, KeyInMemory, SealingKey, SealUnavailable, key_from_file, keys_from_credentials
-from ssod.seal.provider import sealing_keys
-from ssod.seal.sealed_file import MAGIC, MAGIC_2, MAGIC_CACHE, SealBroken, SealedCopy, is_cache
+from ssod.seal.keys import CREDENTIAL, InMemoryKey, SealingKey, SealUnavailable, key_from_file, keys_from_credentials
+from ssod.seal.provider import load_sealing_keys
+from ssod.seal.sealed_file import MAGIC, MAGIC_2, MAGIC_CACHE, SealedCopy, UnsealError, is_cache
 
 KEY = SecretBytes(b"k" * 32)
 TPM = "sealing-key-tpm2"
-VOUCHED = Vouched(1000.0, 1000.5)
+VOUCHED = LastConfirmed(1000.0, 1000.5)
 
 
-def key(name: str = CREDENTIAL, content: SecretBytes = KEY) -> KeyInMemory:
-    return KeyInMemory(name, content, counting())
+def key(name: str = CREDENTIAL, content: SecretBytes = KEY) -> InMemoryKey:
+    return InMemoryKey(name, content, counting())
 
 
 def copy_in(directory: Path, *keys: SealingKey) -> SealedCopy:
@@ -53,8 +53,8 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
     copy.write(keyring)
     found = copy.read()
     assert found is not None
-    assert found.keyring.document() == keyring.document()
-    assert (found.key, found.vouched) == (CREDENTIAL, None)
+    assert found.keyring.to_document() == keyring.to_document()
+    assert (found.key_name, found.confirmed) == (CREDENTIAL, None)
     (file,) = tmp_path.iterdir()
     assert file.stat().st_mode & 0o777 == 0o600
     content = file.read_bytes()
@@ -66,14 +66,16 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
 def test_key_of_another_host_does_not_open_the_copy(tmp_path: Path) -> None:
     """On another host, a stolen disk reveals nothing."""
     copy_in(tmp_path).write(keyring_of(1))
-    with pytest.raises(SealBroken, match="does not open with this host's sealing key"):
+    with pytest.raises(UnsealError, match="does not open with this host's sealing key"):
         copy_in(tmp_path, key(content=SecretBytes(b"o" * 32))).read()
 
 
 @settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
 @pytest.mark.parametrize(("name", "vouched"), [(CREDENTIAL, None), (TPM, None), (CREDENTIAL, VOUCHED), (TPM, VOUCHED)])
 @given(st.data())
-def test_altered_or_truncated_copy_is_refused(tmp_path: Path, name: str, vouched: Vouched | None, data: st.DataObject) -> None:
+def test_altered_or_truncated_copy_is_refused(
+    tmp_path: Path, name: str, vouched: LastConfirmed | None, data: st.DataObject
+) -> None:
     """If any part was altered, the whole file is refused. This includes the keyring, its age and the key's name."""
     copy = copy_in(tmp_path, key(name), key("sealing-key-tpm3"))
     copy.write(keyring_of(1), vouched)
@@ -84,7 +86,7 @@ def test_altered_or_truncated_copy_is_refused(tmp_path: Path, name: str, vouched
     cut = file.read_bytes()[: data.draw(st.integers(0, len(content) - 1))]
     for wrong in (bytes(content), cut):
         file.write_bytes(wrong)
-        with pytest.raises(SealBroken):
+        with pytest.raises(UnsealError):
             copy.read()
 
 
@@ -110,7 +112,7 @@ def test_failed_write_keeps_the_old_copy(tmp_path: Path) -> None:
 
     copy_in(tmp_path).write(keyring_of(1))
     with pytest.raises(NoChance):
-        copy_in(tmp_path, KeyInMemory(CREDENTIAL, KEY, fails)).write(keyring_of(2))
+        copy_in(tmp_path, InMemoryKey(CREDENTIAL, KEY, fails)).write(keyring_of(2))
     found = copy_in(tmp_path).read()
     assert found is not None
     assert found.keyring.current.id == keyring_of(1).current.id
@@ -133,10 +135,10 @@ def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
         assert is_cache(file) is (vouched is not None)
         found = copy_in(tmp_path, key(name)).read()
         assert found is not None
-        assert (found.key, found.vouched) == (name, vouched)
+        assert (found.key_name, found.confirmed) == (name, vouched)
     copy_in(tmp_path).write(keyring_of(1))
     content = file.read_bytes().removeprefix(MAGIC)
-    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == keyring_of(1).document()
+    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == keyring_of(1).to_document()
 
 
 def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Path) -> None:
@@ -145,12 +147,12 @@ def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Pa
     changing = copy_in(tmp_path, new, old)
     found = changing.read()
     assert found is not None
-    assert found.key == CREDENTIAL
+    assert found.key_name == CREDENTIAL
     assert changing.write(found.keyring) == (TPM, None)
     alone = copy_in(tmp_path, new).read()
     assert alone is not None
-    assert alone.key == TPM
-    with pytest.raises(SealBroken, match="was sealed with 'sealing-key-tpm2', and this host has sealing-key"):
+    assert alone.key_name == TPM
+    with pytest.raises(UnsealError, match="was sealed with 'sealing-key-tpm2', and this host has sealing-key"):
         copy_in(tmp_path, old).read()
 
 
@@ -169,7 +171,7 @@ def test_copy_keeps_the_old_key_while_the_new_one_is_unavailable(tmp_path: Path)
 def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
     """The old key may have been destroyed since. The copy with the new key stays, even if its token is missing."""
 
-    class Token(KeyInMemory):
+    class Token(InMemoryKey):
         pass
 
     copy_in(tmp_path, Token("pkcs11", KEY, counting())).write(keyring_of(1))
@@ -196,11 +198,11 @@ def test_sealing_key_file_is_created_only_once(tmp_path: Path) -> None:
     created.
     """
     path = tmp_path / "sealing.key"
-    assert key_from_file(path, counting(1), make=False) is None
-    assert key_from_file(path, counting(1), make=True) is not None
+    assert key_from_file(path, counting(1), create=False) is None
+    assert key_from_file(path, counting(1), create=True) is not None
     made = path.read_bytes()
     assert len(made) == 32
-    assert key_from_file(path, counting(2), make=True) is not None
+    assert key_from_file(path, counting(2), create=True) is not None
     assert path.read_bytes() == made
     assert path.stat().st_mode & 0o777 == 0o600
 
@@ -225,7 +227,7 @@ def test_configured_sealing_key_comes_before_all_others(tmp_path: Path) -> None:
     none = tmp_path / "token.toml"
 
     def names(provider: str, credential: str = CREDENTIAL) -> list[str]:
-        return [each.name for each in sealing_keys(provider, credential, none, tmp_path, str(tmp_path), counting())]
+        return [each.name for each in load_sealing_keys(provider, credential, none, tmp_path, str(tmp_path), counting())]
 
     assert names("systemd-creds", TPM) == [TPM, CREDENTIAL, "file"]
     assert names("systemd-creds") == [CREDENTIAL, TPM, "file"]

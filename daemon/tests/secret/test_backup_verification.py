@@ -12,8 +12,8 @@ from simulation import ADMIN, BEGAN, Host, World
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.errors import BackupOfAnotherEnvironment, BackupTooOld, NotBackedUp
-from ssod.secret.age_process import AgeAnswer, AgeRequest
-from ssod.secret.backup import BINARY, Opener
+from ssod.secret.age_process import AgeRequest, AgeResponse
+from ssod.secret.backup import BINARY_HEADER, BackupKey
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -25,7 +25,7 @@ class FakeAge:
 
     async def communicate(self, request: bytes) -> tuple[bytes, None]:
         content = msgspec.json.decode(request, type=AgeRequest).content
-        return msgspec.json.encode(AgeAnswer(content.removeprefix(BINARY))), None
+        return msgspec.json.encode(AgeResponse(content.removeprefix(BINARY_HEADER))), None
 
 
 @pytest.fixture(autouse=True)
@@ -41,18 +41,18 @@ async def master_without_a_backup(world: World) -> tuple[Host, Keyring]:
     m1.servers.enrol("m1", "m1:7443", True, BEGAN)
     await m1.mastership.activate(ADMIN, None, dry_run=False)
     await m1.secret.generate(ADMIN)
-    return m1, m1.node.for_decryption()
+    return m1, m1.node.keyring_for_decryption()
 
 
 async def verify(master: Host, keyring: Keyring) -> None:
-    await master.secret.verify(ADMIN, BINARY + keyring.document(), Opener(identity="any"), "m1:/backup", record=True)
+    await master.secret.verify(ADMIN, BINARY_HEADER + keyring.to_document(), BackupKey(identity="any"), "m1:/backup", record=True)
 
 
 async def check_that_a_backup_is_still_needed(master: Host, keyring: Keyring) -> None:
-    await master.membership.observe()
+    await master.membership.sync()
     assert master.environment.read().backup is None
     with pytest.raises(NotBackedUp):
-        master.node.for_encryption()
+        master.node.keyring_for_encryption()
     await verify(master, keyring)
     assert master.node.can_encrypt
 

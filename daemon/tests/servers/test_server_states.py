@@ -12,27 +12,27 @@ from simulation import ADMIN, Host, World
 from sqlalchemy import update
 
 from ssod.core.access import Caller
-from ssod.core.ha.hints import CLUSTER
-from ssod.core.ha.staleness import AWAY_SECONDS, SILENT_SECONDS
+from ssod.core.ha.hints import HINT_CLUSTER
+from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
-from ssod.failover.pauses import Pauses
-from ssod.status.page import Page
+from ssod.failover.pauses import PauseService
+from ssod.status.page import StatusPage
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-def page_of(host: Host) -> Page:
-    return Page(host.node, host.membership, host.authority, host.audit)
+def page_of(host: Host) -> StatusPage:
+    return StatusPage(host.node, host.membership, host.authority, host.audit)
 
 
-async def looked(host: Host) -> Page:
-    await host.membership.observe(reports=True)
+async def looked(host: Host) -> StatusPage:
+    await host.membership.sync(reports=True)
     return page_of(host)
 
 
-def states(page: Page) -> dict[str, tuple[str, str]]:
-    return {each.name: (each.position, each.state) for each in page.standings()}
+def states(page: StatusPage) -> dict[str, tuple[str, str]]:
+    return {each.name: (each.position, each.state) for each in page.server_states()}
 
 
 def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) -> None:
@@ -44,7 +44,7 @@ def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) ->
             page = await looked(host)
             assert states(page) == {"m1": ("master", "attached"), "m2": ("standby", "attached"), "s1": ("server", "attached")}
             assert (page.level([]), page.concerns(), host.node.next_step, page.candidates()) == ("well", [], None, [])
-            assert page.remembered() is None
+            assert page.last_known() is None
         assert (await looked(m1)).level(["the disk is full"]) == "warning"
 
     run(story)
@@ -59,22 +59,24 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         _, m2, a2, s1 = await world.servers("m1", "m2", "a2", "s1")
         world.network.cut.add("m1")
         for host in (m2, s1):
-            await host.membership.noticed()
+            await host.membership.handle_notification()
         a2.servers.report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
         page = await looked(s1)
         assert states(page)["m1"] == ("master", "lost")
         assert states(page)["m2"] == ("standby", "detached")
         assert states(page)["s1"] == ("server", "detached")
-        lost = next(each for each in page.standings() if each.name == "m1")
+        lost = next(each for each in page.server_states() if each.name == "m1")
         assert lost.reason == "this server does not reach it: no answer from m1"
         assert page.level([]) == "alarm"
         assert "promote_master.yml" in str(s1.node.next_step)
         assert page.candidates() == ["m2", "a2"]
         m2.certificate_problem = "its certificate has expired"
         for host in (m2, a2):
-            await host.takeovers.look()
-        assert page.candidates(await Pauses(s1.node, s1.pauses, s1.authority, s1.audit, s1.offload).fit()) == ["a2"]
-        long_ago = datetime.now(UTC) - timedelta(seconds=SILENT_SECONDS + 60)
+            await host.takeovers.check_master()
+        assert page.candidates(await PauseService(s1.node, s1.pauses, s1.authority, s1.audit, s1.offload).eligible_names()) == [
+            "a2"
+        ]
+        long_ago = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 60)
         for host in (m2, a2):
             host.servers.report(host.node.state.server, ServerReport(False, a2.node.key_id, None, 1, "0"), long_ago)
         assert (await looked(s1)).candidates() == []
@@ -90,9 +92,9 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         world.network.cut.add("m1")
         m2.mandate.managed_by = "cluster"
-        await m2.membership.noticed()
+        await m2.membership.handle_notification()
         page = await looked(m2)
-        assert (m2.node.next_step, page.candidates()) == (CLUSTER, [])
+        assert (m2.node.next_step, page.candidates()) == (HINT_CLUSTER, [])
 
     run(story)
 
@@ -103,7 +105,7 @@ def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         world.network.cut.add("m1")
-        await m2.membership.noticed()
+        await m2.membership.handle_notification()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         page = await looked(m2)
         assert states(page) == {"m1": ("standby", "behind"), "m2": ("master", "attached")}
@@ -120,14 +122,14 @@ def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await m1.membership.observe()
+        await m1.membership.sync()
         for _ in range(3):
-            world.clock.seconds += SILENT_SECONDS / 2
-            await m1.membership.observe()
-            await s1.membership.noticed()
+            world.clock.seconds += STALE_AFTER_SECONDS / 2
+            await m1.membership.sync()
+            await s1.membership.handle_notification()
         before = {each.name: each.last_seen for each in m1.servers.all()}
-        world.clock.seconds += SILENT_SECONDS / 2
-        await m1.membership.observe()
+        world.clock.seconds += STALE_AFTER_SECONDS / 2
+        await m1.membership.sync()
         assert states(await looked(s1))["m1"] == ("master", "attached")
         (reported,) = [each for each in m1.servers.all() if each.name == "m1"]
         assert reported.last_seen != before["m1"]
@@ -140,8 +142,8 @@ def test_master_shows_a_server_that_has_stopped_asking_as_silent(run: Run) -> No
 
     async def story(world: World) -> None:
         m1, *_ = await world.servers("m1", "m2", "s1")
-        with m1.membership.followers.asking("s1"):
-            world.clock.seconds += AWAY_SECONDS + 1
+        with m1.membership.followers.track_request("s1"):
+            world.clock.seconds += MAX_IDLE_SECONDS + 1
             found = states(await looked(m1))
         assert (found["m2"], found["s1"]) == (("standby", "silent"), ("server", "attached"))
 
@@ -154,8 +156,8 @@ def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
     async def story(world: World) -> None:
         _, _, s1 = await world.servers("m1", "m2", "s1")
         page = await looked(s1)
-        world.clock.seconds += SILENT_SECONDS + 1
-        await s1.membership.observe()
+        world.clock.seconds += STALE_AFTER_SECONDS + 1
+        await s1.membership.sync()
         assert states(page)["m2"] == ("standby", "attached")
 
     run(story)
@@ -175,7 +177,7 @@ def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -
         assert states(page_of(s1))["m1"] == ("master", "attached")
         world.network.cut.add("m1")
         await s1.membership.follow(s1.membership.enrolled["m1"], 0)
-        assert "not seen for 0 s" in s1.node.sentence()
+        assert "not seen for 0 s" in s1.node.health_summary()
 
     run(story)
 
@@ -196,14 +198,14 @@ def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await m1.membership.observe()
+        await m1.membership.sync()
         await looked(s1)
         seen = world.clock.now().utc
         s1.database.lost = True
         # If the server could still read reports, it would call the others silent after this time.
-        world.clock.seconds += SILENT_SECONDS + 1
+        world.clock.seconds += STALE_AFTER_SECONDS + 1
         page = await looked(s1)
-        remembered = page.remembered()
+        remembered = page.last_known()
         assert remembered is not None
         assert (remembered.at, remembered.environment.master) == (seen, "m1")
         assert states(page).keys() == {"m1", "s1"}
@@ -211,7 +213,7 @@ def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -
         new = world.host("s2")
         new.database.lost = True
         page = await looked(new)
-        assert (page.remembered(), page.standings(), page.candidates()) == (None, [], [])
+        assert (page.last_known(), page.server_states(), page.candidates()) == (None, [], [])
 
     run(story)
 
@@ -225,15 +227,15 @@ def test_latest_actions_are_shown_only_to_readers_of_the_audit_log(run: Run, pri
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
         page = page_of(m1)
-        acts, refusal = page.acts(Caller(principal, frozenset({"group:admins"})))
+        acts, refusal = page.recent_audit_lines(Caller(principal, frozenset({"group:admins"})))
         assert refusal is None
         assert acts is not None
         assert [each.act for each in acts] == [act for _, act, _, _ in reversed(m1.audit.lines)]
-        acts, refusal = page.acts(Caller(principal, frozenset()))
+        acts, refusal = page.recent_audit_lines(Caller(principal, frozenset()))
         assert acts is None
         assert "may not read audit" in str(refusal)
         fresh = page_of(world.host("m9"))
-        acts, refusal = fresh.acts(Caller(principal, frozenset({"group:admins"})))
+        acts, refusal = fresh.recent_audit_lines(Caller(principal, frozenset({"group:admins"})))
         assert (acts is None, refusal is None) == ((True, False) if principal.startswith("certificate:") else (False, True))
 
     run(story)

@@ -1,4 +1,5 @@
-"""Writes the tables of docs/api.md from the OpenAPI description. `--check` changes nothing, and fails if they are outdated.
+"""Writes the tables of docs/reference/api.md from the OpenAPI description. `--check` changes nothing, and fails if they are
+outdated.
 
 A table begins with `<!-- routes PATTERN -->` (a regular expression for paths), `<!-- objects -->` (objects that other tables refer
 to) or `<!-- problems -->`. It ends with `<!-- end -->`.
@@ -18,7 +19,7 @@ from openapi_spec import description
 
 from ssod.errors import SsodError
 
-API = Path(__file__).parents[3] / "docs" / "api.md"
+API = Path(__file__).parents[3] / "docs" / "reference" / "api.md"
 
 _TABLE = re.compile(r"(<!-- (routes|objects|problems) ?(.*) -->\n)(?:.*\n)*?(<!-- end -->)")
 # An object with at most _FEW_FIELDS fields is always described where it is used. One with at least _MANY_FIELDS never is.

@@ -17,11 +17,11 @@ from typing import Any
 from sqlalchemy import Connection, Engine, event
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.cache_expiry import Vouched
+from ssod.core.ha.cache_expiry import LastConfirmed
 from ssod.db.environment import Database
 from ssod.rotation import worker
-from ssod.rotation.worker_client import ReEncryption
-from ssod.seal.sealed_file import SealedCopy, Written
+from ssod.rotation.worker_client import ReEncryptionWorker
+from ssod.seal.sealed_file import SealedCopy, WriteResult
 
 # With this argument, the process is the one that re-encrypts for an ssod.
 RE_ENCRYPTS = "--re-encrypts"
@@ -75,7 +75,7 @@ def lay(fuse: Fuse) -> None:
         if writes:
             fuse.burn(f"after the commit of {writes}")
 
-    def written(copy: SealedCopy, keyring: Keyring, vouched: Vouched | None = None) -> Written:
+    def written(copy: SealedCopy, keyring: Keyring, vouched: LastConfirmed | None = None) -> WriteResult:
         fuse.burn("before the sealed copy is written")
         done = write(copy, keyring, vouched)
         fuse.burn("after the sealed copy is written")
@@ -97,5 +97,5 @@ if __name__ == "__main__":
     else:
         from ssod.daemon.main import main  # the other process does not need it, and starts often
 
-        ReEncryption.program = (sys.executable, __file__, RE_ENCRYPTS)
+        ReEncryptionWorker.program = (sys.executable, __file__, RE_ENCRYPTS)
         main()

@@ -13,7 +13,7 @@ from jsonschema import Draft202012Validator
 
 from ssod.api.app import Route
 from ssod.daemon import routes
-from ssod.daemon.openapi import document
+from ssod.daemon.openapi import build_openapi
 
 
 def described_routes() -> Iterator[Route]:
@@ -25,7 +25,7 @@ def described_routes() -> Iterator[Route]:
 
 @cache
 def description() -> dict[str, Any]:
-    return document(described_routes(), "test")
+    return build_openapi(described_routes(), "test")
 
 
 @cache

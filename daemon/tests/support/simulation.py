@@ -17,23 +17,33 @@ from keys import counting
 from sqlalchemy import Connection, Engine
 from waiting import LIMIT
 
-from ssod.access.authorizer import Authority
-from ssod.access.repository import StandingRepository
+from ssod.access.authorizer import Authorizer
+from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.access.roles import Roles
-from ssod.access.sso_switch import Sso
-from ssod.applications.configs import Configurations
-from ssod.applications.encryption import Encryption
+from ssod.access.roles import RoleService
+from ssod.access.sso_switch import SsoSwitch
+from ssod.applications.configs import ConfigService
+from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository
-from ssod.applications.service import Applications
-from ssod.common.change_feed import Feed
-from ssod.common.executor import Offload
-from ssod.common.ports import Call, Fetched, LedgerRequest, Looked, Noticed, PeerFailed, PeerNotMaster, PeerRefused, PeerTooOld
+from ssod.applications.service import ApplicationService
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import (
+    Call,
+    KeyringResponse,
+    LedgerRequest,
+    NoticeResult,
+    PeerFailed,
+    PeerNotMaster,
+    PeerRefused,
+    PeerStatus,
+    PeerTooOld,
+)
 from ssod.core.access import Caller, Grants
-from ssod.core.audit import AuditLine, Head, Trouble
+from ssod.core.audit import AuditLine, AuditProblem, Head
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.core.ha.events import Announce
+from ssod.core.ha.events import LogMessage
 from ssod.core.ha.lease import Instance
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, State
@@ -41,32 +51,32 @@ from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
-from ssod.failover.auto_takeover import Takeovers
-from ssod.failover.eligibility import Fitness
-from ssod.failover.master_check import Serving
+from ssod.failover.auto_takeover import AutoTakeover
+from ssod.failover.eligibility import EligibilityChecker
+from ssod.failover.master_check import MasterSelfCheck
 from ssod.failover.mastership import MastershipService
 from ssod.failover.repository import TakeoverRepository
-from ssod.failover.rollback_repair import Repair
+from ssod.failover.rollback_repair import RepairService
 from ssod.failover.rollback_repository import RepairRepository
-from ssod.mappings.credentials import Credentials
+from ssod.mappings.credentials import CredentialService
 from ssod.mappings.repository import MappingRepository
-from ssod.mappings.service import Mappings
+from ssod.mappings.service import MappingService
 from ssod.mappings.ticket_repository import TicketRepository
-from ssod.mappings.tickets import Tickets
-from ssod.node.keyring_store import Sealing
+from ssod.mappings.tickets import TicketService
+from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node
-from ssod.node.sync import Membership
-from ssod.rotation.batch import re_encrypt
-from ssod.rotation.progress import Tally
+from ssod.node.sync import NodeSync
+from ssod.rotation.batch import re_encrypt_batch
+from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository
-from ssod.rotation.service import Rotation
-from ssod.seal.keys import CREDENTIAL, KeyInMemory
+from ssod.rotation.service import RotationService
+from ssod.seal.keys import CREDENTIAL, InMemoryKey
 from ssod.seal.sealed_file import SealedCopy
-from ssod.secret.service import Secret
-from ssod.servers.revocations import Certificates
-from ssod.status.peer_status import Looks
+from ssod.secret.service import SecretService
+from ssod.servers.revocations import RevocationService
+from ssod.status.peer_status import PeerStatusCollector
 
 ADMIN = Call(Caller("user:admin", frozenset({"group:admins"})), "t-1")
 NOBODY = Call(Caller("user:nobody", frozenset()), "t-2")
@@ -94,7 +104,7 @@ class FakeAudit:
     def __init__(self) -> None:
         self.lines: list[tuple[str, str, str, str]] = []
         self.full = False
-        self.anchored: Head | None = None
+        self.last_checkpoint: Head | None = None
         self.expected: list[Head] = []
 
     @property
@@ -102,12 +112,12 @@ class FakeAudit:
         return Head(len(self.lines), "0" * 64)
 
     @property
-    def newest(self) -> list[AuditLine]:
+    def recent_lines(self) -> list[AuditLine]:
         return [
             AuditLine(number, 0, "t", who, act, subject, "", how) for number, (who, act, subject, how) in enumerate(self.lines, 1)
         ]
 
-    async def expect(self, known: Head, by: str) -> str | None:
+    async def verify_head(self, known: Head, by: str) -> str | None:
         self.expected.append(known)
         return f"{by} knows of line {known.sequence}" if known.sequence > len(self.lines) else None
 
@@ -117,10 +127,10 @@ class FakeAudit:
         self.lines.append((call.caller.name, act, subject, outcome))
 
     @property
-    def trouble(self) -> Trouble | None:
-        return Trouble("no space left", refuses=True) if self.full else None
+    def problem(self) -> AuditProblem | None:
+        return AuditProblem("no space left", blocks_requests=True) if self.full else None
 
-    async def look(self) -> bool:
+    async def check(self) -> bool:
         return True
 
 
@@ -130,10 +140,10 @@ class FakeMandate:
     managed_by = "operator"
     gone = False
 
-    def given(self) -> bool:
+    def is_granted(self) -> bool:
         return not self.gone
 
-    def missing(self) -> str:
+    def missing_reason(self) -> str:
         return "no mandate was given"
 
 
@@ -186,9 +196,9 @@ class Network:
         self.in_vain = asyncio.Event()  # set when a host waits for one that does not answer
         self.fetches: list[str] = []
         self.waits: list[float] = []  # how long each fetch asked the master to wait; this network never waits
-        self.answer: Fetched | None = None
+        self.answer: KeyringResponse | None = None
 
-    async def fetch(self, asking: str, master: ServerRecord, etag: str | None) -> Fetched:
+    async def fetch_keyring(self, asking: str, master: ServerRecord, etag: str | None) -> KeyringResponse:
         self.fetches.append(master.name)
         if master.name in self.cut:
             raise PeerFailed(f"no answer from {master.name}")
@@ -199,50 +209,50 @@ class Network:
             return self.answer
         self._refuse_revoked(asking, master.name)
         try:
-            epoch, _, document = await self.hosts[master.name].mastership.keyring_for(ADMIN, asking, etag, 0)
+            epoch, _, document = await self.hosts[master.name].mastership.serve_keyring(ADMIN, asking, etag, 0)
         except SsodError as error:
             failed = PeerNotMaster if isinstance(error, NotMaster) else PeerFailed
             raise failed(f"{master.name} answered {error.status}: {error.detail}") from None
         digest = None if master.name in self.old else self.hosts[master.name].node.ledger.digest
-        return Fetched(epoch, Keyring.from_document(document) if document else None, digest)
+        return KeyringResponse(epoch, Keyring.from_document(document) if document else None, digest)
 
-    async def ledger(self, asking: str, server: ServerRecord, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
+    async def fetch_ledger(self, asking: str, server: ServerRecord, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
         if server.name in self.cut | self.silent | self.old or server.name not in self.hosts:
             raise PeerFailed(f"no answer from {server.name}")
         host = self.hosts[server.name]
         self._refuse_revoked(asking, server.name)
         if asking not in host.membership.enrolled:
-            await host.membership.observe()
+            await host.membership.sync()
         if asking not in host.membership.enrolled:
             raise PeerFailed(f"{asking} is not enrolled")
         try:
-            return host.membership.sync.answer(ADMIN, asking, request)
+            return host.membership.ledger_sync.handle_pull(ADMIN, asking, request)
         except SsodError as error:
             raise PeerFailed(error.detail) from None
 
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
-        if one in self.hosts[other].authority.revoked:
+        if one in self.hosts[other].authority.revoked_keys:
             raise PeerRefused(f"{other} answered 403: the certificate is revoked")
-        if other in self.hosts[one].authority.revoked:
+        if other in self.hosts[one].authority.revoked_keys:
             raise PeerFailed(f"{other} is not believed")
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
         if server.name in self.cut:
-            return Noticed(server.name, False, False, None, None, 0.0, "no answer")
+            return NoticeResult(server.name, False, False, None, None, 0.0, "no answer")
         host = self.hosts[server.name]
-        await host.membership.noticed()
+        await host.membership.handle_notification()
         node = host.node
-        return Noticed(
-            server.name, True, node.attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.sealed_key_id
+        return NoticeResult(
+            server.name, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.sealed_key_id
         )
 
-    async def look(self, server: ServerRecord, *, selftest: bool) -> Looked:
+    async def get_status(self, server: ServerRecord, *, selftest: bool) -> PeerStatus:
         if server.name in self.cut:
             raise PeerFailed(f"no answer from {server.name}")
         if server.name in self.old:
             raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
-        return await self.hosts[server.name].looks.own(ADMIN, selftest=selftest)
+        return await self.hosts[server.name].looks.get_local(ADMIN, selftest=selftest)
 
 
 class Line:
@@ -252,18 +262,18 @@ class Line:
         self._network = network
         self._name = name
 
-    async def fetch(self, master: ServerRecord, etag: str | None, wait: float) -> Fetched:
+    async def fetch_keyring(self, master: ServerRecord, etag: str | None, wait: float) -> KeyringResponse:
         self._network.waits.append(wait)
-        return await self._network.fetch(self._name, master, etag)
+        return await self._network.fetch_keyring(self._name, master, etag)
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
         return await self._network.notify(server, master, epoch, timeout)
 
-    async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
-        return await self._network.look(server, selftest=selftest)
+    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerStatus:
+        return await self._network.get_status(server, selftest=selftest)
 
-    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
-        return await self._network.ledger(self._name, server, request)
+    async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+        return await self._network.fetch_ledger(self._name, server, request)
 
 
 class Host:
@@ -275,7 +285,7 @@ class Host:
         self, world: World, name: str, instance: Instance | None = None, *, standby: bool = True, cache_max_age: float = 0
     ) -> None:
         self.root = world.root
-        self.said: list[Announce] = []
+        self.said: list[LogMessage] = []
         self.warnings: list[str] = []
         self.audit = FakeAudit()
         self.mandate = FakeMandate()
@@ -283,7 +293,7 @@ class Host:
         self.host_checks: list[Callable[[], str | None]] = [lambda: self.certificate_problem]
         self.database = SwitchedDatabase(connect(world.url), instance)
         self.sealed = world.sealed_copy(name)
-        self.offload = Offload()
+        self.offload = BlockingExecutor()
         state = State(name, 60, since=world.clock.now())
         self.node = Node(
             state, world.clock, self.said.append, self.mandate, self.audit, may_become_master=standby, encrypt_while_detached=False
@@ -293,12 +303,12 @@ class Host:
         )
         self.environment = EnvironmentRepository(self.database)
         self.servers = ServerRepository(self.database)
-        self.membership = Membership(
+        self.membership = NodeSync(
             self.node,
             self.environment,
             self.servers,
             Line(world.network, name),
-            Sealing(self.node, self.sealed if standby else None, self.offload, self.warnings.append, self.cache),
+            KeyringStore(self.node, self.sealed if standby else None, self.offload, self.warnings.append, self.cache),
             LedgerStore(self.node, world.root / f"{name}.ledger", self.offload, self.warnings.append),
             self.audit,
             self.offload,
@@ -306,17 +316,19 @@ class Host:
             lambda: None,
         )
         self.applications = ApplicationRepository(self.database)
-        self.standing = StandingRepository(self.database)
-        self.authority = Authority(self.standing, self.offload, Grants(frozenset({"group:admins"})))
-        self.membership.ledger.changed = lambda: self.authority.remember(self.node.ledger.revoked(world.clock.now().utc))
-        self.authority.revocations_changed = self._note_removal
+        self.standing = AccessRepository(self.database)
+        self.authority = Authorizer(self.standing, self.offload, Grants(frozenset({"group:admins"})))
+        self.membership.ledger.on_change = lambda: self.authority.set_ledger_revocations(
+            self.node.ledger.active_revocations(world.clock.now().utc)
+        )
+        self.authority.on_revocations_changed = self._note_removal
         self.membership.ledger.load()
         random = counting(next(world.starts) * 1000)
-        self.encryption = Encryption(
+        self.encryption = EncryptionService(
             self.node, self.authority, self.membership, self.audit, random, lambda _operation, _count: None
         )
-        self.looks = Looks(self.node, self.encryption, self.membership.peers, lambda: self.membership.enrolled)
-        self.fitness = Fitness(
+        self.looks = PeerStatusCollector(self.node, self.encryption, self.membership.peers, lambda: self.membership.enrolled)
+        self.fitness = EligibilityChecker(
             self.node,
             self.membership,
             self.audit,
@@ -335,27 +347,27 @@ class Host:
             self.warnings.append,
         )
         self.pauses = TakeoverRepository(self.database)
-        self.takeovers = Takeovers(
+        self.takeovers = AutoTakeover(
             self.node,
             self.mastership,
             self.fitness,
-            Serving(self.membership, self.fitness),
+            MasterSelfCheck(self.membership, self.fitness),
             self.pauses,
             self.audit,
             self.offload,
             self.warnings.append,
             self.warnings.append,
         )
-        self.secret = Secret(self.node, self.membership, self.environment, self.authority, self.audit, self.offload, random)
-        self.repair = Repair(
+        self.secret = SecretService(self.node, self.membership, self.environment, self.authority, self.audit, self.offload, random)
+        self.repair = RepairService(
             self.membership, self.mastership, RepairRepository(self.database), self.authority, self.audit, self.offload, random
         )
-        self.certificates = Certificates(
+        self.certificates = RevocationService(
             self.membership, CertificateRepository(self.database), self.authority, self.audit, self.offload, random
         )
         rotation = RotationRepository(self.database)
-        self.tally = Tally(self.node, rotation, self.offload)
-        self.rotation = Rotation(
+        self.tally = ReEncryptionCounter(self.node, rotation, self.offload)
+        self.rotation = RotationService(
             self.node,
             self.membership,
             self.environment,
@@ -365,11 +377,11 @@ class Host:
             self.offload,
             random,
             self.tally,
-            partial(self.offload, re_encrypt, rotation, random),
+            partial(self.offload, re_encrypt_batch, rotation, random),
         )
-        self.use_of_applications = Applications(self.applications, self.authority, self.audit, self.offload)
-        self.feed = Feed(lambda: name)
-        self.configurations = Configurations(
+        self.use_of_applications = ApplicationService(self.applications, self.authority, self.audit, self.offload)
+        self.feed = ChangeFeed(lambda: name)
+        self.configurations = ConfigService(
             self.node,
             self.applications,
             self.authority,
@@ -379,16 +391,16 @@ class Host:
             random,
             self.feed,
         )
-        self.roles = Roles(self.standing, self.authority, self.audit, self.offload)
-        self.sso = Sso(self.standing, self.authority, self.audit, self.offload, world.clock)
+        self.roles = RoleService(self.standing, self.authority, self.audit, self.offload)
+        self.sso = SsoSwitch(self.standing, self.authority, self.audit, self.offload, world.clock)
         stored, redeemed = MappingRepository(self.database), TicketRepository(self.database)
-        self.mappings = Mappings(self.node, stored, self.authority, self.encryption, self.audit, self.offload, random)
-        self.credentials = Credentials(self.node, stored, self.authority, self.audit, self.offload, self.feed)
-        self.tickets = Tickets(self.node, redeemed, self.credentials, self.authority, self.audit, self.offload, random)
+        self.mappings = MappingService(self.node, stored, self.authority, self.encryption, self.audit, self.offload, random)
+        self.credentials = CredentialService(self.node, stored, self.authority, self.audit, self.offload, self.feed)
+        self.tickets = TicketService(self.node, redeemed, self.credentials, self.authority, self.audit, self.offload, random)
         world.network.hosts[name] = self
 
     def _note_removal(self) -> None:
-        self.node.removed = "REMOVED" if self.node.state.server in self.authority.revoked else None
+        self.node.removed = "REMOVED" if self.node.state.server in self.authority.revoked_keys else None
 
     def kept(self) -> Keyring | None:
         """The keyring that is sealed on this host's disk."""
@@ -429,11 +441,11 @@ class World:
         record = BackupRecord("a" * 64, master.node.keyring.current.id, BEGAN, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record)
         for host in hosts:
-            await host.membership.noticed()
+            await host.membership.handle_notification()
             await host.authority.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:
-        return SealedCopy(self.root / f"{name}.sealed", [KeyInMemory(CREDENTIAL, SecretBytes(bytes(32)), counting(10_000))])
+        return SealedCopy(self.root / f"{name}.sealed", [InMemoryKey(CREDENTIAL, SecretBytes(bytes(32)), counting(10_000))])
 
     def sealed(self, name: str) -> Keyring | None:
         """The keyring that is sealed on a server's disk."""

@@ -40,7 +40,7 @@ class Timeline:
         """Like World.servers. Each server has a certificate, whose key is the server's name."""
         hosts = await self.world.servers(*names)
         for name, host in zip(names, hosts, strict=True):
-            CertificateRepository(host.database).note(Certificate(name, name, "1", BEGAN + timedelta(days=9999)), BEGAN)
+            CertificateRepository(host.database).record(Certificate(name, name, "1", BEGAN + timedelta(days=9999)), BEGAN)
         await drain()
         return hosts
 
@@ -82,7 +82,7 @@ class Timeline:
         self.stop(name)
         host = self.world.host(name)
         self.world.network.cut.discard(name)
-        await host.membership.sealing.open()
+        await host.membership.sealing.load()
         await self.poll(host)
         return host
 
@@ -90,7 +90,7 @@ class Timeline:
         """Run each loop of a server once."""
         await host.membership.refresh()
         await host.authority.reload()
-        await host.membership.sync.retry()
+        await host.membership.ledger_sync.retry_if_incomplete()
         await drain()
 
     async def settle(self) -> None:
@@ -105,7 +105,7 @@ class Timeline:
         self.world.clock.seconds += seconds
         for host in self.running.values():
             if host.node.state.master == host.node.state.server:
-                await host.membership.observe()
+                await host.membership.sync()
         await drain()
 
     async def promote(self, host: Host) -> None:
@@ -118,14 +118,14 @@ class Timeline:
     async def rotate(self, master: Host) -> bytes:
         """Rotate without the servers that do not get the next secret. Returns the new key id."""
         prepared = await master.rotation.prepare(ADMIN)
-        held = master.node.for_decryption().keys.keys()
-        record = BackupRecord(prepared.coming.hex() * 2, prepared.current, BEGAN, "m1:/backup", "passphrase")
+        held = master.node.keyring_for_decryption().keys.keys()
+        record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, BEGAN, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
-        answers = await master.membership.notices.ask(sorted(master.membership.enrolled), 30)
-        without = [each.name for each in answers if prepared.coming.hex() not in each.held_key_ids]
+        answers = await master.membership.notifier.notify_and_wait(sorted(master.membership.enrolled), 30)
+        without = [each.name for each in answers if prepared.next_key_id.hex() not in each.held_key_ids]
         await master.rotation.switch(ADMIN, without, 30, dry_run=False)
         await drain()
-        return prepared.coming
+        return prepared.next_key_id
 
     async def prune(self, master: Host) -> list[bytes]:
         """Prune every secret that may be pruned."""

@@ -7,7 +7,7 @@ import threading
 import pytest
 from waiting import LIMIT, wait_for
 
-from ssod.system.dns_cache import Names
+from ssod.system.dns_cache import DnsCache
 
 
 class Resolver:
@@ -25,31 +25,31 @@ class Resolver:
         return self.found
 
 
-def impatient(resolver: Resolver) -> Names:
-    return Names(resolver, quick=0.2, longest=0.5)
+def impatient(resolver: Resolver) -> DnsCache:
+    return DnsCache(resolver, slow_after=0.2, timeout=0.5)
 
 
 def test_caller_connects_to_the_name_if_the_lookup_is_fast() -> None:
     """`slow` returns no addresses then. The same holds for an address instead of a name."""
     resolver = Resolver()
     found = impatient(resolver)
-    assert found.slow("db") is None
-    assert found.slow("192.0.2.7") is None
+    assert found.addresses_if_slow("db") is None
+    assert found.addresses_if_slow("192.0.2.7") is None
     resolver.found = []
     with pytest.raises(OSError, match="db is not known"):
-        found.slow("db")
+        found.addresses_if_slow("db")
 
 
 def test_last_result_is_used_while_the_nameserver_is_dead() -> None:
     """After a slow lookup, the last result is used at once. A new result replaces it, and a fast lookup ends this mode."""
     resolver = Resolver()
     found = impatient(resolver)
-    found.slow("db")
+    found.addresses_if_slow("db")
     resolver.lets.clear()
-    assert found.slow("db") == ["192.0.2.1"]
+    assert found.addresses_if_slow("db") == ["192.0.2.1"]
     resolver.found = ["192.0.2.2"]
     resolver.lets.set()
-    wait_for(lambda: found.slow("db") is None, "a lookup is fast again")
+    wait_for(lambda: found.addresses_if_slow("db") is None, "a lookup is fast again")
 
 
 def test_lookup_succeeds_for_the_next_caller_after_a_timeout() -> None:
@@ -58,6 +58,6 @@ def test_lookup_succeeds_for_the_next_caller_after_a_timeout() -> None:
     resolver.lets.clear()
     found = impatient(resolver)
     with pytest.raises(OSError, match="the nameservers in /etc/resolv"):
-        found.slow("db")
+        found.addresses_if_slow("db")
     resolver.lets.set()
-    assert found.slow("db") == ["192.0.2.1"]
+    assert found.addresses_if_slow("db") == ["192.0.2.1"]

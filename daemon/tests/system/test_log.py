@@ -8,15 +8,15 @@ import sys
 
 TELLING = """
 import logging, sys
-from ssod.runtime import journal
+from ssod.system import log
 
 journal.quiet_libraries()
 for number in range(20_000):
-    journal.warning("a word of a hundred bytes " + "x" * 60, number=number)
+    log.warning("a word of a hundred bytes " + "x" * 60, number=number)
     logging.warning("a library's word")
 print("told", flush=True)
 sys.stdin.readline()
-journal.warning("the last word")
+log.warning("the last word")
 """
 
 

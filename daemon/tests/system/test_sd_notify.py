@@ -34,13 +34,13 @@ def test_lost_state_is_sent_again_with_the_next_watchdog_message(
     notifier, listen = systemd
     notifier.reloading()
     notifier.ready("attached")
-    notifier.alive()
+    notifier.ping_watchdog()
     assert not notifier.status("attached")
     with listen() as systemd_listens:
-        notifier.alive()
+        notifier.ping_watchdog()
         assert systemd_listens.recv(4096) == b"READY=1\nSTATUS=attached"
         assert systemd_listens.recv(4096) == b"WATCHDOG=1"
-        notifier.alive()
+        notifier.ping_watchdog()
         assert systemd_listens.recv(4096) == b"WATCHDOG=1"
 
 

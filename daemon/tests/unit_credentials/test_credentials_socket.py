@@ -13,7 +13,7 @@ import pytest
 from simulation import FakeAudit, FakeClock
 from waiting import LIMIT
 
-from ssod.common.denial_log import Denials
+from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
 from ssod.unit_credentials.socket import REFUSAL, CredentialsSocket
 
@@ -32,7 +32,7 @@ async def give(_call: Call, _unit: str, _credential: str) -> bytes:
 
 def serve(path: str, audit: FakeAudit, *, is_starting: bool = False, patience: float = LIMIT) -> tuple[CredentialsSocket, Log]:
     log: Log = asyncio.Queue()
-    denials = Denials(audit, FakeClock())
+    denials = DenialLog(audit, FakeClock())
     server = CredentialsSocket(give, "t", denials, lambda text, **_: log.put_nowait(text), print, lambda: is_starting, patience)
     server.start(path)
     return server, log

@@ -41,7 +41,7 @@ def test_dry_run_changes_no_grant(repository: UnitCredentialRepository) -> None:
         repository.delete("sftp", "job.service", "password", dry_run=True)
     repository.put(GRANT, dry_run=False)
     assert repository.delete("sftp", "job.service", "password", dry_run=True) == GRANT
-    assert repository.of("sftp") == [GRANT]
+    assert repository.list_grants("sftp") == [GRANT]
 
 
 def test_grant_of_an_instance_overrides_that_of_its_template(repository: UnitCredentialRepository) -> None:
@@ -62,8 +62,8 @@ def test_application_cannot_change_the_grants_of_another_one(repository: UnitCre
         repository.put(GRANT._replace(application="other"), dry_run=False)
     with pytest.raises(UnitCredentialNotFound):
         repository.delete("other", "job.service", "password", dry_run=False)
-    assert repository.of("sftp") == [GRANT]
-    assert repository.of("other") == []
+    assert repository.list_grants("sftp") == [GRANT]
+    assert repository.list_grants("other") == []
 
 
 @pytest.mark.parametrize(("mine", "theirs"), [("job@.service", "job@a.service"), ("job@a.service", "job@.service")])

@@ -12,20 +12,20 @@ from ssod.core.access import Caller
 from ssod.db.records import Field, UnitCredential
 from ssod.errors import ApplicationDisabled, Forbidden
 from ssod.unit_credentials.repository import UnitCredentialRepository
-from ssod.unit_credentials.service import UnitCredentials
+from ssod.unit_credentials.service import UnitCredentialService
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 UNIT = Call(Caller("unit:job.service", frozenset({"unit:job.service"})), "t-3")
 APPLICATION = APP._replace(fields=(Field("host"), Field("password")))
 
 
-async def with_grant(world: World) -> tuple[Host, UnitCredentials]:
+async def with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     (m1,) = await world.servers("m1")
     m1.applications.put(APPLICATION, 1)
     await m1.authority.reload()
     await m1.configurations.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, 0, dry_run=False)
     repository = UnitCredentialRepository(m1.database)
-    units = UnitCredentials(m1.node, repository, m1.authority, m1.configurations, m1.audit, m1.offload, m1.feed)
+    units = UnitCredentialService(m1.node, repository, m1.authority, m1.configurations, m1.audit, m1.offload, m1.feed)
     await units.put(ADMIN, UnitCredential("job.service", "key", "app", "in", "password"), dry_run=False)
     return m1, units
 
@@ -33,7 +33,7 @@ async def with_grant(world: World) -> tuple[Host, UnitCredentials]:
 def test_unit_gets_its_value_and_the_read_is_audited(run: Run) -> None:
     async def story(world: World) -> None:
         m1, units = await with_grant(world)
-        assert await units.give(UNIT, "job.service", "key") == b"p"
+        assert await units.load(UNIT, "job.service", "key") == b"p"
         assert m1.audit.lines[-1][:3] == ("unit:job.service", "load unit credential", "app/in/password")
 
     run(story)
@@ -43,9 +43,9 @@ def test_unit_gets_its_value_and_the_read_is_audited(run: Run) -> None:
 def test_grant_holds_only_for_its_unit_and_its_name(run: Run, unit: str, credential: str) -> None:
     async def story(world: World) -> None:
         _, units = await with_grant(world)
-        await units.give(UNIT, "job.service", "key")  # now the grant is cached
+        await units.load(UNIT, "job.service", "key")  # now the grant is cached
         with pytest.raises(Forbidden):
-            await units.give(UNIT, unit, credential)
+            await units.load(UNIT, unit, credential)
 
     run(story)
 
@@ -56,6 +56,6 @@ def test_unit_gets_nothing_from_a_disabled_application(run: Run) -> None:
         m1.applications.put(APPLICATION._replace(enabled=False), 2)
         await m1.authority.reload()
         with pytest.raises(ApplicationDisabled):
-            await units.give(UNIT, "job.service", "key")
+            await units.load(UNIT, "job.service", "key")
 
     run(story)

@@ -18,20 +18,20 @@ from hypothesis import strategies as st
 from units import control_group
 
 from ssod.errors import Malformed
-from ssod.unit_credentials.unit_peer import Asked, asked_in, peer_of, unit_in
+from ssod.unit_credentials.unit_peer import CredentialRequest, identify_peer, parse_address, unit_from_cgroup
 
 
 @pytest.mark.parametrize(
     ("address", "asked"),
     [
-        (b"\0a1b2c3d4e5f60718/unit/job.service/password", Asked("job.service", "password")),
-        (b"\x000/unit/job@x.service/a.b-c_d", Asked("job@x.service", "a.b-c_d")),
-        (rb"%c1/unit/a\x2db.service/p" % 0, Asked(r"a\x2db.service", "p")),
+        (b"\0a1b2c3d4e5f60718/unit/job.service/password", CredentialRequest("job.service", "password")),
+        (b"\x000/unit/job@x.service/a.b-c_d", CredentialRequest("job@x.service", "a.b-c_d")),
+        (rb"%c1/unit/a\x2db.service/p" % 0, CredentialRequest(r"a\x2db.service", "p")),
     ],
 )
-def test_unit_and_credential_are_read_from_the_address_of_systemd(address: bytes, asked: Asked) -> None:
+def test_unit_and_credential_are_read_from_the_address_of_systemd(address: bytes, asked: CredentialRequest) -> None:
     """The address has the form of systemd 252 and 257."""
-    assert asked_in(address) == asked
+    assert parse_address(address) == asked
 
 
 @pytest.mark.parametrize(
@@ -60,14 +60,14 @@ def test_unit_and_credential_are_read_from_the_address_of_systemd(address: bytes
 def test_invalid_address_is_refused(address: bytes | str) -> None:
     """No part of it is used as a name."""
     with pytest.raises(Malformed):
-        asked_in(address)
+        parse_address(address)
 
 
 @given(st.binary(max_size=108) | st.text(max_size=108))
 def test_random_address_is_refused_or_gives_safe_names(address: bytes | str) -> None:
     """There is no other error, and no name contains a slash or a control character."""
     try:
-        asked = asked_in(address)
+        asked = parse_address(address)
     except Malformed:
         return
     assert all(name.isascii() and name.isprintable() and "/" not in name for name in asked)
@@ -94,13 +94,13 @@ def test_random_address_is_refused_or_gives_safe_names(address: bytes | str) -> 
 )
 def test_unit_of_a_process_is_read_from_its_control_group(control_groups: str, unit: str | None) -> None:
     """Both versions of control groups work, alone or together. A unit of a user's own manager counts as that manager."""
-    assert unit_in(control_groups) == unit
+    assert unit_from_cgroup(control_groups) == unit
 
 
 @given(st.text())
 def test_random_control_group_causes_no_error(text: str) -> None:
     """The result is a unit or None."""
-    assert unit_in(text) is None or unit_in(text)
+    assert unit_from_cgroup(text) is None or unit_from_cgroup(text)
 
 
 class Connection:
@@ -121,7 +121,7 @@ class Connection:
 
 
 def unit_of(pid: int, descriptor: int, since: float = float("inf")) -> str | None:
-    return peer_of(cast("socket.socket", Connection(pid, descriptor)), since).unit
+    return identify_peer(cast("socket.socket", Connection(pid, descriptor)), since).unit
 
 
 @pytest.mark.needs("root", "control groups")

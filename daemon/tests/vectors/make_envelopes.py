@@ -1,4 +1,4 @@
-"""Writes the test vectors of docs/envelope-format.md, with one fault per file. It does not use ssod's own envelope code.
+"""Writes the test vectors of docs/reference/formats.md, with one fault per file. It does not use ssod's own envelope code.
 
 Run it with `python make_envelopes.py DIRECTORY`. It follows the specification, and takes only the AEAD from ssod. C2SP's
 published vectors check that AEAD. Each file has these lines, in the form `NAME: VALUE`:

@@ -25,8 +25,8 @@ DAEMON = pathlib.Path(__file__).resolve().parents[3] / "daemon"
 @functools.cache
 def description() -> dict[str, t.Any]:
     """The description of this checkout's ssod. Another process makes it, so that the modules' tests do not import the daemon."""
-    program = "import described, json; print(json.dumps(described.description()))"
-    environment = {**os.environ, "PYTHONPATH": f"{DAEMON}/src:{DAEMON}/tests"}
+    program = "import json, openapi_spec; print(json.dumps(openapi_spec.description()))"
+    environment = {**os.environ, "PYTHONPATH": f"{DAEMON}/src:{DAEMON}/tests/support"}
     document = json.loads(subprocess.check_output([sys.executable, "-c", program], env=environment, cwd=DAEMON))
     # Some structs, such as the problem document, tolerate unknown fields. But ssod sends none.
     for schema in document["components"]["schemas"].values():

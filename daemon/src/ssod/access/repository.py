@@ -9,12 +9,12 @@ from datetime import datetime
 
 from sqlalchemy import Connection, delete, insert, select, update
 
-from ssod.access.revocation_repository import read_revoked
-from ssod.applications.repository import read_applications
+from ssod.access.revocation_repository import read_revocations
 from ssod.db import schema as t
+from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, aware, read_environment
-from ssod.db.records import Standing
+from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.records import AccessPolicy
 
 
 def read_members(connection: Connection) -> dict[str, frozenset[str]]:
@@ -24,23 +24,23 @@ def read_members(connection: Connection) -> dict[str, frozenset[str]]:
     return {role: frozenset(principals) for role, principals in members.items()}
 
 
-def _disabled_at(connection: Connection) -> datetime | None:
-    moment = connection.execute(select(t.environment.c.disabled_at)).scalar_one()
-    return aware(moment) if moment else None
+def _read_disabled_at(connection: Connection) -> datetime | None:
+    disabled_at = connection.execute(select(t.environment.c.disabled_at)).scalar_one()
+    return as_utc(disabled_at) if disabled_at else None
 
 
-class StandingRepository:
+class AccessRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def read(self, names: Collection[str] | None = None) -> Standing:
+    def read(self, names: Collection[str] | None = None) -> AccessPolicy:
         """Read the data for decisions about access, together with all applications, or only with those in `names`."""
-        with self._database.reads() as connection:
-            return Standing(
+        with self._database.read_only_connection() as connection:
+            return AccessPolicy(
                 tuple(read_applications(connection, names) if names is None or names else ()),
                 read_members(connection),
-                _disabled_at(connection),
-                read_revoked(connection),
+                _read_disabled_at(connection),
+                read_revocations(connection),
             )
 
     def put_members(self, role: str, principals: Iterable[str]) -> frozenset[str]:
@@ -55,14 +55,14 @@ class StandingRepository:
             announce(connection, Change("role", name=role))
             return before
 
-    def put_disabled(self, moment: datetime | None) -> datetime | None:
-        """Disable SSO from `moment` on, unless it is disabled already. If `moment` is None, enable it. Returns when SSO was
-        disabled, or None if it is enabled.
+    def set_disabled(self, disabled_at: datetime | None) -> datetime | None:
+        """Disable SSO from `disabled_at` on, unless it is disabled already. If `disabled_at` is None, enable it. Returns when SSO
+        was disabled, or None if it is enabled.
         """
         with self._database.transaction() as connection:
-            statement = update(t.environment).values(disabled_at=moment)
-            if moment is not None:
+            statement = update(t.environment).values(disabled_at=disabled_at)
+            if disabled_at is not None:
                 statement = statement.where(t.environment.c.disabled_at.is_(None))
             connection.execute(statement)
             announce(connection, Change("sso"))
-            return _disabled_at(connection)
+            return _read_disabled_at(connection)

@@ -14,19 +14,19 @@ from sqlalchemy import Connection, func, insert, select, update
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, aware
+from ssod.db.environment import Database, as_utc
 from ssod.db.ledger import put_records
 from ssod.db.records import Certificate, Revocation
-from ssod.db.revocations import forget_expired
+from ssod.db.revocations import delete_expired
 from ssod.errors import LastCertificate
 
 _COLUMNS = t.certificate.c
 
 
-def read_revoked(connection: Connection) -> tuple[Revocation, ...]:
+def read_revocations(connection: Connection) -> tuple[Revocation, ...]:
     statement = select(t.certificate).where(_COLUMNS.revoked_at.is_not(None)).order_by(_COLUMNS.name, _COLUMNS.key, _COLUMNS.serial)
     return tuple(
-        Revocation(row.name, row.key, row.serial, aware(row.expires_at), aware(row.revoked_at))
+        Revocation(row.name, row.key, row.serial, as_utc(row.expires_at), as_utc(row.revoked_at))
         for row in connection.execute(statement)
     )
 
@@ -35,11 +35,11 @@ class CertificateRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def note(self, certificate: Certificate, now: datetime) -> bool:
+    def record(self, certificate: Certificate, now: datetime) -> bool:
         """Record the certificate of an enrolled server. If the server is not enrolled, do nothing. Returns whether the certificate
         is in the database now.
         """
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             if _is_known(connection, certificate):
                 return True
         with self._database.transaction() as connection:
@@ -49,7 +49,7 @@ class CertificateRepository:
             enrolled = connection.execute(server).one_or_none()
             if enrolled is None or _is_known(connection, certificate):
                 return enrolled is not None
-            forget_expired(connection, now)
+            delete_expired(connection, now)
             # If the key is already revoked, this certificate is revoked too.
             refused = select(func.min(_COLUMNS.revoked_at)).where(_COLUMNS.key == certificate.key)
             revoked_at = connection.execute(refused).scalar_one()
@@ -63,10 +63,10 @@ class CertificateRepository:
         with self._database.transaction() as connection:
             holders = select(_COLUMNS.name).where(_COLUMNS.key == certificate.key, _COLUMNS.revoked_at.is_(None))
             for name in sorted({certificate.name, *connection.execute(holders).scalars()}):
-                _refuse_last(connection, name, certificate.key)
+                _require_other_certificate(connection, name, certificate.key)
             if not _is_known(connection, certificate):
                 connection.execute(insert(t.certificate).values(certificate._asdict()))
-            forget_expired(connection, now)
+            delete_expired(connection, now)
             connection.execute(
                 update(t.certificate).where(_COLUMNS.key == certificate.key, _COLUMNS.revoked_at.is_(None)).values(revoked_at=now)
             )
@@ -85,7 +85,7 @@ def _is_known(connection: Connection, certificate: Certificate) -> bool:
     return connection.execute(same).one_or_none() is not None
 
 
-def _refuse_last(connection: Connection, name: str, key: str) -> None:
+def _require_other_certificate(connection: Connection, name: str, key: str) -> None:
     if connection.execute(select(t.server.c.name).where(t.server.c.name == name)).one_or_none() is None:
         return
     others = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key != key, _COLUMNS.revoked_at.is_(None))

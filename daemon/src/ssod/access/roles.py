@@ -7,11 +7,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authority
-from ssod.access.repository import StandingRepository
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.access.repository import AccessRepository
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
-from ssod.core.access import ENVIRONMENT_ROLES, Caller, Grants, Role, check_principal, refuse_joined, roles
+from ssod.core.access import ENVIRONMENT_ROLES, Caller, Grants, Role, check_principal, effective_roles, reject_joined_principals
 from ssod.errors import RoleNotFound, WouldLockOut
 
 
@@ -30,18 +30,18 @@ class MemberChanges(NamedTuple):
     removed: list[str]
 
 
-class Roles:
-    def __init__(self, repository: StandingRepository, authority: Authority, audit: Audit, offload: Offload) -> None:
+class RoleService:
+    def __init__(self, repository: AccessRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor) -> None:
         self._repository = repository
         self._authority = authority
         self._audit = audit
         self._offload = offload
 
-    async def all(self, call: Call) -> list[RoleMembers]:
+    async def list_roles(self, call: Call) -> list[RoleMembers]:
         self._authority.everywhere(call.caller, "read roles")
         await self._authority.reload([])
-        stored = self._authority.stored.members()
-        return [self._shown(role, stored[role]) for role in ENVIRONMENT_ROLES]
+        stored = self._authority.stored_grants.members()
+        return [self._role_members(role, stored[role]) for role in ENVIRONMENT_ROLES]
 
     async def put(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> tuple[RoleMembers, MemberChanges]:
         """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOut if the caller would lose the right to
@@ -50,24 +50,24 @@ class Roles:
         self._authority.everywhere(call.caller, "manage roles")
         if role not in ENVIRONMENT_ROLES:
             raise RoleNotFound(f"there is no role {role!r}", next_step=f"name one of {', '.join(ENVIRONMENT_ROLES)}")
-        wanted = frozenset(map(check_principal, principals))
+        desired = frozenset(map(check_principal, principals))
         await self._authority.reload([])
-        stored = self._authority.stored.members()
-        refuse_joined(sorted(wanted - stored[role]))
-        self._refuse_to_lock_out(call.caller, Grants.of(stored | {role: wanted}))
+        stored = self._authority.stored_grants.members()
+        reject_joined_principals(sorted(desired - stored[role]))
+        self._prevent_lockout(call.caller, Grants.from_members(stored | {role: desired}))
         before = stored[role]
-        if wanted != before and not dry_run:
+        if desired != before and not dry_run:
             self._audit.record(call, "manage roles", role)
-            before = await self._offload(self._repository.put_members, role, wanted)
+            before = await self._offload(self._repository.put_members, role, desired)
             await self._authority.reload([])
-        return self._shown(role, wanted), MemberChanges(sorted(wanted - before), sorted(before - wanted))
+        return self._role_members(role, desired), MemberChanges(sorted(desired - before), sorted(before - desired))
 
-    def _refuse_to_lock_out(self, caller: Caller, stored: Grants) -> None:
-        if Role.SSO_ADMINISTRATOR not in roles(caller, stored | self._authority.configured):
+    def _prevent_lockout(self, caller: Caller, stored: Grants) -> None:
+        if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authority.configured_grants):
             raise WouldLockOut(
                 f"{caller.name} would not be an SSO administrator any more, and could not undo this",
                 next_step="leave a principal of your own among them, or let another SSO administrator do it",
             )
 
-    def _shown(self, role: str, members: frozenset[str]) -> RoleMembers:
-        return RoleMembers(role, sorted(members), sorted(self._authority.configured.members()[role]))
+    def _role_members(self, role: str, members: frozenset[str]) -> RoleMembers:
+        return RoleMembers(role, sorted(members), sorted(self._authority.configured_grants.members()[role]))

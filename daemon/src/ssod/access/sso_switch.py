@@ -6,14 +6,16 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from ssod.access.authorizer import Authority
-from ssod.access.repository import StandingRepository
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.access.repository import AccessRepository
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call, Clock
 
 
-class Sso:
-    def __init__(self, repository: StandingRepository, authority: Authority, audit: Audit, offload: Offload, clock: Clock) -> None:
+class SsoSwitch:
+    def __init__(
+        self, repository: AccessRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor, clock: Clock
+    ) -> None:
         self._repository = repository
         self._authority = authority
         self._audit = audit
@@ -25,10 +27,10 @@ class Sso:
         await self._authority.reload([])
         return self._authority.disabled_at
 
-    async def put(self, call: Call, *, enabled: bool) -> datetime | None:
+    async def set_enabled(self, call: Call, *, enabled: bool) -> datetime | None:
         """Enable or disable SSO. Returns when it was disabled, or None if it is enabled."""
         self._authority.everywhere(call.caller, "enable SSO")
         self._audit.record(call, "enable SSO" if enabled else "disable SSO", "")
-        moment = await self._offload(self._repository.put_disabled, None if enabled else self._clock.now().utc)
+        disabled_at = await self._offload(self._repository.set_disabled, None if enabled else self._clock.now().utc)
         await self._authority.reload([])
-        return moment
+        return disabled_at

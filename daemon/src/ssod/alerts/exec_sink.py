@@ -8,44 +8,44 @@ import stat
 import subprocess
 from pathlib import Path
 
-from ssod.common.ports import NotDelivered
+from ssod.common.ports import DeliveryFailed
 
-SECONDS = 30.0
+TIMEOUT = 30.0
 
 # The program must not get ssod's own environment, which says where ssod's credentials are.
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/bin:/bin", "LANG": "C.UTF-8"}
 
 
-class Program:
-    def __init__(self, path: str, seconds: float = SECONDS) -> None:
+class ExecSink:
+    def __init__(self, path: str, timeout: float = TIMEOUT) -> None:
         self._path = path
-        self._seconds = seconds
+        self._timeout = timeout
 
     def __call__(self, body: bytes) -> None:
         """Run the program and wait for its end. Raises NotDelivered if it cannot run, takes too long, or fails.
 
         Its output goes to the journal, like that of ssod.
         """
-        unsafe = problem(self._path)
+        unsafe = find_unsafe_reason(self._path)
         if unsafe is not None:
-            raise NotDelivered(unsafe)
+            raise DeliveryFailed(unsafe)
         try:
-            process = subprocess.Popen(  # noqa: S603  `problem` has checked who can change this file
+            process = subprocess.Popen(  # noqa: S603  `find_unsafe_reason` has checked who can change this file
                 [self._path], stdin=subprocess.PIPE, stdout=2, env=ENVIRONMENT, cwd="/", start_new_session=True
             )
         except OSError as error:
-            raise NotDelivered(f"it cannot be started: {error.strerror}") from None
+            raise DeliveryFailed(f"it cannot be started: {error.strerror}") from None
         try:
-            process.communicate(body, timeout=self._seconds)
+            process.communicate(body, timeout=self._timeout)
         except subprocess.TimeoutExpired:
             os.killpg(process.pid, signal.SIGKILL)  # also kills the processes that the program has started
             process.wait()
-            raise NotDelivered(f"it did not end within {self._seconds:g} s and was killed") from None
+            raise DeliveryFailed(f"it did not end within {self._timeout:g} s and was killed") from None
         if process.returncode != 0:
-            raise NotDelivered(f"it ended with {process.returncode}")
+            raise DeliveryFailed(f"it ended with {process.returncode}")
 
 
-def problem(path: str) -> str | None:
+def find_unsafe_reason(path: str) -> str | None:
     """Why ssod must not start this program, or None. The program would run with the rights of ssod. So ssod refuses a program that
     anybody except root and the user of ssod can change.
     """
@@ -54,9 +54,9 @@ def problem(path: str) -> str | None:
         if not stat.S_ISREG(real.stat().st_mode) or not os.access(real, os.X_OK):
             return f"{path} is no file that ssod may run"
         for each in {*(real, *real.parents), *Path(path).parents}:
-            found = each.stat()
-            others = found.st_mode & (stat.S_IWGRP | stat.S_IWOTH) and not found.st_mode & stat.S_ISVTX
-            if found.st_uid not in {0, os.geteuid()} or others:
+            status = each.stat()
+            is_writable_by_others = status.st_mode & (stat.S_IWGRP | stat.S_IWOTH) and not status.st_mode & stat.S_ISVTX
+            if status.st_uid not in {0, os.geteuid()} or is_writable_by_others:
                 return f"{each} can be written by others than root and the user of ssod"
     except OSError as error:
         return f"{path}: {error.strerror}"

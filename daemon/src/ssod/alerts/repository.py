@@ -8,40 +8,40 @@ from __future__ import annotations
 
 from sqlalchemy import delete, insert, select, update
 
-from ssod.core.alerts.conditions import Reported, Seen
-from ssod.core.alerts.kinds import HOLD_OFF, SentEvent
+from ssod.core.alerts.conditions import EnvironmentView, ServerView
+from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, SentAlert
 from ssod.db import schema as t
-from ssod.db.clock import clock
+from ssod.db.clock import read_clock
 from ssod.db.environment import Database, read_environment, read_servers
 from ssod.errors import VersionConflict
-from ssod.failover.repository import read_said
+from ssod.failover.repository import read_standby_reports
 
 # Delete an event this long after its end (seconds). This must be longer than HOLD_OFF.
-KEPT = 86_400.0
+RETENTION_SECONDS = 86_400.0
 
 
-class EventRepository:
+class AlertRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def look(self, servers: bool) -> Seen:
+    def read_view(self, servers: bool) -> EnvironmentView:
         """Read what is needed to check the events. `servers` says whether to read the enrolled servers too."""
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             environment = read_environment(connection)
             reported = None
             if servers:
                 reported = tuple(
-                    Reported(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen, each.epoch)
+                    ServerView(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen, each.epoch)
                     for each in read_servers(connection)
                 )
-            said = read_said(connection) if servers else ()
+            standby_reports = read_standby_reports(connection) if servers else ()
             sent = tuple(
-                SentEvent(row.event, row.subject, row.value, row.began_at, row.ended_at)
+                SentAlert(row.event, row.subject, row.value, row.began_at, row.ended_at)
                 for row in connection.execute(select(t.told_event))
             )
-            now = clock(connection)  # read the clock last, so that nothing in the rows above has happened after `now`
+            now = read_clock(connection)  # read the clock last, so that nothing in the rows above has happened after `now`
         current = next((key for key in environment.keys if key.key_id == environment.current_key_id), None)
-        return Seen(
+        return EnvironmentView(
             now,
             environment.master,
             environment.epoch,
@@ -51,25 +51,25 @@ class EventRepository:
             environment.backup is not None,
             reported,
             sent,
-            said,
+            standby_reports,
         )
 
-    def begin(self, event: str, subject: str, value: str) -> SentEvent | None:
+    def record_start(self, event: str, subject: str, value: str) -> SentAlert | None:
         """Record the beginning of an event. If this returns an event, the caller must send it. If this returns None, another server
         sends it, or the same event ended less than HOLD_OFF ago.
         """
         same = (t.told_event.c.event == event, t.told_event.c.subject == subject)
         try:
             with self._database.transaction() as connection:
-                now = clock(connection)
-                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < now - KEPT))
-                again = (
+                now = read_clock(connection)
+                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < now - RETENTION_SECONDS))
+                reopen = (
                     update(t.told_event)
-                    .where(*same, t.told_event.c.ended_at <= now - HOLD_OFF)
+                    .where(*same, t.told_event.c.ended_at <= now - HOLD_OFF_SECONDS)
                     .values(value=value, began_at=now, ended_at=None)
                 )
-                sent = SentEvent(event, subject, value, now, None)
-                if connection.execute(again).rowcount == 1:
+                sent = SentAlert(event, subject, value, now, None)
+                if connection.execute(reopen).rowcount == 1:
                     return sent
                 if connection.execute(select(t.told_event.c.event).where(*same)).first():
                     return None
@@ -78,14 +78,14 @@ class EventRepository:
         except VersionConflict:  # another server has recorded the event at the same moment
             return None
 
-    def end(self, sent: SentEvent) -> SentEvent | None:
+    def record_end(self, sent: SentAlert) -> SentAlert | None:
         """Record the end of an event. If this returns an event, the caller must send its end. If this returns None, another server
         does so.
         """
-        mine = (t.told_event.c.event == sent.event, t.told_event.c.subject == sent.subject)
+        same = (t.told_event.c.event == sent.event, t.told_event.c.subject == sent.subject)
         # Compare the time of the beginning, because the same event may have ended and begun again in the meantime.
-        this = (*mine, t.told_event.c.began_at == sent.began_at, t.told_event.c.ended_at.is_(None))
+        this = (*same, t.told_event.c.began_at == sent.began_at, t.told_event.c.ended_at.is_(None))
         with self._database.transaction() as connection:
-            now = clock(connection)
+            now = read_clock(connection)
             ended = connection.execute(update(t.told_event).where(*this).values(ended_at=now)).rowcount
         return sent._replace(ended_at=now) if ended == 1 else None

@@ -10,108 +10,124 @@ from __future__ import annotations
 from collections.abc import Callable
 from datetime import UTC, datetime
 
-from ssod.alerts.repository import EventRepository
-from ssod.common.executor import Offload
-from ssod.core.alerts.alertmanager import Occurrence
-from ssod.core.alerts.conditions import Own, Seen, findings
-from ssod.core.alerts.kinds import DATABASE_UNREACHABLE, Due, Finding, Since, Thresholds, due, is_settled, ripen
+from ssod.alerts.repository import AlertRepository
+from ssod.common.executor import BlockingExecutor
+from ssod.core.alerts.alertmanager import AlertEvent
+from ssod.core.alerts.conditions import EnvironmentView, LocalState, evaluate_conditions
+from ssod.core.alerts.kinds import (
+    DATABASE_UNREACHABLE,
+    ActiveSince,
+    Condition,
+    Notification,
+    Thresholds,
+    debounce,
+    due_notifications,
+    is_settled,
+)
 from ssod.core.ha.health_messages import days_left
 from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
-from ssod.core.ha.takeover import news
+from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import DatabaseUnavailable
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
 
-class Events:
+class AlertService:
     """Use this only from the event loop's thread. `send` must not block."""
 
     def __init__(
         self,
-        membership: Membership,
-        repository: EventRepository,
-        offload: Offload,
+        membership: NodeSync,
+        repository: AlertRepository,
+        executor: BlockingExecutor,
         thresholds: Thresholds,
-        send: Callable[[Occurrence], None],
+        send: Callable[[AlertEvent], None],
     ) -> None:
         self._membership = membership
         self._node = membership.node
         self._repository = repository
-        self._offload = offload
+        self._executor = executor
         self._thresholds = thresholds
         self._send = send
-        self._since: Since = {}
-        self._since_loss: Since = {}
+        self._active_since: ActiveSince = {}
+        self._outage_since: ActiveSince = {}
         # The time at which the database was lost. None if this server has not notified people of the loss.
-        self._loss: datetime | None = None
+        self._outage_notified_at: datetime | None = None
         # The last findings for which nothing was left to send. While the findings stay the same, do not ask the database again.
-        self._settled: tuple[Finding, ...] | None = None
+        self._settled: tuple[Condition, ...] | None = None
         # The time at which the database became reachable (monotonic seconds). Before that, no master could confirm its mastership.
-        self._reached: float | None = None
+        self._reachable_since: float | None = None
         # The master's last confirmation of its mastership, and when this server first saw this confirmation (monotonic seconds).
         self._confirmation: tuple[float | None, float] = (None, 0.0)
 
-    async def look(self) -> None:
+    async def check(self) -> None:
         """Check once which events are active, and send the notifications that are due."""
-        if self._mind_database():
-            self._since, self._settled, self._reached = {}, None, None  # reset, because somebody may restore an older database
+        if self._check_database():
+            self._active_since, self._settled, self._reachable_since = (
+                {},
+                None,
+                None,
+            )  # reset, because somebody may restore an older database
             return
         try:
-            await self._mind()
+            await self._check_conditions()
         except DatabaseUnavailable:
             return  # the watcher reports that the database is lost
 
-    def _mind_database(self) -> bool:
+    def _check_database(self) -> bool:
         """Return whether the database is lost. If this server was the master, send a notification when the database is lost, and
         another one when the database is back.
         """
         node = self._node
-        now, lost = node.clock.now(), node.state.database_lost is not None
+        now, lost = node.clock.now(), node.state.database_error is not None
         subject = node.state.server
-        finding = Finding(DATABASE_UNREACHABLE, subject, lost)
-        self._since_loss, ripe = ripen(self._since_loss, [finding], now.monotonic, self._thresholds)
-        if lost and ripe and self._loss is None and node.state.master == subject:
-            self._loss = now.utc
-            self._send(Occurrence(DATABASE_UNREACHABLE, subject, "", now.utc, None))
-        elif not lost and self._loss is not None:
-            began, self._loss = self._loss, None
-            self._send(Occurrence(DATABASE_UNREACHABLE, subject, "", began, now.utc))
+        condition = Condition(DATABASE_UNREACHABLE, subject, lost)
+        self._outage_since, stable = debounce(self._outage_since, [condition], now.monotonic, self._thresholds)
+        if lost and stable and self._outage_notified_at is None and node.state.master == subject:
+            self._outage_notified_at = now.utc
+            self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", now.utc, None))
+        elif not lost and self._outage_notified_at is not None:
+            began, self._outage_notified_at = self._outage_notified_at, None
+            self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", began, now.utc))
         return lost
 
-    async def _mind(self) -> None:
+    async def _check_conditions(self) -> None:
         node = self._node
-        own = self._own()
+        local = self._local_state()
         # To reduce the load, a server reads the database here only if it is the master, or if the master seems to have a problem.
-        watches = own.acts or not own.attached or self._misses_confirmations()
-        seen = await self._look(servers=own.acts) if watches else None
+        must_read = local.is_master or not local.attached or self._misses_confirmations()
+        view = await self._read_view(servers=local.is_master) if must_read else None
         now = node.clock.monotonic()
-        self._reached = now if self._reached is None else self._reached
-        found = [each._replace(held=min(each.held, now - self._reached)) for each in findings(own, seen, self._thresholds)]
-        self._since, ripe = ripen(self._since, found, now, self._thresholds)
-        if seen is None:
-            if ripe == self._settled:
+        self._reachable_since = now if self._reachable_since is None else self._reachable_since
+        conditions = [
+            each._replace(active_for=min(each.active_for, now - self._reachable_since))
+            for each in evaluate_conditions(local, view, self._thresholds)
+        ]
+        self._active_since, stable = debounce(self._active_since, conditions, now, self._thresholds)
+        if view is None:
+            if stable == self._settled:
                 return
-            seen = await self._look(servers=False)
-        for each in due(ripe, seen.sent, seen.now):
-            await self._claim(each)
-        self._settled = ripe if is_settled(ripe, seen.sent) else None
+            view = await self._read_view(servers=False)
+        for each in due_notifications(stable, view.sent, view.now):
+            await self._claim_and_send(each)
+        self._settled = stable if is_settled(stable, view.sent) else None
 
-    async def _look(self, *, servers: bool) -> Seen:
-        return await self._offload(self._repository.look, servers)
+    async def _read_view(self, *, servers: bool) -> EnvironmentView:
+        return await self._executor(self._repository.read_view, servers)
 
-    def _own(self) -> Own:
+    def _local_state(self) -> LocalState:
         node, known = self._node, self._membership.last_known
         expires = node.certificate_expires
-        return Own(
+        return LocalState(
             node.state.server,
             node.state.server in self._membership.enrolled and node.removed is None,
-            node.attached,
+            node.is_attached,
             node.mastership is Mastership.ACTIVE,
             node.keyring is None and known is not None and known.current_key_id is not None,
             days_left(expires, node.clock.now()) if expires is not None else self._thresholds.certificate_days,
-            node.is_unaudited,
+            node.is_audit_down,
             node.expiring_authority,
-            news(node.situation),
-            node.rollback.sentence(node.keyring),
+            summarize_takeovers(node.situation),
+            node.rollback.describe(node.keyring),
         )
 
     def _misses_confirmations(self) -> bool:
@@ -122,20 +138,20 @@ class Events:
         confirmation = environment.confirmation if environment is not None else None
         last, first_seen = self._confirmation
         if confirmation is None or confirmation != last:
-            self._confirmation = (confirmation, self._membership.looked)
+            self._confirmation = (confirmation, self._membership.synced_at)
             return confirmation is None
-        return self._membership.looked - first_seen > CONFIRMATION_WINDOW
+        return self._membership.synced_at - first_seen > CONFIRMATION_WINDOW
 
-    async def _claim(self, what: Due) -> None:
-        finding, over = what
-        if over is None:
-            sent = await self._offload(self._repository.begin, finding.event, finding.subject, finding.value)
+    async def _claim_and_send(self, notification: Notification) -> None:
+        condition, open_alert = notification
+        if open_alert is None:
+            sent = await self._executor(self._repository.record_start, condition.event, condition.subject, condition.value)
         else:
-            sent = await self._offload(self._repository.end, over)
+            sent = await self._executor(self._repository.record_end, open_alert)
         if sent is not None:
-            ended = _time(sent.ended_at) if sent.ended_at is not None else None
-            self._send(Occurrence(sent.event, sent.subject, sent.value, _time(sent.began_at), ended, finding.detail))
+            ended = _to_datetime(sent.ended_at) if sent.ended_at is not None else None
+            self._send(AlertEvent(sent.event, sent.subject, sent.value, _to_datetime(sent.began_at), ended, condition.detail))
 
 
-def _time(seconds: float) -> datetime:
+def _to_datetime(seconds: float) -> datetime:
     return datetime.fromtimestamp(seconds, UTC)

@@ -7,36 +7,36 @@ import ssl
 
 import httpcore
 
-from ssod.common.ports import NotDelivered
+from ssod.common.ports import DeliveryFailed
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls_files import refusal
+from ssod.system.tls_files import file_error
 
 # The time limit from the first packet to the status of the answer (seconds).
-SECONDS = 5.0
+TIMEOUT = 5.0
 
 
-class Webhook:
-    """`ca` is a file with the CAs for checking the webhook's certificate; None means those of the system. `own` is a certificate
-    and its key, for a webhook that wants to identify this server.
+class WebhookSink:
+    """`ca` is a file with the CAs for checking the webhook's certificate; None means those of the system. `client_certificate` is a
+    certificate and its key, for a webhook that wants to identify this server.
     """
 
-    def __init__(self, url: str, ca: str | None, own: tuple[str, str], seconds: float = SECONDS) -> None:
+    def __init__(self, url: str, ca: str | None, client_certificate: tuple[str, str], timeout: float = TIMEOUT) -> None:
         self._url = url
         self._ca = ca
-        self._own = own
-        self._seconds = seconds
+        self._client_certificate = client_certificate
+        self._timeout = timeout
 
     async def __call__(self, body: bytes) -> None:
         """Raises NotDelivered. A redirection is not followed, and counts as a failure."""
         try:
-            async with asyncio.timeout(self._seconds):
+            async with asyncio.timeout(self._timeout):
                 status = await self._post(body)
         except (TimeoutError, httpcore.TimeoutException):
-            raise NotDelivered(f"no answer within {self._seconds:g} s") from None
+            raise DeliveryFailed(f"no answer within {self._timeout:g} s") from None
         except (httpcore.NetworkError, httpcore.ProtocolError, OSError, ValueError, ConfigurationRefused) as error:
-            raise NotDelivered(str(error) or type(error).__name__) from None
+            raise DeliveryFailed(str(error) or type(error).__name__) from None
         if not 200 <= status < 300:
-            raise NotDelivered(f"it answered {status}")
+            raise DeliveryFailed(f"it answered {status}")
 
     async def _post(self, body: bytes) -> int:
         context = await asyncio.to_thread(self._context)
@@ -60,6 +60,6 @@ class Webhook:
             try:
                 context.load_verify_locations(self._ca)
             except OSError as error:
-                raise refusal(self._ca, "CERTIFICATE", error) from None
-        context.load_cert_chain(*self._own)
+                raise file_error(self._ca, "CERTIFICATE", error) from None
+        context.load_cert_chain(*self._client_certificate)
         return context

@@ -8,7 +8,7 @@ from typing import Literal
 
 from ssod.api.requests import Bytes, ValuePlace
 from ssod.core.ha.ledger import Ledger
-from ssod.db.changes import Kind
+from ssod.db.changes import ChangeKind
 from ssod.db.records import ApplicationType, Field, Flags
 from ssod.schemas.applications import Plan
 from ssod.schemas.base import Answer, KeyId, Time
@@ -37,7 +37,7 @@ class Applications(Answer, frozen=True):
 
 
 class Change(Answer, frozen=True):
-    kind: Kind
+    kind: ChangeKind
     application: str
     name: str
 

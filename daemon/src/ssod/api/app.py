@@ -11,13 +11,13 @@ from urllib.parse import parse_qs, unquote
 
 from httptools import HttpParserInvalidURLError, parse_url
 
-from ssod.api.callers import Callers, NotAtHand
+from ssod.api.callers import CallerNotCached, CallerResolver
 from ssod.api.protocol import Peer, Send, TlsPeer
-from ssod.api.request_body import Admit, Upload, Uploads, require_json
-from ssod.api.response import Response, as_http, headers_of, problem
-from ssod.api.response_stream import PART, unread
-from ssod.api.route_spec import Description
-from ssod.common.denial_log import Denials
+from ssod.api.request_body import Admit, BodyBudget, BodyReader, require_json
+from ssod.api.response import Response, problem_response, response_headers, serialize_response
+from ssod.api.response_stream import CHUNK_BYTES, response_budget
+from ssod.api.route_spec import RouteSpec
+from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.errors import (
@@ -27,7 +27,7 @@ from ssod.errors import (
     Malformed,
     MethodNotAllowed,
     NoSuchPath,
-    PreconditionNotTaken,
+    PreconditionNotSupported,
     SsodError,
     UnknownCaller,
 )
@@ -35,10 +35,10 @@ from ssod.system import audit_barrier
 from ssod.system.audit_barrier import Batch
 
 # Marks a part of a route's path that matches any one segment.
-ANY = "{}"
+WILDCARD = "{}"
 # How many URLs are cached, and up to which length. Clients request the same ones again and again.
-KNOWN_URLS = 4096
-KNOWN_URL_BYTES = 512
+URL_CACHE_SIZE = 4096
+MAX_CACHED_URL_BYTES = 512
 
 _PRECONDITIONS = frozenset({b"if-match", b"if-none-match"})
 
@@ -50,9 +50,9 @@ class Request(NamedTuple):
     query: Mapping[str, str]
     headers: list[tuple[bytes, bytes]]
     body: bytes
-    callers: Callers
+    callers: CallerResolver
 
-    async def identified_again(self) -> Request:
+    async def reidentify(self) -> Request:
         """The same request with the present identity of the peer. During a long wait, a user's groups may change, or a certificate
         may be revoked.
 
@@ -67,15 +67,15 @@ class Request(NamedTuple):
             raise Malformed(f"{name} is true or false")
         return value == "true"
 
-    def seconds(self, name: str, longest: float) -> float:
-        """A query parameter with the time to wait, at most `longest`. Without it, 0."""
+    def seconds(self, name: str, maximum: float) -> float:
+        """A query parameter with the time to wait, at most `maximum`. Without it, 0."""
         try:
             value = float(self.query.get(name, "0"))
         except ValueError:
             value = -1.0
         if not value >= 0:  # this also refuses NaN
             raise Malformed(f"{name} is a number of seconds")
-        return min(value, longest)
+        return min(value, maximum)
 
     def header(self, name: bytes) -> bytes | None:
         """The values of all headers with this name, as one list (RFC 9110, 5.3). None if there is none."""
@@ -83,33 +83,34 @@ class Request(NamedTuple):
         return b", ".join(values) if values else None
 
 
-async def identify(callers: Callers, peer: Peer) -> Caller:
+async def identify(callers: CallerResolver, peer: Peer) -> Caller:
     """Identify the peer. If a user must be looked up, this waits for the host's name service. Raises UnknownCaller,
     CertificateRevoked.
     """
     try:
-        return callers.of(peer)
-    except NotAtHand:
-        return await callers.ask(peer)
+        return callers.resolve_cached(peer)
+    except CallerNotCached:
+        return await callers.resolve(peer)
 
 
 Handler = Callable[[Request], Awaitable[Response] | Response]
 
 
-class Prompt(NamedTuple):
-    """A method and URL that `route` can usually answer without waiting. `asked` is the path in the URL. `path` has the values for
-    the parts `{name}` of the route's path.
+class FastRoute(NamedTuple):
+    """A method and URL that `route` can usually answer without waiting. `url_path` is the path in the URL. `path` has the values
+    for the parts `{name}` of the route's path.
     """
 
     app: App
     route: Route
-    asked: str
+    url_path: str
     path: tuple[str, ...]
     query: Mapping[str, str]
 
 
 class Route(NamedTuple):
-    """In `path`, `{name}` matches any one part between slashes. `alone`: the handler is cancelled when the client disconnects.
+    """In `path`, `{name}` matches any one part between slashes. `cancel_on_disconnect`: the handler is cancelled when the client
+    disconnects.
 
     `prompt`: a GET or POST whose handler usually answers without waiting. It then runs without its own task (protocol.py).
     """
@@ -117,218 +118,224 @@ class Route(NamedTuple):
     method: str
     path: str
     handler: Handler
-    description: Description
-    alone: bool = False
-    prompt: bool = False
+    description: RouteSpec
+    cancel_on_disconnect: bool = False
+    fast: bool = False
 
     @property
-    def is_change(self) -> bool:
+    def is_mutating(self) -> bool:
         """Whether the request may change stored data. Then a precondition such as If-Match is refused."""
-        return self.method != "GET" and not self.prompt
+        return self.method != "GET" and not self.fast
 
 
 class App:
     """An ASGI 3 application that supports only HTTP."""
 
     # Shared by every App of this process, so that no two requests have the same tracking id.
-    _numbers = itertools.count(1)
+    _request_counter = itertools.count(1)
     # Subclasses replace these: the check of a body's headers, and the form of a refusal.
-    require_type = staticmethod(require_json)
-    refusal = staticmethod(problem)
+    check_content_type = staticmethod(require_json)
+    error_response = staticmethod(problem_response)
 
     def __init__(
         self,
         routes: list[Route],
-        callers: Callers,
+        callers: CallerResolver,
         tracking_prefix: str,
-        denials: Denials,
+        denials: DenialLog,
         observe: Callable[[str, SsodError | None], None],
-        defect: Callable[[str, BaseException], None],
+        log_bug: Callable[[str, BaseException], None],
         admit: Admit,
     ) -> None:
         """`admit` decides whether the caller may send a large body, before it is read."""
         self._callers = callers
-        self._uploads = Uploads(admit)
-        self._tops = {_top(route.path) for route in routes}
-        self._exact: dict[str, dict[str, Route]] = {}
-        self._patterns: list[tuple[tuple[str, ...], dict[str, Route]]] = []
+        self._uploads = BodyBudget(admit)
+        self._prefixes = {_path_prefix(route.path) for route in routes}
+        self._exact_routes: dict[str, dict[str, Route]] = {}
+        self._pattern_routes: list[tuple[tuple[str, ...], dict[str, Route]]] = []
         for route in routes:
             if "{" not in route.path:
-                self._exact.setdefault(route.path, {})[route.method] = route
+                self._exact_routes.setdefault(route.path, {})[route.method] = route
                 continue
-            parts = tuple(ANY if part.startswith("{") else part for part in route.path.split("/"))
-            methods = next((known for pattern, known in self._patterns if pattern == parts), None)
+            parts = tuple(WILDCARD if part.startswith("{") else part for part in route.path.split("/"))
+            methods = next((known for pattern, known in self._pattern_routes if pattern == parts), None)
             if methods is None:
                 methods = {}
-                self._patterns.append((parts, methods))
+                self._pattern_routes.append((parts, methods))
             methods[route.method] = route
         # If two paths differ in one segment, try the path with a fixed name there before the path with `{name}`.
-        self._patterns.sort(key=lambda known: [part == ANY for part in known[0]])
+        self._pattern_routes.sort(key=lambda known: [part == WILDCARD for part in known[0]])
         # The route of each cached URL. None if that route cannot answer promptly.
-        self._urls: dict[tuple[bytes, bytes], Prompt | None] = {}
-        self._prefix = tracking_prefix
+        self._url_cache: dict[tuple[bytes, bytes], FastRoute | None] = {}
+        self._tracking_prefix = tracking_prefix
         self._denials = denials
         self._observe = observe
-        self._defect = defect
+        self._log_bug = log_bug
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
-        tracking_id = f"{self._prefix}-{next(self._numbers)}"
-        upload = Upload(scope["headers"], receive, self.require_type)
+        tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
+        upload = BodyReader(scope["headers"], receive, self.check_content_type)
         audit_barrier.begin()
         try:
             try:
                 response = await self._respond(scope, upload, tracking_id)
             finally:
-                await audit_barrier.written()
+                await audit_barrier.wait_written()
             self._observe(scope["path"], None)
         except Exception as error:
-            response = self._failed(scope["method"], scope["path"], scope["peer"], tracking_id, error)
+            response = self._handle_error(scope["method"], scope["path"], scope["peer"], tracking_id, error)
             with suppress(AuditUnavailable):  # send the refusal even if it cannot be logged
-                await audit_barrier.written()
-        headers, is_early = headers_of(response), upload.is_coming
-        if is_early:
+                await audit_barrier.wait_written()
+        headers, has_unread_body = response_headers(response), upload.is_incomplete
+        if has_unread_body:
             headers.append((b"connection", b"close"))
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         body = response.body
-        if len(body) > PART:
+        if len(body) > CHUNK_BYTES:
 
             async def write(part: bytes) -> None:
                 await send({"type": "http.response.body", "body": part, "more_body": True})
 
-            await unread.send(body, write, scope["abort"])
+            await response_budget.send(body, write, scope["abort"])
             body = b""
-        await send({"type": "http.response.body", "body": body, "more_body": is_early})
-        if is_early:
+        await send({"type": "http.response.body", "body": body, "more_body": has_unread_body})
+        if has_unread_body:
             await upload.discard()
             await send({"type": "http.response.body"})
 
-    def _failed(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
+    def _handle_error(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
         if isinstance(error, SsodError):
             self._observe(path, error)
             if isinstance(error, Forbidden):
-                self._denials.note(Call(self._named(peer), tracking_id), error, f"{method} {path}")
-            return self.refusal(error, tracking_id)
+                self._denials.record(Call(self._audit_caller(peer), tracking_id), error, f"{method} {path}")
+            return self.error_response(error, tracking_id)
         # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in
         # the journal.
-        self._defect(tracking_id, error)
-        hidden = SsodError("ssod made a mistake", next_step=f"look in the journal for {tracking_id}")
-        return self.refusal(hidden, tracking_id)
+        self._log_bug(tracking_id, error)
+        internal_error = SsodError("ssod made a mistake", next_step=f"look in the journal for {tracking_id}")
+        return self.error_response(internal_error, tracking_id)
 
-    def _named(self, peer: Peer) -> Caller:
+    def _audit_caller(self, peer: Peer) -> Caller:
         """The caller for the audit log. If the caller is unknown, use the uid or the name in the certificate."""
         try:
-            return self._callers.of(peer)
-        except (UnknownCaller, CertificateRevoked, NotAtHand):
+            return self._callers.resolve_cached(peer)
+        except (UnknownCaller, CertificateRevoked, CallerNotCached):
             name = f"certificate:{peer.name or ''}" if isinstance(peer, TlsPeer) else f"uid:{peer.uid}"
             return Caller(name, frozenset())
 
-    def has(self, path: str) -> bool:
+    def has_path(self, path: str) -> bool:
         """Whether a route has exactly this path, without a pattern."""
-        return path in self._exact
+        return path in self._exact_routes
 
-    def has_below(self, path: str) -> bool:
+    def has_prefix(self, path: str) -> bool:
         """Whether the first two parts of `path`, such as `/v1/applications`, are also those of a route."""
-        return _top(path) in self._tops
+        return _path_prefix(path) in self._prefixes
 
-    def find_prompt(self, method: bytes, url: bytes) -> Prompt | None:
+    def find_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
         """The route that may answer this request without waiting. None if uvicorn must handle the request."""
         try:
-            return self._urls[method, url]
+            return self._url_cache[method, url]
         except KeyError:
             pass
-        if len(self._urls) >= KNOWN_URLS:
-            self._urls.clear()
-        found = self._resolve(method, url)
-        if len(url) <= KNOWN_URL_BYTES:
-            self._urls[method, url] = found
+        if len(self._url_cache) >= URL_CACHE_SIZE:
+            self._url_cache.clear()
+        found = self._resolve_fast_route(method, url)
+        if len(url) <= MAX_CACHED_URL_BYTES:
+            self._url_cache[method, url] = found
         return found
 
-    def _resolve(self, method: bytes, url: bytes) -> Prompt | None:
+    def _resolve_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
         try:
             parsed = parse_url(url)
-            asked = unquote((parsed.path or b"").decode("ascii"))
-            route, path = self._route(method.decode("ascii"), asked, parsed.path)
-            query = self._query(parsed.query, route) if parsed.query else {}
+            url_path = unquote((parsed.path or b"").decode("ascii"))
+            route, path = self._find_route(method.decode("ascii"), url_path, parsed.path)
+            query = self._parse_query(parsed.query, route) if parsed.query else {}
         except (SsodError, HttpParserInvalidURLError, UnicodeDecodeError):
             return None  # uvicorn then calls this app, which reports what is wrong
         # Leave HEAD to uvicorn, which omits the body of the answer.
-        return Prompt(self, route, asked, path, query) if route.prompt and method != b"HEAD" else None
+        return FastRoute(self, route, url_path, path, query) if route.fast and method != b"HEAD" else None
 
-    def answer_promptly(self, prompt: Prompt, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: Send) -> bool:
+    def handle_fast(self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: Send) -> bool:
         """Send the whole HTTP answer to a request: now, or when its audit line has been written.
 
         Returns False if the handler must wait for something else. In this case, nothing has been done yet.
         """
-        tracking_id = f"{self._prefix}-{next(self._numbers)}"
-        lines, stands = audit_barrier.begin(), False
+        tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
+        lines, send_unlogged = audit_barrier.begin(), False
         try:
-            caller = self._callers.of(peer)
+            caller = self._callers.resolve_cached(peer)
             if body:
-                self.require_type(headers)
+                self.check_content_type(headers)
             call = Call(caller, tracking_id)
-            response = prompt.route.handler(Request(call, peer, prompt.path, prompt.query, headers, body, self._callers))
+            response = fast_route.route.handler(
+                Request(call, peer, fast_route.path, fast_route.query, headers, body, self._callers)
+            )
             if not isinstance(response, Response):
                 cast("Coroutine[Any, Any, Response]", response).close()  # the coroutine has not started, so nothing was done
                 return False
-            self._observe(prompt.asked, None)
-        except NotAtHand:
+            self._observe(fast_route.url_path, None)
+        except CallerNotCached:
             return False
         except Exception as error:
-            stands = not lines  # nothing was done, so send this refusal even if it cannot be logged
-            response = self._failed(prompt.route.method, prompt.asked, peer, tracking_id, error)
+            send_unlogged = not lines  # nothing was done, so send this refusal even if it cannot be logged
+            response = self._handle_error(fast_route.route.method, fast_route.url_path, peer, tracking_id, error)
         if not lines:
-            send(as_http(response))
+            send(serialize_response(response))
             return True
 
         def answer(batch: Batch) -> None:
             unavailable = batch.result()
-            if unavailable is None or stands:
-                send(as_http(response))
+            if unavailable is None or send_unlogged:
+                send(serialize_response(response))
             else:
-                send(as_http(self._failed(prompt.route.method, prompt.asked, peer, tracking_id, unavailable)))
+                send(
+                    serialize_response(
+                        self._handle_error(fast_route.route.method, fast_route.url_path, peer, tracking_id, unavailable)
+                    )
+                )
 
         lines[0].add_done_callback(answer)  # one is enough, because all lines of this request are written together
         return True
 
-    def refuse(self, peer: Peer, error: SsodError) -> bytes:
+    def reject_request(self, peer: Peer, error: SsodError) -> bytes:
         """The whole HTTP answer to data that is not a valid request. The connection must be closed afterwards."""
-        tracking_id = f"{self._prefix}-{next(self._numbers)}"
-        refusal = self._failed("", "", peer, tracking_id, error)
-        return as_http(refusal._replace(headers=((b"connection", b"close"),)))
+        tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
+        refusal = self._handle_error("", "", peer, tracking_id, error)
+        return serialize_response(refusal._replace(headers=((b"connection", b"close"),)))
 
-    async def _respond(self, scope: dict[str, Any], upload: Upload, tracking_id: str) -> Response:
+    async def _respond(self, scope: dict[str, Any], upload: BodyReader, tracking_id: str) -> Response:
         await upload.read_small()
         caller = await identify(self._callers, scope["peer"])
         if scope["method"] == "OPTIONS" and scope["path"] == "*":
             return Response(b"", 204)  # some proxies send `OPTIONS *` to check a server (RFC 9110, 9.3.7)
-        route, path = self._route(scope["method"], scope["path"], scope["raw_path"])
+        route, path = self._find_route(scope["method"], scope["path"], scope["raw_path"])
         headers = scope["headers"]
-        if route.is_change:
+        if route.is_mutating:
             _refuse_preconditions(headers)
-        query = self._query(scope["query_string"], route) if scope["query_string"] else {}
-        room = await self._uploads.read(upload, caller, route.description)
+        query = self._parse_query(scope["query_string"], route) if scope["query_string"] else {}
+        reserved = await self._uploads.read(upload, caller, route.description)
         try:
             request = Request(Call(caller, tracking_id), scope["peer"], path, query, headers, upload.take(), self._callers)
             outcome = route.handler(request)
             if isinstance(outcome, Response):
                 return outcome
-            if route.alone:
-                return await _unless_disconnected(outcome, upload.receive)
+            if route.cancel_on_disconnect:
+                return await _cancel_on_disconnect(outcome, upload.receive)
             return await outcome
         finally:
-            self._uploads.free(room)
+            self._uploads.release(reserved)
 
-    def _route(self, method: str, path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
-        methods = self._exact.get(path)
+    def _find_route(self, method: str, path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
+        methods = self._exact_routes.get(path)
         found: tuple[str, ...] = ()
         if methods is None:
-            methods, found = self._match(raw_path)
+            methods, found = self._match_pattern(raw_path)
         route = methods.get("GET" if method == "HEAD" else method)
         if route is None:
             raise MethodNotAllowed(path, [*methods, *(["HEAD"] if "GET" in methods else [])])
         return route, found
 
-    def _match(self, raw_path: bytes) -> tuple[dict[str, Route], tuple[str, ...]]:
+    def _match_pattern(self, raw_path: bytes) -> tuple[dict[str, Route], tuple[str, ...]]:
         # Split the raw path before unquoting it, because a name may contain an escaped slash.
         try:
             parts = [unquote(part, errors="strict") for part in raw_path.decode("ascii").split("/")]
@@ -336,13 +343,13 @@ class App:
             raise Malformed("the path is not UTF-8") from None
         if any("\0" in part for part in parts):
             raise Malformed("a NUL is in no name")  # PostgreSQL cannot even search for it
-        for pattern, methods in self._patterns:
-            if len(pattern) == len(parts) and all(p in (ANY, part) for p, part in zip(pattern, parts, strict=True)):
-                return methods, tuple(part for p, part in zip(pattern, parts, strict=True) if p == ANY)
+        for pattern, methods in self._pattern_routes:
+            if len(pattern) == len(parts) and all(p in (WILDCARD, part) for p, part in zip(pattern, parts, strict=True)):
+                return methods, tuple(part for p, part in zip(pattern, parts, strict=True) if p == WILDCARD)
         raise NoSuchPath("there is nothing at this path")
 
     @staticmethod
-    def _query(text: bytes, route: Route) -> dict[str, str]:
+    def _parse_query(text: bytes, route: Route) -> dict[str, str]:
         try:
             parsed = parse_qs(text.decode("ascii"), keep_blank_values=True, strict_parsing=True, errors="strict")
         except ValueError:
@@ -356,25 +363,25 @@ class App:
         return {name: value for name, (value,) in parsed.items()}
 
 
-def _top(path: str) -> str:
+def _path_prefix(path: str) -> str:
     return "/".join(path.split("/", 3)[:3])
 
 
 def _refuse_preconditions(headers: list[tuple[bytes, bytes]]) -> None:
     """Raises PreconditionNotTaken for If-Match and similar headers. A change that ignored them could overwrite somebody's work."""
     if any(name in _PRECONDITIONS for name, _ in headers):
-        raise PreconditionNotTaken("a change takes no If-Match and no If-None-Match", next_step="give `if_version` in the body")
+        raise PreconditionNotSupported("a change takes no If-Match and no If-None-Match", next_step="give `if_version` in the body")
 
 
-async def _unless_disconnected(outcome: Awaitable[Response], receive: Any) -> Response:
+async def _cancel_on_disconnect(outcome: Awaitable[Response], receive: Any) -> Response:
     """Cancel a handler that only waits, if its client has disconnected."""
     work = asyncio.ensure_future(outcome)
-    gone = asyncio.ensure_future(receive())
+    disconnected = asyncio.ensure_future(receive())
     try:
-        await asyncio.wait({work, gone}, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait({work, disconnected}, return_when=asyncio.FIRST_COMPLETED)
         if not work.done():
             raise Malformed("the client went away")
         return work.result()
     finally:
-        for task in (work, gone):
+        for task in (work, disconnected):
             task.cancel()

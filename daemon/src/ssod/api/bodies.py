@@ -8,20 +8,20 @@ from typing import TypeVar
 
 import msgspec
 
-from ssod.core.validation_messages import in_words
-from ssod.errors import UNREADABLE, Malformed
+from ssod.core.validation_messages import explain_validation_error
+from ssod.errors import DECODE_ERRORS, Malformed
 
 T = TypeVar("T")
 
 
-def _decoded(body: bytes) -> object:
+def _decode_untyped(body: bytes) -> object:
     """The decoded body, to find the name of a wrong member for an error message. None if a later part of the body is not JSON."""
-    with suppress(*UNREADABLE):
+    with suppress(*DECODE_ERRORS):
         return msgspec.json.decode(body)
     return None
 
 
-def body_as(kind: type[T]) -> Callable[[bytes], T]:
+def body_decoder(kind: type[T]) -> Callable[[bytes], T]:
     """Return a strict decoder for a body. Its errors never quote the body."""
     decoder = msgspec.json.Decoder(kind)
 
@@ -29,9 +29,9 @@ def body_as(kind: type[T]) -> Callable[[bytes], T]:
         try:
             return decoder.decode(body)
         except msgspec.ValidationError as error:
-            why = in_words(str(error), _decoded(body) if "[...]" in str(error) else None, kind)
-            raise Malformed(f"the body is not what this path takes: {why}", next_step="see docs/api.md") from None
-        except UNREADABLE:
+            reason = explain_validation_error(str(error), _decode_untyped(body) if "[...]" in str(error) else None, kind)
+            raise Malformed(f"the body is not what this path takes: {reason}", next_step="see docs/reference/api.md") from None
+        except DECODE_ERRORS:
             raise Malformed("the body is not JSON") from None
 
     return decode

@@ -18,10 +18,10 @@ from uvicorn.config import Config
 from uvicorn.server import ServerState
 
 from ssod.api.protocol import PeerProtocol, TlsPeer
-from ssod.api.response_stream import PATIENCE, unread
+from ssod.api.response_stream import STALLED_READER_SECONDS, response_budget
 from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls import HANDSHAKE_SECONDS
+from ssod.system.tls import HANDSHAKE_TIMEOUT
 
 # uvicorn closes an idle connection after 5 s by default. That is too short for probes and clients that poll.
 KEEP_ALIVE_SECONDS = 75
@@ -29,33 +29,33 @@ KEEP_ALIVE_SECONDS = 75
 
 # How long a TLS client may take to read its last answer after this server has begun to close the connection. asyncio's default of
 # 30 s would cut off large answers. A slow client has as much time to read the largest answer as to send the largest request.
-CLOSING_SECONDS = SEALED_BODY_BYTES // STALL_BYTES * STALL_SECONDS
+TLS_SHUTDOWN_SECONDS = SEALED_BODY_BYTES // STALL_BYTES * STALL_SECONDS
 
 
 # How many connections may wait until ssod accepts them. The kernel may set a lower limit. After a restart of the master, all
 # servers connect at once. If the queue is full, a server tries again seconds later.
-QUEUE = 4096
+BACKLOG = 4096
 
 
-def listen_at(address: str, make: Callable[[int, int], socket.socket] = socket.socket) -> socket.socket:
+def listen_tcp(address: str, socket_factory: Callable[[int, int], socket.socket] = socket.socket) -> socket.socket:
     """Create a listening socket. `[::]` means every address of this host, including IPv4. It means only IPv4 if the kernel has no
     IPv6.
     """
     host, _, port = address.rpartition(":")
     host = host.strip("[]")
     try:
-        listener = make(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
+        listener = socket_factory(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM)
     except OSError as error:
         if host != "::" or error.errno != errno.EAFNOSUPPORT:
             raise
         host = "0.0.0.0"  # noqa: S104
-        listener = make(socket.AF_INET, socket.SOCK_STREAM)
+        listener = socket_factory(socket.AF_INET, socket.SOCK_STREAM)
     try:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         if host == "::":
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
         listener.bind((host, int(port)))
-        listener.listen(QUEUE)
+        listener.listen(BACKLOG)
         listener.setblocking(False)
     except BaseException:
         listener.close()
@@ -68,7 +68,7 @@ def is_deleted(path: str) -> bool:
     return not os.path.exists(path)
 
 
-def listen_at_path(path: str, mode: int) -> socket.socket:
+def listen_unix(path: str, mode: int) -> socket.socket:
     """Create a listening unix socket. It replaces one that an earlier ssod has left there."""
     listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
     try:
@@ -76,7 +76,7 @@ def listen_at_path(path: str, mode: int) -> socket.socket:
             os.unlink(path)
         listener.bind(path)
         os.chmod(path, mode)
-        listener.listen(QUEUE)
+        listener.listen(BACKLOG)
         listener.setblocking(False)
     except BaseException:
         listener.close()
@@ -84,7 +84,7 @@ def listen_at_path(path: str, mode: int) -> socket.socket:
     return listener
 
 
-def speaking(app: Any, protocol: type[PeerProtocol]) -> Config:
+def uvicorn_config(app: Any, protocol: type[PeerProtocol]) -> Config:
     """The uvicorn configuration of a listener."""
     config = Config(
         app,
@@ -104,13 +104,13 @@ def speaking(app: Any, protocol: type[PeerProtocol]) -> Config:
     return config
 
 
-class Faces:
+class Listeners:
     def __init__(self, app: Any) -> None:
         self._state = ServerState()
-        self._factory = partial(PeerProtocol, config=speaking(app, PeerProtocol), server_state=self._state, app_state={})
-        self._local: asyncio.Server | None = None
-        self._remote: asyncio.Server | None = None
-        self._tcp: socket.socket | None = None
+        self._factory = partial(PeerProtocol, config=uvicorn_config(app, PeerProtocol), server_state=self._state, app_state={})
+        self._unix_server: asyncio.Server | None = None
+        self._tls_server: asyncio.Server | None = None
+        self._tcp_socket: socket.socket | None = None
         self._socket_path: str | None = None
 
     @property
@@ -120,7 +120,7 @@ class Faces:
     async def start(self, socket_path: str, address: str, context: ssl.SSLContext) -> None:
         # Open the port first: if a second ssod is started by mistake, it fails here and does not take the socket of the first one.
         try:
-            self._tcp = listen_at(address)
+            self._tcp_socket = listen_tcp(address)
         except OSError as error:
             raise ConfigurationRefused(
                 f"server.listen: cannot listen at {address}: {error.strerror}",
@@ -133,15 +133,15 @@ class Faces:
 
     async def _open_socket(self, path: str) -> None:
         # Everybody may connect. The kernel identifies the user, and that decides what they may do.
-        listener = listen_at_path(path, 0o666)
+        listener = listen_unix(path, 0o666)
         self._socket_path = path
-        self._local = await asyncio.get_running_loop().create_unix_server(self._factory, sock=listener, backlog=QUEUE)
+        self._unix_server = await asyncio.get_running_loop().create_unix_server(self._factory, sock=listener, backlog=BACKLOG)
 
     async def reopen_socket(self) -> bool:
         """Open the unix socket again if somebody has deleted its file. Returns whether that was necessary. Raises OSError."""
         if self._socket_path is None or not is_deleted(self._socket_path):
             return False
-        old = self._local
+        old = self._unix_server
         await self._open_socket(self._socket_path)
         if old is not None:
             old.close()
@@ -149,15 +149,15 @@ class Faces:
 
     async def reload(self, context: ssl.SSLContext) -> None:
         """Use new certificates for new connections. Both listeners share the kernel's queue, so no connection is refused."""
-        assert self._tcp is not None  # noqa: S101
-        loop, old = asyncio.get_running_loop(), self._remote
-        self._remote = await loop.create_server(
+        assert self._tcp_socket is not None  # noqa: S101
+        loop, old = asyncio.get_running_loop(), self._tls_server
+        self._tls_server = await loop.create_server(
             self._factory,
-            sock=self._tcp.dup(),
-            backlog=QUEUE,
+            sock=self._tcp_socket.dup(),
+            backlog=BACKLOG,
             ssl=context,
-            ssl_handshake_timeout=HANDSHAKE_SECONDS,
-            ssl_shutdown_timeout=CLOSING_SECONDS,
+            ssl_handshake_timeout=HANDSHAKE_TIMEOUT,
+            ssl_shutdown_timeout=TLS_SHUTDOWN_SECONDS,
         )
         if old is not None:
             old.close()
@@ -166,7 +166,7 @@ class Faces:
                 if isinstance(connection, PeerProtocol) and connection.scheme == "https":
                     connection.shutdown()
 
-    def cut(self, keys: Container[str]) -> None:
+    def disconnect_revoked(self, keys: Container[str]) -> None:
         """End the connections of certificates with these public keys. A request that is being handled is still answered, with a
         refusal.
         """
@@ -176,18 +176,18 @@ class Faces:
 
     async def stop(self, grace: float) -> None:
         """Accept no more connections, and let running requests finish within `grace` seconds."""
-        for server in (self._local, self._remote):
+        for server in (self._unix_server, self._tls_server):
             if server is not None:
                 server.close()
-        if self._tcp is not None:
-            self._tcp.close()
+        if self._tcp_socket is not None:
+            self._tcp_socket.close()
         for connection in list(self._state.connections):
             connection.shutdown()
         loop = asyncio.get_running_loop()
         deadline = loop.time() + grace
         while self._state.tasks and loop.time() < deadline:
-            await asyncio.wait(set(self._state.tasks), timeout=min(PATIENCE, deadline - loop.time()))
-            unread.disconnect_stalled()
+            await asyncio.wait(set(self._state.tasks), timeout=min(STALLED_READER_SECONDS, deadline - loop.time()))
+            response_budget.disconnect_stalled()
         for task in list(self._state.tasks):
             task.cancel()
         for connection in list(self._state.connections):

@@ -15,45 +15,45 @@ from typing import Any
 
 from uvicorn.server import ServerState
 
-from ssod.api.app import App, Prompt
-from ssod.api.listeners import listen_at, speaking
-from ssod.api.loopback_peer import Ends, ends_of, peer_at
+from ssod.api.app import App, FastRoute
+from ssod.api.listeners import listen_tcp, uvicorn_config
+from ssod.api.loopback_peer import Endpoints, find_peer, get_endpoints
 from ssod.api.protocol import LoopbackPeer, Peer, PeerProtocol, Send
-from ssod.api.request_body import Headers, Upload
+from ssod.api.request_body import BodyReader, Headers
 from ssod.api.response import Response
 from ssod.errors import SsodError, WrongHost
 
-_LOOPBACK = re.compile(rb"(localhost|127(\.[0-9]{1,3}){3}|\[::1\])(:[0-9]{1,5})?")
+_LOOPBACK_HOST = re.compile(rb"(localhost|127(\.[0-9]{1,3}){3}|\[::1\])(:[0-9]{1,5})?")
 # The first byte of TCP_INFO is the connection's state.
 _ESTABLISHED = b"\x01"
 
 
-class LocalApp(App):
+class LoopbackApp(App):
     """An App that answers only requests for loopback names. It waits until the caller is identified."""
 
-    wrong_host = "the status page is served to localhost alone"
-    right_host = "open it as http://localhost:PORT/, also through `ssh -L`"
+    wrong_host_message = "the status page is served to localhost alone"
+    wrong_host_hint = "open it as http://localhost:PORT/, also through `ssh -L`"
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
         scope["peer"] = await asyncio.shield(scope["identified"])  # later requests on this connection use the same result
         await super().__call__(scope, receive, send)
 
-    async def _respond(self, scope: dict[str, Any], upload: Upload, tracking_id: str) -> Response:
-        self.refuse_strangers(scope["path"], scope["headers"], scope["peer"])
+    async def _respond(self, scope: dict[str, Any], upload: BodyReader, tracking_id: str) -> Response:
+        self.check_origin(scope["path"], scope["headers"], scope["peer"])
         return await super()._respond(scope, upload, tracking_id)
 
-    def answer_promptly(self, prompt: Prompt, headers: Headers, body: bytes, peer: Peer, send: Send) -> bool:
+    def handle_fast(self, fast_route: FastRoute, headers: Headers, body: bytes, peer: Peer, send: Send) -> bool:
         try:
-            self.refuse_strangers(prompt.asked, headers, peer)
+            self.check_origin(fast_route.url_path, headers, peer)
         except SsodError:
             return False  # `_respond` then refuses the request, and gives the reason
-        return super().answer_promptly(prompt, headers, body, peer, send)
+        return super().handle_fast(fast_route, headers, body, peer, send)
 
-    def refuse_strangers(self, _path: str, headers: Headers, _peer: Peer) -> None:
+    def check_origin(self, _path: str, headers: Headers, _peer: Peer) -> None:
         """Raises WrongHost if the Host header is not `localhost` or a loopback address. Its port may be that of a tunnel."""
         hosts = [value for name, value in headers if name == b"host"]
-        if len(hosts) != 1 or _LOOPBACK.fullmatch(hosts[0].lower()) is None:
-            raise WrongHost(self.wrong_host, next_step=self.right_host)
+        if len(hosts) != 1 or _LOOPBACK_HOST.fullmatch(hosts[0].lower()) is None:
+            raise WrongHost(self.wrong_host_message, next_step=self.wrong_host_hint)
 
 
 class LoopbackProtocol(PeerProtocol):
@@ -61,42 +61,42 @@ class LoopbackProtocol(PeerProtocol):
     can keep this thread busy, but not the event loop.
     """
 
-    _found: asyncio.Future[LoopbackPeer]
+    _peer_lookup: asyncio.Future[LoopbackPeer]
 
     def __init__(self, reader: Executor, **options: Any) -> None:
         super().__init__(**options)
         self._reader = reader
 
-    def peer_of(self, transport: asyncio.Transport) -> LoopbackPeer:
+    def identify_peer(self, transport: asyncio.Transport) -> LoopbackPeer:
         connection = transport.get_extra_info("socket")
-        self._found = asyncio.ensure_future(self._find(transport, connection, ends_of(connection)))
+        self._peer_lookup = asyncio.ensure_future(self._look_up_peer(transport, connection, get_endpoints(connection)))
         return LoopbackPeer(None)
 
-    async def _find(self, transport: asyncio.Transport, connection: socket.socket, ends: Ends | None) -> LoopbackPeer:
-        peer = await self.loop.run_in_executor(self._reader, peer_at, ends)
+    async def _look_up_peer(self, transport: asyncio.Transport, connection: socket.socket, ends: Endpoints | None) -> LoopbackPeer:
+        peer = await self.loop.run_in_executor(self._reader, find_peer, ends)
         # If this connection has ended, the table may have shown a later connection with the same ports, of another user.
         if transport.is_closing() or connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) != _ESTABLISHED:
             return LoopbackPeer(None)
         self.peer = peer
         return peer
 
-    def _find_prompt(self) -> Any:
+    def _find_fast_route(self) -> Any:
         """Before the caller is identified, no request can be answered at once."""
-        return super()._find_prompt() if self._found.done() else None
+        return super()._find_fast_route() if self._peer_lookup.done() else None
 
     def on_message_begin(self) -> None:
         super().on_message_begin()
-        self.scope["identified"] = self._found  # type: ignore[typeddict-unknown-key]
+        self.scope["identified"] = self._peer_lookup  # type: ignore[typeddict-unknown-key]
 
 
-class LoopbackFace:
-    def __init__(self, app: LocalApp) -> None:
+class LoopbackListener:
+    def __init__(self, app: LoopbackApp) -> None:
         self._state = ServerState()
         self._reader = ThreadPoolExecutor(1, "loopback")
         self._factory = partial(
             LoopbackProtocol,
             self._reader,
-            config=speaking(app, LoopbackProtocol),
+            config=uvicorn_config(app, LoopbackProtocol),
             server_state=self._state,
             app_state={},
         )
@@ -104,7 +104,7 @@ class LoopbackFace:
 
     async def start(self, address: str) -> None:
         """Listen on this address. Raises OSError."""
-        self._server = await asyncio.get_running_loop().create_server(self._factory, sock=listen_at(address))
+        self._server = await asyncio.get_running_loop().create_server(self._factory, sock=listen_tcp(address))
 
     def stop(self) -> None:
         """Stop at once, also while requests are running. Their clients repeat them."""

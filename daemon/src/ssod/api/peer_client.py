@@ -12,29 +12,29 @@ import msgspec
 
 from ssod.api.peer_pools import CONNECT_SECONDS, PeerPools
 from ssod.common.ports import (
-    Fetched,
+    CertificateRenewed,
+    KeyringResponse,
     LedgerRequest,
-    Looked,
-    Noticed,
+    NoticeResult,
     PeerFailed,
     PeerNotMaster,
     PeerRefused,
-    PeerRenewed,
+    PeerStatus,
     PeerTooOld,
 )
-from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
-from ssod.errors import UNREADABLE, CertificateRevoked, NoSuchPath, NotMaster
-from ssod.system.tls import HANDSHAKE_SECONDS, key_of_peer
+from ssod.errors import DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotMaster
+from ssod.system.tls import HANDSHAKE_TIMEOUT, peer_key_hash
 
 # The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
-ANSWER_SECONDS = 5.0
+RESPONSE_TIMEOUT = 5.0
 # Ask this many servers at a time. With hundreds at once, the handshakes alone would take longer than a server has for its answer.
-AT_ONCE = 100
+MAX_CONCURRENT_REQUESTS = 100
 
 # The exception for each problem that another server may answer with. All other problems are a PeerFailed.
-_RAISED = {
+_EXCEPTION_BY_PROBLEM = {
     CertificateRevoked.problem: PeerRefused,
     NotMaster.problem: PeerNotMaster,
     NoSuchPath.problem: PeerTooOld,
@@ -51,7 +51,7 @@ class NoticeAnswer(msgspec.Struct):
     sealed_key_id: str | None = None
 
 
-class LookAnswer(msgspec.Struct):
+class PeerStatusAnswer(msgspec.Struct):
     state: str
     mastership: str
     epoch: int
@@ -76,24 +76,24 @@ async def _no_problem() -> None:
     pass
 
 
-class HttpPeers:
+class PeerClient:
     """Sends requests to other servers. Call `replace_connections` after the certificates have changed.
 
-    `own_problem` returns why other servers would refuse this server's certificate. In TLS 1.3 they close the connection without
-    giving a reason.
+    `certificate_problem` returns why other servers would refuse this server's certificate. In TLS 1.3 they close the connection
+    without giving a reason.
     """
 
     def __init__(
         self,
         context: Callable[[], ssl.SSLContext],
         refuse_revoked: Callable[[str], None] = lambda _: None,
-        own_problem: Callable[[], Awaitable[str | None]] = _no_problem,
+        certificate_problem: Callable[[], Awaitable[str | None]] = _no_problem,
     ) -> None:
         self._context = context
         self._refuse_revoked = refuse_revoked
-        self._own_problem = own_problem
+        self._certificate_problem = certificate_problem
         self._pools = PeerPools(context())
-        self._asking = asyncio.Semaphore(AT_ONCE)
+        self._request_slots = asyncio.Semaphore(MAX_CONCURRENT_REQUESTS)
 
     async def replace_connections(self) -> None:
         old, self._pools = self._pools, PeerPools(self._context())
@@ -102,7 +102,7 @@ class HttpPeers:
     async def close(self) -> None:
         await self._pools.close()
 
-    async def _ask(
+    async def _request(
         self,
         server: ServerRecord,
         method: str,
@@ -139,84 +139,84 @@ class HttpPeers:
             raise PeerFailed(f"no answer from {server.name} ({server.address})") from None
         except (httpcore.NetworkError, httpcore.ProtocolError, OSError, RuntimeError, ValueError, OverflowError) as error:
             if pools is not self._pools:  # `replace_connections` closed it during this request
-                raise PeerRenewed from None
-            why = await self._own_problem() or _short(error)
-            raise PeerFailed(f"{server.name} ({server.address}) cannot be reached: {why}") from None
+                raise CertificateRenewed from None
+            reason = await self._certificate_problem() or _describe_error(error)
+            raise PeerFailed(f"{server.name} ({server.address}) cannot be reached: {reason}") from None
         try:
-            self._refuse_revoked(key_of_peer(response.extensions["network_stream"].get_extra_info("ssl_object")))
+            self._refuse_revoked(peer_key_hash(response.extensions["network_stream"].get_extra_info("ssl_object")))
         except CertificateRevoked as error:  # its answer must not be trusted
             raise PeerFailed(f"{server.name} ({server.address}) is not believed: {error.detail}") from None
         if response.status in (200, 304):
             return response
-        problem = _problem(response.content)
-        raised = _RAISED.get(problem.type.rpartition(":")[2], PeerFailed)
-        raise raised(f"{server.name} answered {response.status}: {problem.detail}")
+        problem = _decode_problem(response.content)
+        exception = _EXCEPTION_BY_PROBLEM.get(problem.type.rpartition(":")[2], PeerFailed)
+        raise exception(f"{server.name} answered {response.status}: {problem.detail}")
 
-    async def fetch(self, master: ServerRecord, etag: str | None, wait: float) -> Fetched:
-        response = await self._ask(
+    async def fetch_keyring(self, master: ServerRecord, etag: str | None, wait: float) -> KeyringResponse:
+        response = await self._request(
             master,
             "GET",
             f"/v1/peer/keyring?wait={wait:.0f}",
-            wait + ANSWER_SECONDS,
-            handshake=HANDSHAKE_SECONDS,
+            wait + RESPONSE_TIMEOUT,
+            handshake=HANDSHAKE_TIMEOUT,
             etag=etag if etag else '"none"',
         )
         headers = dict(response.headers)  # ssod writes its headers in lower case
         try:
             epoch = int(headers[b"holdfast-epoch"])
             keyring = Keyring.from_document(response.content) if response.status == 200 else None
-        except (KeyError, ValueError, BadKeyring) as error:
+        except (KeyError, ValueError, InvalidKeyring) as error:
             raise PeerFailed(f"{master.name} answered with no keyring: {error}") from None
-        return Fetched(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
+        return KeyringResponse(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
 
-    async def _question(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
-        async with self._asking:
-            return (await self._ask(server, "POST", path, seconds, body=msgspec.json.encode(body))).content
+    async def _post(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
+        async with self._request_slots:
+            return (await self._request(server, "POST", path, seconds, body=msgspec.json.encode(body))).content
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed:
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
         started = time.monotonic()
         try:
-            reply = notice_answer(await self._question(server, "/v1/peer/notice", timeout, {"master": master, "epoch": epoch}))
-        except (PeerFailed, PeerRenewed, *UNREADABLE) as error:
-            return Noticed(server.name, False, False, None, None, time.monotonic() - started, str(error))
-        took = time.monotonic() - started
+            reply = decode_notice_answer(await self._post(server, "/v1/peer/notice", timeout, {"master": master, "epoch": epoch}))
+        except (PeerFailed, CertificateRenewed, *DECODE_ERRORS) as error:
+            return NoticeResult(server.name, False, False, None, None, time.monotonic() - started, str(error))
+        elapsed = time.monotonic() - started
         detail = None if reply.attached else f"{server.name} was told, and is not attached"
-        return Noticed(
-            server.name, True, reply.attached, reply.key_id, reply.epoch, took, detail, reply.held_key_ids, reply.sealed_key_id
+        return NoticeResult(
+            server.name, True, reply.attached, reply.key_id, reply.epoch, elapsed, detail, reply.held_key_ids, reply.sealed_key_id
         )
 
-    async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
+    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerStatus:
         """Raises PeerFailed."""
         try:
-            answer = await self._question(server, "/v1/peer/look", timeout, {"selftest": selftest})
-            reply = msgspec.json.decode(answer, type=LookAnswer)
-        except PeerRenewed:
+            answer = await self._post(server, "/v1/peer/look", timeout, {"selftest": selftest})
+            reply = msgspec.json.decode(answer, type=PeerStatusAnswer)
+        except CertificateRenewed:
             raise PeerFailed(f"the certificates of this server were renewed while {server.name} was asked") from None
-        except UNREADABLE as error:
+        except DECODE_ERRORS as error:
             raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
-        return Looked(server.name, True, **msgspec.structs.asdict(reply))
+        return PeerStatus(server.name, True, **msgspec.structs.asdict(reply))
 
-    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+    async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
         try:
-            answer = await self._question(server, "/v1/peer/ledger", timeout, request._asdict())
+            answer = await self._post(server, "/v1/peer/ledger", timeout, request._asdict())
             reply = msgspec.json.decode(answer, type=LedgerAnswer)
             return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
-        except (BadKeyring, *UNREADABLE):
+        except (InvalidKeyring, *DECODE_ERRORS):
             # The decoder's message can quote secrets from the answer, so drop it.
             raise PeerFailed(f"{server.name} gave no ledger that can be read") from None
 
 
-def notice_answer(content: bytes) -> NoticeAnswer:
+def decode_notice_answer(content: bytes) -> NoticeAnswer:
     """Raises an exception in UNREADABLE."""
     return msgspec.json.decode(content, type=NoticeAnswer)
 
 
-def _short(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     return str(error) or type(error).__name__
 
 
-def _problem(content: bytes) -> _ProblemDocument:
+def _decode_problem(content: bytes) -> _ProblemDocument:
     try:
         return msgspec.json.decode(content, type=_ProblemDocument)
-    except UNREADABLE:
+    except DECODE_ERRORS:
         return _ProblemDocument()

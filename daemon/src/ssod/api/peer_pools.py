@@ -13,7 +13,7 @@ from typing import Any
 import httpcore
 
 from ssod.db.records import ServerRecord
-from ssod.system.dns_cache import names
+from ssod.system.dns_cache import shared_cache
 
 # Tell httpcore that this package is not installed. Otherwise it searches for the package several times in each request, which takes
 # a fifth of the CPU time.
@@ -35,15 +35,15 @@ _KEEPALIVE = [
 ]
 
 
-def _slow_addresses(host: str) -> list[str]:
+def _resolve_if_slow(host: str) -> list[str]:
     """The addresses of a host whose name is slow to look up; otherwise the host itself. Blocks. Raises httpcore.ConnectError."""
     try:
-        return names.slow(host) or [host]
+        return shared_cache.addresses_if_slow(host) or [host]
     except OSError as error:
         raise httpcore.ConnectError(str(error)) from None
 
 
-class _Network(httpcore.AnyIOBackend):
+class _NetworkBackend(httpcore.AnyIOBackend):
     """Uses a shorter time limit for connecting than for the TLS handshake; httpcore has one limit for both."""
 
     def __init__(self) -> None:
@@ -51,39 +51,39 @@ class _Network(httpcore.AnyIOBackend):
         self._threads = ThreadPoolExecutor(32, "ssod-names")
 
     async def connect_tcp(
-        self, host: str, port: int, timeout: float | None = None, *more: Any, **named: Any
+        self, host: str, port: int, timeout: float | None = None, *args: Any, **kwargs: Any
     ) -> httpcore.AsyncNetworkStream:
         limit = min(timeout or CONNECT_SECONDS, CONNECT_SECONDS)
         # Look up the name before the time limit begins. Otherwise no server could be reached by name while a nameserver is dead.
-        addresses = await asyncio.get_running_loop().run_in_executor(self._threads, _slow_addresses, host)
+        addresses = await asyncio.get_running_loop().run_in_executor(self._threads, _resolve_if_slow, host)
         for address in addresses[:-1]:
             with suppress(httpcore.ConnectError, httpcore.ConnectTimeout):
-                return await super().connect_tcp(address, port, limit, *more, **named)
-        return await super().connect_tcp(addresses[-1], port, limit, *more, **named)
+                return await super().connect_tcp(address, port, limit, *args, **kwargs)
+        return await super().connect_tcp(addresses[-1], port, limit, *args, **kwargs)
 
 
 class _Pool:
-    def __init__(self, context: ssl.SSLContext, network: _Network) -> None:
+    def __init__(self, context: ssl.SSLContext, network: _NetworkBackend) -> None:
         self._connections = httpcore.AsyncConnectionPool(
             context, max_connections=None, keepalive_expiry=IDLE_SECONDS, socket_options=_KEEPALIVE, network_backend=network
         )
-        self._requests = 0
+        self._active_requests = 0
         self._expiry: asyncio.TimerHandle | None = None
         self._closing: asyncio.Task[None] | None = None
 
-    async def request(self, *arguments: Any, **named: Any) -> httpcore.Response:
-        self._requests += 1
+    async def request(self, *args: Any, **kwargs: Any) -> httpcore.Response:
+        self._active_requests += 1
         try:
-            return await self._connections.request(*arguments, **named)
+            return await self._connections.request(*args, **kwargs)
         finally:
-            self._requests -= 1
+            self._active_requests -= 1
             if self._expiry is not None:
                 self._expiry.cancel()
-            self._expiry = asyncio.get_running_loop().call_later(IDLE_SECONDS, self._expire)
+            self._expiry = asyncio.get_running_loop().call_later(IDLE_SECONDS, self._close_idle)
 
-    def _expire(self) -> None:
+    def _close_idle(self) -> None:
         """Close idle connections. The pool itself does it only at its next request."""
-        if not self._requests:
+        if not self._active_requests:
             self._closing = asyncio.create_task(self._connections.aclose())
 
     async def close(self) -> None:
@@ -97,14 +97,14 @@ class PeerPools:
 
     def __init__(self, context: ssl.SSLContext) -> None:
         self._context = context
-        self._network = _Network()
+        self._network = _NetworkBackend()
         self._pools: dict[tuple[str, str], _Pool] = {}
 
-    async def request(self, server: ServerRecord, *arguments: Any, **named: Any) -> httpcore.Response:
+    async def request(self, server: ServerRecord, *args: Any, **kwargs: Any) -> httpcore.Response:
         key = server.name, server.address
         if key not in self._pools:
             self._pools[key] = _Pool(self._context, self._network)
-        return await self._pools[key].request(*arguments, **named)
+        return await self._pools[key].request(*args, **kwargs)
 
     async def close(self) -> None:
         for pool in self._pools.values():

@@ -1,4 +1,4 @@
-"""The bodies of the API's requests and some answers, as in docs/api.md. Unknown members are refused."""
+"""The bodies of the API's requests and some answers, as in docs/reference/api.md. Unknown members are refused."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Annotated, Literal
 import msgspec
 
 from ssod.core import limits
-from ssod.core.validation_messages import PORT
+from ssod.core.validation_messages import PORT_PATTERN
 from ssod.db.records import ApplicationType, Field, TicketTimeout
 
-Context = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.CONTEXT_CHARACTERS)]
+EncryptionContext = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.CONTEXT_CHARACTERS)]
 # This is also the type of principals. Names have a lower limit, which is checked where something gets its name.
 Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
-Short = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
+ShortText = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
 
 BATCH = limits.BATCH
 _BASE64 = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$"
@@ -22,35 +22,35 @@ Bytes = Annotated[bytes, msgspec.Meta(extra_json_schema={"pattern": _BASE64})]
 FieldValue = Annotated[str, msgspec.Meta(max_length=limits.FIELD_CHARACTERS)]
 
 
-class Strict(msgspec.Struct, forbid_unknown_fields=True):
+class RequestBody(msgspec.Struct, forbid_unknown_fields=True):
     pass
 
 
-class Empty(Strict):
+class Empty(RequestBody):
     pass
 
 
-class EncryptBody(Strict):
+class EncryptBody(RequestBody):
     application: Name
-    context: Context
+    context: EncryptionContext
     plaintext: Bytes
 
 
-class DecryptBody(Strict):
+class DecryptBody(RequestBody):
     application: Name
-    context: Context
+    context: EncryptionContext
     ciphertext: str
 
 
-class EncryptBatchBody(Strict):
+class EncryptBatchBody(RequestBody):
     application: Name
-    context: Context
+    context: EncryptionContext
     plaintexts: Annotated[list[Bytes], msgspec.Meta(min_length=1, max_length=BATCH)]
 
 
-class DecryptBatchBody(Strict):
+class DecryptBatchBody(RequestBody):
     application: Name
-    context: Context
+    context: EncryptionContext
     ciphertexts: Annotated[list[str], msgspec.Meta(min_length=1, max_length=BATCH)]
 
 
@@ -70,7 +70,7 @@ class Plaintexts(msgspec.Struct):
     plaintexts: list[Bytes]
 
 
-class FlagsBody(Strict):
+class FlagsBody(RequestBody):
     """Flags that are missing keep their value."""
 
     tickets_allowed: bool | None = None
@@ -80,11 +80,11 @@ class FlagsBody(Strict):
     credential_cache: bool | None = None
 
 
-class ApplicationBody(Strict):
+class ApplicationBody(RequestBody):
     """If `enabled`, `type` or `flags` are missing, they keep their value."""
 
-    description: Short = ""
-    contact: Short = ""
+    description: ShortText = ""
+    contact: ShortText = ""
     enabled: bool | None = None
     administrators: list[Name] = []
     users: list[Name] = []
@@ -95,15 +95,15 @@ class ApplicationBody(Strict):
     if_version: int | None = None
 
 
-class RoleBody(Strict):
+class RoleBody(RequestBody):
     members: Annotated[list[Name], msgspec.Meta(max_length=limits.MEMBERS)]
 
 
-class SsoBody(Strict):
+class SsoBody(RequestBody):
     enabled: bool
 
 
-class ConfigBody(Strict):
+class ConfigBody(RequestBody):
     """Instead of `properties`, the body can have `ciphertexts` from an export."""
 
     properties: dict[str, FieldValue] | None = None
@@ -111,7 +111,7 @@ class ConfigBody(Strict):
     if_version: int | None = None
 
 
-class UnitCredentialBody(Strict):
+class UnitCredentialBody(RequestBody):
     config: Name
     field: Name
 
@@ -122,7 +122,7 @@ Position = Annotated[int, msgspec.Meta(ge=0, le=limits.POSITION)]
 CredentialValues = dict[str, FieldValue]
 
 
-class MappingBody(Strict):
+class MappingBody(RequestBody):
     """Instead of `credentials`, the body can have `ciphertexts` from an export."""
 
     external_id: Account
@@ -133,45 +133,45 @@ class MappingBody(Strict):
     if_version: int | None = None
 
 
-class LoadedMapping(Strict):
+class LoadedMapping(RequestBody):
     principal: Principal
     external_id: Account
     position: Position = 0
     credentials: CredentialValues | None = None
 
 
-class LoadBody(Strict):
+class LoadBody(RequestBody):
     mappings: Annotated[list[LoadedMapping], msgspec.Meta(min_length=1, max_length=BATCH)]
 
 
-class OwnMappingBody(Strict):
+class OwnMappingBody(RequestBody):
     external_id: Account | None = None
     credentials: CredentialValues | None = None
     enabled: bool | None = None
 
 
-class RedeemBody(Strict):
+class RedeemBody(RequestBody):
     ticket: str
     sender: Principal | None = None
 
 
-class BackupBody(Strict):
+class BackupBody(RequestBody):
     passphrase: str | None = None
     recipients: Annotated[list[str], msgspec.Meta(max_length=limits.RECIPIENTS)] = []
-    reminder: Short | None = None
+    reminder: ShortText | None = None
 
 
-class CompareBody(Strict, kw_only=True):
+class CompareBody(RequestBody, kw_only=True):
     """A backup, and one of the three means to open it."""
 
     backup: Bytes
     passphrase: str | None = None
     identity: str | None = None
-    shares: Annotated[list[Short], msgspec.Meta(max_length=limits.SHARES)] = []
+    shares: Annotated[list[ShortText], msgspec.Meta(max_length=limits.SHARES)] = []
 
 
 class VerifyBody(CompareBody, kw_only=True):
-    place: Short
+    place: ShortText
     record: bool = True
 
 
@@ -179,12 +179,12 @@ class RestoreBody(CompareBody, kw_only=True):
     dry_run: bool = False
 
 
-class DistributeBody(Strict):
+class DistributeBody(RequestBody):
     servers: list[Name] | None = None
     timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
 
 
-class ValuePlace(Strict):
+class ValuePlace(RequestBody):
     """`owner` is the name of a configuration, or the principal of a mapping."""
 
     kind: Literal["config", "mapping"]
@@ -193,76 +193,76 @@ class ValuePlace(Strict):
     field: Name
 
 
-class SwitchBody(Strict):
+class SwitchBody(RequestBody):
     without: list[Name] = []
     timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
     dry_run: bool = False
 
 
-class RenewBody(Strict):
+class RenewBody(RequestBody):
     after: ValuePlace | None = None
     limit: Annotated[int, msgspec.Meta(ge=1, le=BATCH)] = BATCH
 
 
-class PruneBody(Strict):
+class PruneBody(RequestBody):
     days: Annotated[int, msgspec.Meta(ge=0, le=limits.PRUNE_DAYS)]
     count: Annotated[int, msgspec.Meta(ge=0, le=limits.PRUNE_COUNT)]
     dry_run: bool = False
 
 
-class ActivateBody(Strict):
+class ActivateBody(RequestBody):
     expected_epoch: int | None = None
     dry_run: bool = False
     after_restore: bool = False
 
 
-class DeactivateBody(Strict):
+class DeactivateBody(RequestBody):
     dry_run: bool = False
 
 
-class RepairBody(Strict):
+class RepairBody(RequestBody):
     dry_run: bool = False
 
 
-class PauseBody(Strict):
+class PauseBody(RequestBody):
     """Without `seconds`, the pause does not end by itself. A new pause replaces one with the same reason."""
 
     reason: Annotated[str, msgspec.Meta(max_length=limits.REASON_CHARACTERS)] = ""
     seconds: Annotated[float, msgspec.Meta(gt=0, le=limits.PAUSE_SECONDS)] | None = None
 
 
-class ResumeBody(Strict):
+class ResumeBody(RequestBody):
     """Without a `reason`, all pauses end."""
 
     reason: Annotated[str, msgspec.Meta(max_length=limits.REASON_CHARACTERS)] | None = None
 
 
 # This pattern means the same in Python and in JSON Schema, which treat `$` and `\s` differently.
-_ADDRESS = rf"^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):{PORT}$(?!\n)"
+_ADDRESS = rf"^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):{PORT_PATTERN}$(?!\n)"
 
 
-class ServerBody(Strict):
+class ServerBody(RequestBody):
     address: Annotated[str, msgspec.Meta(pattern=_ADDRESS, max_length=limits.ADDRESS_CHARACTERS)]
     may_become_master: bool = False
 
 
-class RevocationBody(Strict):
+class RevocationBody(RequestBody):
     name: Name
     serial: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{1,40}$(?!\n)")]
     expires_at: Annotated[datetime, msgspec.Meta(tz=True)]
 
 
-class LookBody(Strict):
+class LookBody(RequestBody):
     selftest: bool = False
 
 
-class LedgerBody(Strict):
+class LedgerBody(RequestBody):
     digest: str
     held_key_ids: list[str]
     wants_secrets: bool
     call_back: bool
 
 
-class NoticeBody(Strict):
+class NoticeBody(RequestBody):
     master: str
     epoch: int

@@ -38,7 +38,7 @@ class Problem(msgspec.Struct, omit_defaults=True):
     conditions: list[str] = []
 
 
-def answer(value: object) -> Response:
+def json_response(value: object) -> Response:
     return Response(_encode(value))
 
 
@@ -54,27 +54,27 @@ def problem_document(error: SsodError, tracking_id: str) -> Problem:
     )
 
 
-def problem(error: SsodError, tracking_id: str) -> Response:
+def problem_response(error: SsodError, tracking_id: str) -> Response:
     document = problem_document(error, tracking_id)
     headers = ((b"allow", error.allowed.encode()),) if isinstance(error, MethodNotAllowed) else ()
     return Response(_encode(document), error.status, _PROBLEM, headers)
 
 
-def headers_of(response: Response) -> list[tuple[bytes, bytes]]:
+def response_headers(response: Response) -> list[tuple[bytes, bytes]]:
     """All headers. A 204 or 304 must not describe a body, because a client would wait for it."""
-    about = [(b"content-type", response.content_type), (b"content-length", b"%d" % len(response.body))]
-    return [*(about if response.status not in _BODILESS else ()), (b"cache-control", b"no-store"), *response.headers]
+    content_headers = [(b"content-type", response.content_type), (b"content-length", b"%d" % len(response.body))]
+    return [*(content_headers if response.status not in _BODILESS else ()), (b"cache-control", b"no-store"), *response.headers]
 
 
-def as_http(response: Response) -> bytes:
-    """The whole answer as it is sent. It has the headers of `headers_of`, written directly for speed."""
+def serialize_response(response: Response) -> bytes:
+    """The whole answer as it is sent. It has the headers of `response_headers`, written directly for speed."""
     if response.status in _BODILESS:
-        about = b""
+        content_headers = b""
     else:
-        about = b"content-type: %b\r\ncontent-length: %d\r\n" % (response.content_type, len(response.body))
+        content_headers = b"content-type: %b\r\ncontent-length: %d\r\n" % (response.content_type, len(response.body))
     return b"%b%bcache-control: no-store\r\n%b\r\n%b" % (
         STATUS_LINE[response.status],
-        about,
+        content_headers,
         b"".join([b"%b: %b\r\n" % header for header in response.headers]),
         response.body,
     )

@@ -9,53 +9,53 @@ from typing import Final, NamedTuple
 from ssod.core.limits import UNREAD_BYTES
 
 # The size of one part (bytes). Besides the answer itself, a connection needs little more memory than this.
-PART: Final = 64 << 10
+CHUNK_BYTES: Final = 64 << 10
 # A client that has read nothing for this time counts as stalled (seconds).
-PATIENCE: Final = 1.0
+STALLED_READER_SECONDS: Final = 1.0
 
 Abort = Callable[[], None]
 
 
 class _Reader(NamedTuple):
     size: int
-    since: float
+    last_read: float
 
 
-class Unread:
+class ResponseBudget:
     """If unread answers take too much memory, the clients that have read nothing for the longest time are disconnected."""
 
-    def __init__(self, room: int = UNREAD_BYTES) -> None:
-        self._room = room
+    def __init__(self, capacity: int = UNREAD_BYTES) -> None:
+        self._free_bytes = capacity
         # The key is the function that ends the connection. The client that has read nothing for the longest time comes first.
         self._readers: dict[Abort, _Reader] = {}
 
     async def send(self, answer: bytes, write: Callable[[bytes], Awaitable[None]], abort: Abort) -> None:
         """Send an answer in parts. `write` waits until the client has read enough for another part."""
-        self._room -= len(answer)
-        self._cut()
+        self._free_bytes -= len(answer)
+        self._evict_stalled()
         try:
-            for start in range(0, len(answer), PART):
+            for start in range(0, len(answer), CHUNK_BYTES):
                 self._readers.pop(abort, None)
                 self._readers[abort] = _Reader(len(answer), time.monotonic())
-                await write(answer[start : start + PART])
+                await write(answer[start : start + CHUNK_BYTES])
         finally:
             self._readers.pop(abort, None)
-            self._room += len(answer)
+            self._free_bytes += len(answer)
 
     def disconnect_stalled(self) -> None:
         """Disconnect the clients that read nothing. Otherwise they would delay the end of this server."""
         for abort, reader in list(self._readers.items()):
-            if time.monotonic() - reader.since >= PATIENCE:
+            if time.monotonic() - reader.last_read >= STALLED_READER_SECONDS:
                 abort()
 
-    def _cut(self) -> None:
-        missing = -self._room
+    def _evict_stalled(self) -> None:
+        missing = -self._free_bytes
         for abort, reader in list(self._readers.items()):
-            if missing <= 0 or time.monotonic() - reader.since < PATIENCE:
+            if missing <= 0 or time.monotonic() - reader.last_read < STALLED_READER_SECONDS:
                 return
             missing -= reader.size
             abort()
 
 
 # Shared by all connections of this process.
-unread = Unread()
+response_budget = ResponseBudget()

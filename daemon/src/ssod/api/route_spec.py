@@ -11,7 +11,6 @@ from typing import Annotated, Any, Final, NamedTuple, NewType
 
 import msgspec
 
-from ssod.applications.repository import StaleKey
 from ssod.core.access import RIGHTS
 from ssod.core.limits import BODY_BYTES
 from ssod.errors import (
@@ -37,6 +36,7 @@ from ssod.errors import (
     RequestStalled,
     SsodError,
     SsoDisabled,
+    StaleKey,
     UnknownCaller,
     UnknownKeyId,
     VersionConflict,
@@ -54,12 +54,12 @@ Html = NewType("Html", str)
 Problems = tuple[type[SsodError], ...]
 
 # Problems that several routes have in common, for use in `problems`.
-IN_APPLICATION: Final[Problems] = (ApplicationNotFound, ApplicationDisabled, SsoDisabled)
-OPENING: Final[Problems] = (NoKeyring, CiphertextRejected, UnknownKeyId)
-ENCRYPTING: Final[Problems] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, DatabaseRolledBack)
-STORING: Final[Problems] = (*ENCRYPTING, *OPENING, StaleKey, VersionConflict, InvalidValue)
+APPLICATION_ERRORS: Final[Problems] = (ApplicationNotFound, ApplicationDisabled, SsoDisabled)
+DECRYPT_ERRORS: Final[Problems] = (NoKeyring, CiphertextRejected, UnknownKeyId)
+ENCRYPT_ERRORS: Final[Problems] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, DatabaseRolledBack)
+WRITE_ERRORS: Final[Problems] = (*ENCRYPT_ERRORS, *DECRYPT_ERRORS, StaleKey, VersionConflict, InvalidValue)
 
-_EVERY: Final[Problems] = (
+_COMMON_ERRORS: Final[Problems] = (
     Malformed,
     RequestStalled,
     BodyTooLarge,
@@ -68,52 +68,52 @@ _EVERY: Final[Problems] = (
     UnknownCaller,
     CertificateRevoked,
 )
-_GUARDED: Final[Problems] = (Forbidden, DatabaseUnavailable, AuditUnavailable)
-_OPENBAO: Final[Problems] = (NotSupported, Forbidden, WrongHost)
-_PEERS: Final[Problems] = (NotEnrolled, DatabaseUnavailable)
+_AUTHORIZATION_ERRORS: Final[Problems] = (Forbidden, DatabaseUnavailable, AuditUnavailable)
+_OPENBAO_ERRORS: Final[Problems] = (NotSupported, Forbidden, WrongHost)
+_PEER_ERRORS: Final[Problems] = (NotEnrolled, DatabaseUnavailable)
 
 
-class Query(NamedTuple):
+class QueryParameter(NamedTuple):
     """A query parameter. `kind` is its type for msgspec."""
 
     name: str
     kind: Any
-    text: str
+    description: str
 
 
-DRY_RUN: Final = Query("dry_run", bool, "Say what would change; change nothing.")
-WAIT: Final = Query("wait", Annotated[float, msgspec.Meta(ge=0)], "Seconds to wait for a change.")
+DRY_RUN: Final = QueryParameter("dry_run", bool, "Say what would change; change nothing.")
+WAIT: Final = QueryParameter("wait", Annotated[float, msgspec.Meta(ge=0)], "Seconds to wait for a change.")
 
 
 @dataclass(frozen=True, slots=True)
-class Description:
+class RouteSpec:
     """The description of one route.
 
-    `who`: the act of core.access.RIGHTS that the caller must be allowed to do, or ANYBODY, or ENROLLED. `answer`: the type of
+    `action`: the act of core.access.RIGHTS that the caller must be allowed to do, or ANYBODY, or ENROLLED. `answer`: the type of
     the content if the status is 200, for example `str` for text or `Html` for a page. None means status 204, without content.
-    `problems`: its refusals, besides those that `every_problem` adds. `conditional`: it accepts If-None-Match, and answers with an
-    ETag or 304. `otherwise`: the content of answers with another status, such as 503, if it is not a problem document.
-    `body_bytes`: the largest body. `openbao`: the route belongs to the OpenBao API, so its refusals have the form of that API.
+    `problems`: its refusals, besides those that `all_problems` adds. `conditional`: it accepts If-None-Match, and answers with an
+    ETag or 304. `other_answers`: the content of answers with another status, such as 503, if it is not a problem document.
+    `max_body_bytes`: the largest body. `openbao`: the route belongs to the OpenBao API, so its refusals have the form of that API.
     """
 
     summary: str
-    who: str
+    action: str
     answer: Any
     body: type[msgspec.Struct] | None = None
-    query: tuple[Query, ...] = ()
+    query: tuple[QueryParameter, ...] = ()
     problems: Problems = ()
     conditional: bool = False
-    otherwise: Mapping[int, Any] = field(default_factory=dict)
-    body_bytes: int = BODY_BYTES
+    other_answers: Mapping[int, Any] = field(default_factory=dict)
+    max_body_bytes: int = BODY_BYTES
     openbao: bool = False
 
     def __post_init__(self) -> None:
-        if self.who not in {*RIGHTS, ANYBODY, ENROLLED}:
-            raise ValueError(f"{self.summary!r}: {self.who!r} is no act of core.access.RIGHTS")
+        if self.action not in {*RIGHTS, ANYBODY, ENROLLED}:
+            raise ValueError(f"{self.summary!r}: {self.action!r} is no act of core.access.RIGHTS")
 
     @property
-    def every_problem(self) -> Problems:
-        common = {ANYBODY: (), ENROLLED: _PEERS}.get(self.who, _GUARDED)
-        sent = (Busy,) if self.body is not None else ()
-        openbao = _OPENBAO if self.openbao else ()
-        return tuple(dict.fromkeys((*_EVERY, *sent, *common, *openbao, *self.problems)))
+    def all_problems(self) -> Problems:
+        common = {ANYBODY: (), ENROLLED: _PEER_ERRORS}.get(self.action, _AUTHORIZATION_ERRORS)
+        body_errors = (Busy,) if self.body is not None else ()
+        openbao = _OPENBAO_ERRORS if self.openbao else ()
+        return tuple(dict.fromkeys((*_COMMON_ERRORS, *body_errors, *common, *openbao, *self.problems)))

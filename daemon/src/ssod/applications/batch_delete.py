@@ -11,63 +11,63 @@ from typing import NamedTuple
 from sqlalchemy import Connection, Table, delete, exists, select, update
 
 from ssod.db import schema as t
-from ssod.db.changes import Change, Kind, announce
-from ssod.db.records import EVERYTHING, Application
+from ssod.db.changes import Change, ChangeKind, announce
+from ssod.db.records import ALL_FIELDS, Application
 
 # One transaction deletes or changes at most this many configurations or mappings.
-PART = 2000
+BATCH_SIZE = 2000
 
 # Values belong to configurations or mappings, their *owners*. For each kind of owner: its table, the table of its values, and the
 # column with the owner's name.
-_OWNERS: tuple[tuple[Kind, Table, Table, str], ...] = (
+_OWNERS: tuple[tuple[ChangeKind, Table, Table, str], ...] = (
     ("config", t.config, t.config_value, "name"),
     ("mapping", t.mapping, t.mapping_value, "principal"),
 )
 
 
-class Place(NamedTuple):
+class Cursor(NamedTuple):
     """How far a deletion has come: the last configuration or mapping, and the index of its table in _OWNERS."""
 
     table: int
     owner: str
 
 
-BEGINNING = Place(0, "")
+START = Cursor(0, "")
 
 
-def has_more_than(connection: Connection, application: str, part: int) -> bool:
+def has_more_than(connection: Connection, application: str, batch_size: int) -> bool:
     return any(
         connection.execute(
-            select(owners.c[key]).where(owners.c.application == application).order_by(owners.c[key]).offset(part).limit(1)
+            select(owners.c[key]).where(owners.c.application == application).order_by(owners.c[key]).offset(batch_size).limit(1)
         ).first()
         for _, owners, _, key in _OWNERS
     )
 
 
-def clear_part(connection: Connection, application: Application, after: Place, part: int) -> Place | None:
+def delete_batch(connection: Connection, application: Application, after: Cursor, batch_size: int) -> Cursor | None:
     """Delete the next part of the marked data. Returns the place to continue after, or None after the last part."""
     kind, owners, values, key = _OWNERS[after.table]
-    here = (owners.c.application == application.name) & (owners.c[key] > after.owner)
-    found = list(connection.execute(select(owners.c[key]).where(here).order_by(owners.c[key]).limit(part)).scalars())
-    if not found:
-        return Place(after.table + 1, "") if after.table + 1 < len(_OWNERS) else _what_is_left(connection, application)
-    theirs = (values.c.application == application.name) & (values.c[key] > after.owner) & (values.c[key] <= found[-1])
-    here &= owners.c[key] <= found[-1]
-    if EVERYTHING in application.leaving:
-        connection.execute(delete(values).where(theirs))
-        connection.execute(delete(owners).where(here))
+    owner_range = (owners.c.application == application.name) & (owners.c[key] > after.owner)
+    names = list(connection.execute(select(owners.c[key]).where(owner_range).order_by(owners.c[key]).limit(batch_size)).scalars())
+    if not names:
+        return Cursor(after.table + 1, "") if after.table + 1 < len(_OWNERS) else _restart_if_rows_remain(connection, application)
+    value_range = (values.c.application == application.name) & (values.c[key] > after.owner) & (values.c[key] <= names[-1])
+    owner_range &= owners.c[key] <= names[-1]
+    if ALL_FIELDS in application.leaving:
+        connection.execute(delete(values).where(value_range))
+        connection.execute(delete(owners).where(owner_range))
     else:
-        theirs &= values.c.field.in_(application.leaving)
-        its_own = (values.c.application == owners.c.application) & (values.c[key] == owners.c[key])
-        losing = exists().where(its_own, values.c.field.in_(application.leaving))
+        value_range &= values.c.field.in_(application.leaving)
+        same_owner = (values.c.application == owners.c.application) & (values.c[key] == owners.c[key])
+        affected = exists().where(same_owner, values.c.field.in_(application.leaving))
         # Each configuration or mapping that loses a value gets a new version, so that servers read it again.
-        connection.execute(update(owners).where(here, losing).values(version=owners.c.version + 1))
-        connection.execute(delete(values).where(theirs))
+        connection.execute(update(owners).where(owner_range, affected).values(version=owners.c.version + 1))
+        connection.execute(delete(values).where(value_range))
     announce(connection, Change(kind, application.name))
-    return Place(after.table, found[-1])
+    return Cursor(after.table, names[-1])
 
 
-def _what_is_left(connection: Connection, application: Application) -> Place | None:
+def _restart_if_rows_remain(connection: Connection, application: Application) -> Cursor | None:
     # PostgreSQL's first search after a deletion is slow, because it still reads the deleted rows. So search once here. Then the
     # next step, which locks the environment, is fast.
-    return BEGINNING if EVERYTHING in application.leaving and has_more_than(connection, application.name, 0) else None
+    return START if ALL_FIELDS in application.leaving and has_more_than(connection, application.name, 0) else None

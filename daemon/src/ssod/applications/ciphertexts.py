@@ -15,6 +15,6 @@ from ssod.core.crypto.keyring import Keyring
 class Ciphertexts(NamedTuple):
     texts: dict[str, str]
 
-    def opened(self, keyring: Keyring, place: Callable[[str], Place]) -> dict[str, str]:
+    def decrypt(self, keyring: Keyring, place: Callable[[str], Place]) -> dict[str, str]:
         """The decrypted values by field. Raises CiphertextRejected, UnknownKeyId."""
         return {field: keyring.open(place(field), envelope.from_text(text)).decode() for field, text in self.texts.items()}

@@ -11,23 +11,23 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.applications.ciphertexts import Ciphertexts
-from ssod.applications.encryption import Encryption
-from ssod.applications.repository import ApplicationRepository, add_field
-from ssod.applications.service import check_name
+from ssod.applications.encryption import EncryptionService
+from ssod.applications.repository import ApplicationRepository, add_field_hint
 from ssod.common.cache import Cache
-from ssod.common.change_feed import Feed
-from ssod.common.executor import Offload
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, Random
+from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.names import check_name
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.errors import ConfigNotFound, InvalidValue, VersionConflict
 from ssod.node.state import Node
 
-CACHED_CONFIGURATIONS = 2000
-CACHED_BYTES = 32 << 20
+CACHE_ENTRIES = 2000
+CACHE_BYTES = 32 << 20
 
 
 class Changes(NamedTuple):
@@ -54,14 +54,14 @@ class Configuration(NamedTuple):
     cached_at: datetime | None
 
 
-class Answer(NamedTuple):
+class ConfigResponse(NamedTuple):
     """`body` is None if the caller already has this answer."""
 
     etag: str
     body: bytes | None
 
 
-class _Sealed(NamedTuple):
+class _SealedResponse(NamedTuple):
     """A complete answer, encrypted with the current secret. It may be used again while the server still has the same `application`
     and `keyring` objects.
     """
@@ -73,55 +73,55 @@ class _Sealed(NamedTuple):
     body: bytes
 
 
-class _Kept(NamedTuple):
+class _CachedConfig(NamedTuple):
     """A stored configuration, and the encrypted answers that were made from it. `answers[True]` contains the masked values,
     `answers[False]` does not. To repeat an answer, `ssod` only decrypts it.
     """
 
     record: ConfigRecord
-    answers: dict[bool, _Sealed]
+    responses: dict[bool, _SealedResponse]
 
     def size(self) -> int:
         return sum(map(len, self.record.envelopes.values()))
 
 
-def place_of(application: str, name: str, field: str) -> Place:
+def config_place(application: str, name: str, field: str) -> Place:
     return Place(application, "config", name, field)
 
 
-def _key_ids_text(envelopes: Mapping[str, bytes]) -> str:
+def _format_key_ids(envelopes: Mapping[str, bytes]) -> str:
     return ",".join(sorted({envelope[1:17].hex() for envelope in envelopes.values()}))
 
 
-def _answer_place(application: str, name: str, *, reveal: bool) -> Place:
+def _response_place(application: str, name: str, *, reveal: bool) -> Place:
     return Place(application, "answer", name, "revealed" if reveal else "masked")
 
 
-def _masked(application: Application, record: ConfigRecord) -> list[str]:
+def _masked_fields(application: Application, record: ConfigRecord) -> list[str]:
     # A field that the application no longer has counts as masked.
     return sorted(record.envelopes.keys() - {field.name for field in application.fields if not field.masked})
 
 
 def _etag(application: Application, record: ConfigRecord, *, reveal: bool) -> str:
     """The ETag of an answer. It must not depend on the values, because a reader could use it to check a guessed value."""
-    names = hashlib.sha256("\n".join(_masked(application, record)).encode()).hexdigest()[:12]
+    names = hashlib.sha256("\n".join(_masked_fields(application, record)).encode()).hexdigest()[:12]
     # If a configuration is deleted and created again, its version is 1 again. So the ETag also contains the time of the last
     # change.
     written = int(record.updated_at.timestamp() * 1_000_000)
     return f'"{record.version}-{written:x}-{names}-{"revealed" if reveal else "masked"}"'
 
 
-class Configurations:
+class ConfigService:
     def __init__(
         self,
         node: Node,
         repository: ApplicationRepository,
-        authority: Authority,
-        encryption: Encryption,
+        authority: Authorizer,
+        encryption: EncryptionService,
         audit: Audit,
-        offload: Offload,
-        random: Random,
-        feed: Feed,
+        offload: BlockingExecutor,
+        random: RandomBytes,
+        feed: ChangeFeed,
     ) -> None:
         self._node = node
         self._repository = repository
@@ -130,127 +130,129 @@ class Configurations:
         self._audit = audit
         self._offload = offload
         self._random = random
-        self._cache: Cache[_Kept] = Cache(
+        self._cache: Cache[_CachedConfig] = Cache(
             "config",
             feed,
             node.clock,
-            lambda: node.state.database_lost is not None,
-            _Kept.size,
-            count=CACHED_CONFIGURATIONS,
-            room=CACHED_BYTES,
+            lambda: node.state.database_error is not None,
+            _CachedConfig.size,
+            max_entries=CACHE_ENTRIES,
+            max_bytes=CACHE_BYTES,
         )
 
-    async def names(self, call: Call, application_name: str) -> list[ConfigEntry]:
-        application = await self._authority.find(application_name)
+    async def list_configs(self, call: Call, application_name: str) -> list[ConfigEntry]:
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "list configuration", application)
-        return await self._offload(self._repository.configs, application.name)
+        return await self._offload(self._repository.list_configs, application.name)
 
-    async def _read(self, application: Application, name: str) -> tuple[_Kept, datetime | None]:
-        async def load() -> _Kept:
-            return _Kept(await self._offload(self._repository.config, application.name, name), {})
+    async def _read(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
+        async def load() -> _CachedConfig:
+            return _CachedConfig(await self._offload(self._repository.get_config, application.name, name), {})
 
-        kept, cached_at = await self._cache.read((application.name, (name,)), load)
+        cached, cached_at = await self._cache.read((application.name, (name,)), load)
         if application.leaving:
-            record = kept.record._replace(envelopes=application.without_leaving(kept.record.envelopes))
-            kept = _Kept(record, {})
-        return kept, cached_at
+            record = cached.record._replace(envelopes=application.without_leaving(cached.record.envelopes))
+            cached = _CachedConfig(record, {})
+        return cached, cached_at
 
     def _allow(self, call: Call, application: Application, *, reveal: bool) -> str:
         """Return the name of the act for the audit log. Raises Forbidden, ApplicationDisabled."""
         act = "reveal configuration" if reveal else "read configuration"
         self._authority.within(call.caller, act, application)
         if reveal:
-            self._authority.enabled(application)
-        self._authority.sso_enabled()
+            self._authority.require_enabled(application)
+        self._authority.require_sso_enabled()
         return act
 
-    def at_hand(self, call: Call, application_name: str, name: str, known: Container[str], *, reveal: bool) -> Answer | None:
-        """Like `answer`, but only if the answer is in the cache. Otherwise, return None and do nothing."""
-        application = self._authority.known(application_name)
+    def cached_response(
+        self, call: Call, application_name: str, name: str, client_etags: Container[str], *, reveal: bool
+    ) -> ConfigResponse | None:
+        """Like `get_response`, but only if the answer is in the cache. Otherwise, return None and do nothing."""
+        application = self._authority.cached_application(application_name)
         if application is None:
             return None
         act = self._allow(call, application, reveal=reveal)
-        kept = self._cache.exact((application_name, (name,)))
-        sealed = kept.answers.get(reveal) if kept is not None else None
+        cached = self._cache.get_fresh((application_name, (name,)))
+        sealed = cached.responses.get(reveal) if cached is not None else None
         if sealed is None or sealed.application is not application:
             return None
-        keyring = self._node.for_decryption()
+        keyring = self._node.keyring_for_decryption()
         if sealed.keyring is not keyring:
             return None
-        if sealed.etag in known:
-            return Answer(sealed.etag, None)
+        if sealed.etag in client_etags:
+            return ConfigResponse(sealed.etag, None)
         self._audit.record(call, act, f"{application_name}/{name}", sealed.key_id)
-        return Answer(sealed.etag, keyring.open(_answer_place(application_name, name, reveal=reveal), sealed.body))
+        return ConfigResponse(sealed.etag, keyring.open(_response_place(application_name, name, reveal=reveal), sealed.body))
 
-    async def answer(
+    async def get_response(
         self,
         call: Call,
         application_name: str,
         name: str,
-        known: Container[str],
-        shape: Callable[[Configuration], bytes],
+        client_etags: Container[str],
+        serialize: Callable[[Configuration], bytes],
         *,
         reveal: bool,
-    ) -> Answer:
-        """Return the result of `get` as the body of an answer. `shape` writes the body. If the ETag is in `known`, the caller
+    ) -> ConfigResponse:
+        """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `known`, the caller
         already has this answer, and gets no body.
         """
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         act = self._allow(call, application, reveal=reveal)
         key = (application.name, (name,))
-        kept, cached_at = await self._read(application, name)
-        etag = _etag(application, kept.record, reveal=reveal)
-        if etag in known:
-            return Answer(etag, None)
-        found = self._open(call, act, application, kept.record, cached_at, reveal=reveal)
-        body = shape(found)
-        if cached_at is None and self._cache.exact(key) is kept:
-            keyring = self._node.for_decryption()
-            sealed = keyring.seal(_answer_place(application.name, name, reveal=reveal), body, self._random)
-            before = kept.answers.get(reveal)
-            kept.answers[reveal] = _Sealed(application, keyring, etag, found.key_id, sealed)
+        cached, cached_at = await self._read(application, name)
+        etag = _etag(application, cached.record, reveal=reveal)
+        if etag in client_etags:
+            return ConfigResponse(etag, None)
+        found = self._decrypt(call, act, application, cached.record, cached_at, reveal=reveal)
+        body = serialize(found)
+        if cached_at is None and self._cache.get_fresh(key) is cached:
+            keyring = self._node.keyring_for_decryption()
+            sealed = keyring.seal(_response_place(application.name, name, reveal=reveal), body, self._random)
+            before = cached.responses.get(reveal)
+            cached.responses[reveal] = _SealedResponse(application, keyring, etag, found.key_id, sealed)
             self._cache.grow(key, len(sealed) - (len(before.body) if before else 0))
-        return Answer(etag, body)
+        return ConfigResponse(etag, body)
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> Configuration:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         act = self._allow(call, application, reveal=reveal)
-        kept, cached_at = await self._read(application, name)
-        return self._open(call, act, application, kept.record, cached_at, reveal=reveal)
+        cached, cached_at = await self._read(application, name)
+        return self._decrypt(call, act, application, cached.record, cached_at, reveal=reveal)
 
-    def _open(
+    def _decrypt(
         self, call: Call, act: str, application: Application, record: ConfigRecord, cached_at: datetime | None, *, reveal: bool
     ) -> Configuration:
-        keyring = self._node.for_decryption()
-        masked = _masked(application, record)
-        key_ids = _key_ids_text(record.envelopes)
+        keyring = self._node.keyring_for_decryption()
+        masked = _masked_fields(application, record)
+        key_ids = _format_key_ids(record.envelopes)
         self._audit.record(call, act, f"{application.name}/{record.name}", key_ids)
         properties = {
-            field: keyring.open(place_of(application.name, record.name, field), envelope).decode()
+            field: keyring.open(config_place(application.name, record.name, field), envelope).decode()
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }
         return Configuration(record, properties, masked, key_ids, cached_at)
 
-    async def value(self, call: Call, act: str, application_name: str, name: str, field: str) -> bytes:
+    async def get_value(self, call: Call, act: str, application_name: str, name: str, field: str) -> bytes:
         """Return one value, and record `act` in the audit log. Does not check the caller's rights. Raises ConfigNotFound."""
-        application = await self._authority.find(application_name)
-        self._authority.enabled(application)
-        kept, _ = await self._read(application, name)
-        envelope = kept.record.envelopes.get(field)
+        application = await self._authority.get_application(application_name)
+        self._authority.require_enabled(application)
+        cached, _ = await self._read(application, name)
+        envelope = cached.record.envelopes.get(field)
         if envelope is None:
             raise ConfigNotFound(f"configuration {application.name}/{name} has no value for {field}", next_step="give it one")
-        keyring = self._node.for_decryption()
+        keyring = self._node.keyring_for_decryption()
         self._audit.record(call, act, f"{application.name}/{name}/{field}", envelope[1:17].hex())
-        return keyring.open(place_of(application.name, name, field), envelope)
+        return keyring.open(config_place(application.name, name, field), envelope)
 
     async def put(
         self,
         call: Call,
         application_name: str,
         name: str,
-        given: dict[str, str] | Ciphertexts,
+        values: dict[str, str] | Ciphertexts,
         if_version: int | None,
         *,
         dry_run: bool,
@@ -258,14 +260,14 @@ class Configurations:
         """Replace all values of a configuration. If the stored values are the same, nothing is stored. Returns the version and the
         names of the changed fields.
         """
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "change configuration", application)
         check_name("configuration", name)
-        if isinstance(given, Ciphertexts):
-            given = given.opened(self._node.for_decryption(), partial(place_of, application.name, name))
-        properties = given
+        if isinstance(values, Ciphertexts):
+            values = values.decrypt(self._node.keyring_for_decryption(), partial(config_place, application.name, name))
+        properties = values
         self._check_fields(application, properties)
-        before = await self._stored(application.name, name)
+        before = await self._find(application.name, name)
         found = before.version if before else 0
         if if_version is not None and if_version != found:
             raise VersionConflict(
@@ -278,23 +280,23 @@ class Configurations:
 
         async def write(keyring: Keyring) -> int:
             self._audit.record(call, "change configuration", f"{application.name}/{name}", keyring.current.id.hex())
-            sealed = self._seal(keyring, application.name, name, properties)
+            sealed = self._encrypt(keyring, application.name, name, properties)
             record = ConfigRecord(application.name, name, found, self._node.clock.now().utc, sealed)
             return await self._offload(self._repository.put_config, record, keyring.current.id, found)
 
-        return await self._encryption.under_current(write), changes
+        return await self._encryption.with_current_keyring(write), changes
 
     async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool) -> int:
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "change configuration", application)
         if dry_run:
-            return (await self._offload(self._repository.config, application.name, name)).version
+            return (await self._offload(self._repository.get_config, application.name, name)).version
         self._audit.record(call, "delete configuration", f"{application.name}/{name}")
         return await self._offload(self._repository.delete_config, application.name, name)
 
-    async def _stored(self, application: str, name: str) -> ConfigRecord | None:
+    async def _find(self, application: str, name: str) -> ConfigRecord | None:
         try:
-            return await self._offload(self._repository.config, application, name)
+            return await self._offload(self._repository.get_config, application, name)
         except ConfigNotFound:
             return None
 
@@ -304,25 +306,25 @@ class Configurations:
         if unknown:
             raise InvalidValue(
                 f"application {application.name} has no field {', '.join(unknown)}",
-                next_step=add_field(application.name),
+                next_step=add_field_hint(application.name),
             )
 
-    def _seal(self, keyring: Keyring, application: str, name: str, properties: dict[str, str]) -> dict[str, bytes]:
+    def _encrypt(self, keyring: Keyring, application: str, name: str, properties: dict[str, str]) -> dict[str, bytes]:
         return {
-            field: keyring.seal(place_of(application, name, field), value.encode(), self._random)
+            field: keyring.seal(config_place(application, name, field), value.encode(), self._random)
             for field, value in properties.items()
         }
 
-    def _compare(self, call: Call, application: str, name: str, before: ConfigRecord | None, wanted: dict[str, str]) -> Changes:
+    def _compare(self, call: Call, application: str, name: str, before: ConfigRecord | None, desired: dict[str, str]) -> Changes:
         stored = before.envelopes if before else {}
         changed = []
         if stored:
-            keyring = self._node.for_decryption()
+            keyring = self._node.keyring_for_decryption()
             # The answer shows whether a guessed value is right, so audit it like a disclosure.
-            self._audit.record(call, "compare configuration", f"{application}/{name}", _key_ids_text(stored))
+            self._audit.record(call, "compare configuration", f"{application}/{name}", _format_key_ids(stored))
             changed = [
                 field
-                for field in stored.keys() & wanted.keys()
-                if keyring.open(place_of(application, name, field), stored[field]) != wanted[field].encode()
+                for field in stored.keys() & desired.keys()
+                if keyring.open(config_place(application, name, field), stored[field]) != desired[field].encode()
             ]
-        return Changes(sorted(wanted.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - wanted.keys()))
+        return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))

@@ -7,40 +7,39 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import TypeVar
 
-from ssod.access.authorizer import Authority
-from ssod.applications.repository import StaleKey
+from ssod.access.authorizer import Authorizer
 from ssod.common.ports import Audit, Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, Random
+from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.db.records import Application
-from ssod.errors import MasterLost, SsodError
+from ssod.errors import MasterLost, SsodError, StaleKey
 from ssod.node.state import Node
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
 # If the master seems lost, a request to encrypt first tries to reach it, for up to PROBE_LIMIT seconds. If this fails, other
 # requests are refused at once during the next PROBE_PAUSE seconds.
-PROBE_LIMIT = 1.5
-PROBE_PAUSE = 0.25
+PROBE_TIMEOUT = 1.5
+PROBE_INTERVAL = 0.25
 
 # If the master secret changes before a value is stored, encrypt the value again. Try this many times in total.
-TRIES = 4
+MAX_ATTEMPTS = 4
 
 T = TypeVar("T")
 
 
-def place_of(application: str, context: str) -> Place:
+def value_place(application: str, context: str) -> Place:
     return Place(application, "value", context, "")
 
 
-class Encryption:
+class EncryptionService:
     def __init__(
         self,
         node: Node,
-        authority: Authority,
-        membership: Membership,
+        authority: Authorizer,
+        membership: NodeSync,
         audit: Audit,
-        random: Random,
+        random: RandomBytes,
         count: Callable[[str, int], None],
     ) -> None:
         self._node = node
@@ -49,28 +48,28 @@ class Encryption:
         self._audit = audit
         self._random = random
         self._count = count
-        self._probed = 0.0
+        self._probed_at = 0.0
 
     def encrypt(self, call: Call, application: Application, context: str, plaintexts: Sequence[bytes]) -> list[str]:
         """Return the ciphertexts as text. Raises Unavailable if this server must not encrypt now."""
         self._authority.within(call.caller, "encrypt", application)
-        self._authority.enabled(application)
-        keyring = self._node.for_encryption()
+        self._authority.require_enabled(application)
+        keyring = self._node.keyring_for_encryption()
         self._audit.record(call, "encrypt", application.name, keyring.current.id.hex())
         self._count("encrypt", len(plaintexts))
-        sealed = keyring.seal_many(place_of(application.name, context), plaintexts, self._random)
+        sealed = keyring.seal_many(value_place(application.name, context), plaintexts, self._random)
         return list(map(envelope.to_text, sealed))
 
     def decrypt(self, call: Call, application: Application, context: str, ciphertexts: Sequence[str]) -> list[bytes]:
         """Return all plaintexts. If one ciphertext cannot be decrypted, raise an error."""
         self._authority.within(call.caller, "decrypt", application)
-        self._authority.enabled(application)
-        keyring = self._node.for_decryption()
+        self._authority.require_enabled(application)
+        keyring = self._node.keyring_for_decryption()
         envelopes = list(map(envelope.from_text, ciphertexts))
-        self._audit.record(call, "decrypt", application.name, envelope.key_id_of(envelopes[0]).hex())
+        self._audit.record(call, "decrypt", application.name, envelope.read_key_id(envelopes[0]).hex())
         self._count("decrypt", len(ciphertexts))
         try:
-            return keyring.open_many(place_of(application.name, context), envelopes)
+            return keyring.open_many(value_place(application.name, context), envelopes)
         except SsodError as error:
             self._audit.record(call, "decrypt", application.name, outcome=error.problem)
             raise
@@ -81,13 +80,13 @@ class Encryption:
         So encryption works again as soon as the master is back.
         """
         try:
-            return self._node.for_encryption()
+            return self._node.keyring_for_encryption()
         except MasterLost:
-            if self._node.clock.monotonic() - self._probed < PROBE_PAUSE:
+            if self._node.clock.monotonic() - self._probed_at < PROBE_INTERVAL:
                 raise
         # Wait until the master answers, or until another change attaches this server.
         probe = asyncio.create_task(self._membership.refresh(join=True))
-        attached = asyncio.create_task(self._node.wait_for_change(PROBE_LIMIT))
+        attached = asyncio.create_task(self._node.wait_for_change(PROBE_TIMEOUT))
         try:
             await asyncio.wait({probe, attached}, return_when=asyncio.FIRST_COMPLETED)
             if probe.done():
@@ -95,14 +94,14 @@ class Encryption:
         finally:
             probe.cancel()
             attached.cancel()
-        self._probed = self._node.clock.monotonic()
-        return self._node.for_encryption()
+        self._probed_at = self._node.clock.monotonic()
+        return self._node.keyring_for_encryption()
 
-    async def under_current(self, write: Callable[[Keyring], Awaitable[T]]) -> T:
+    async def with_current_keyring(self, write: Callable[[Keyring], Awaitable[T]]) -> T:
         """Call `write` with the keyring that may encrypt now. If a rotation changes the current secret before the value is stored,
         call `write` again with the new keyring. Raises StaleKey if this server does not get the new keyring in time.
         """
-        for _ in range(TRIES - 1):
+        for _ in range(MAX_ATTEMPTS - 1):
             with suppress(StaleKey):
                 return await write(await self.keyring_for_encryption())
             await self._membership.refresh()
@@ -111,7 +110,7 @@ class Encryption:
     async def selftest(self, call: Call) -> tuple[str, float]:
         """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
         keyring = await self.keyring_for_encryption()
-        await self._authority.ensure_revocations()  # until it has read the database once, this server refuses every program
+        await self._authority.ensure_loaded()  # until it has read the database once, this server refuses every program
         self._audit.record(call, "selftest", "", keyring.current.id.hex())
         started = self._node.clock.monotonic()
         place, value = Place("", "selftest", "", ""), self._random(32)

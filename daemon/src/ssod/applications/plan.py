@@ -6,12 +6,12 @@ from typing import NamedTuple
 
 import msgspec
 
-from ssod.db.records import Application, ApplicationType, Field, Flags, Stored, Uses
+from ssod.db.records import Application, ApplicationType, ApplicationUsage, Field, Flags, UsageCounts
 
 _NOUNS = ("configuration", "mapping", "unit credential")
 
 
-class Wanted(NamedTuple):
+class ApplicationSpec(NamedTuple):
     """The wanted state of an application. A property that is None, or a flag that is missing in `flags`, keeps its present value.
     In a new application, it gets its default.
     """
@@ -26,7 +26,7 @@ class Wanted(NamedTuple):
     type: ApplicationType | None
     flags: dict[str, bool | int]
 
-    def over(self, before: Application | None) -> Application:
+    def apply_to(self, before: Application | None) -> Application:
         """The complete application: the wanted state, and `before` for everything else. Its version is the version of `before`, or
         0 for a new application.
         """
@@ -36,8 +36,8 @@ class Wanted(NamedTuple):
             self.description,
             self.contact,
             base.enabled if self.enabled is None else self.enabled,
-            _as_before(base.administrators, self.administrators),
-            _as_before(base.users, self.users),
+            _keep_order(base.administrators, self.administrators),
+            _keep_order(base.users, self.users),
             self.fields,
             base.version,
             base.type if self.type is None else self.type,
@@ -45,9 +45,9 @@ class Wanted(NamedTuple):
         )
 
 
-def _as_before(before: tuple[str, ...], wanted: tuple[str, ...]) -> tuple[str, ...]:
+def _keep_order(before: tuple[str, ...], desired: tuple[str, ...]) -> tuple[str, ...]:
     """Return the stored principals if only their order differs, because a new order does not count as a change."""
-    return before if set(before) == set(wanted) else tuple(dict.fromkeys(wanted))
+    return before if set(before) == set(desired) else tuple(dict.fromkeys(desired))
 
 
 class Plan(NamedTuple):
@@ -57,7 +57,7 @@ class Plan(NamedTuple):
     destroys: list[str]
 
 
-def missing(application: Application) -> list[str]:
+def incomplete_reasons(application: Application) -> list[str]:
     """Every reason why nobody could use this application, for example that it has no users."""
     if application.type is not ApplicationType.CONFIG_STORE and not application.users:
         return [f"an application of the type {application.type} is used by its users, and none is named"]
@@ -66,31 +66,31 @@ def missing(application: Application) -> list[str]:
     return []
 
 
-def plan(before: Application | None, wanted: Application, stored: Stored) -> Plan:
+def plan_change(before: Application | None, desired: Application, stored: ApplicationUsage) -> Plan:
     if before is None:
-        state = "enabled" if wanted.enabled else "disabled"
-        return Plan([f"application {wanted.name} of the type {wanted.type} is created, {state}"], [])
-    return Plan(_changes(before, wanted), _destroys(before, wanted, stored))
+        state = "enabled" if desired.enabled else "disabled"
+        return Plan([f"application {desired.name} of the type {desired.type} is created, {state}"], [])
+    return Plan(_changes(before, desired), _data_losses(before, desired, stored))
 
 
-def _changes(before: Application, wanted: Application) -> list[str]:
+def _changes(before: Application, desired: Application) -> list[str]:
     changes = ["the deletion that was begun is completed"] if before.leaving else []
-    changes += [f"the {each} changes" for each in ("description", "contact") if getattr(before, each) != getattr(wanted, each)]
-    if before.type != wanted.type:
-        changes.append(f"the type changes from {before.type} to {wanted.type}")
-    if before.enabled != wanted.enabled:
-        changes.append("it is enabled" if wanted.enabled else "it is disabled")
+    changes += [f"the {each} changes" for each in ("description", "contact") if getattr(before, each) != getattr(desired, each)]
+    if before.type != desired.type:
+        changes.append(f"the type changes from {before.type} to {desired.type}")
+    if before.enabled != desired.enabled:
+        changes.append("it is enabled" if desired.enabled else "it is disabled")
     for who, old, new in (
-        ("administrators", before.administrators, wanted.administrators),
-        ("users", before.users, wanted.users),
+        ("administrators", before.administrators, desired.administrators),
+        ("users", before.users, desired.users),
     ):
         changes += [f"{principal} is added to the {who}" for principal in sorted(set(new) - set(old))]
         changes += [f"{principal} is removed from the {who}" for principal in sorted(set(old) - set(new))]
-    return changes + _field_changes(before.fields, wanted.fields) + _flag_changes(before.flags, wanted.flags)
+    return changes + _field_changes(before.fields, desired.fields) + _flag_changes(before.flags, desired.flags)
 
 
-def _field_changes(before: tuple[Field, ...], wanted: tuple[Field, ...]) -> list[str]:
-    old, new = {field.name: field for field in before}, {field.name: field for field in wanted}
+def _field_changes(before: tuple[Field, ...], desired: tuple[Field, ...]) -> list[str]:
+    old, new = {field.name: field for field in before}, {field.name: field for field in desired}
     changes = [f"field {name} is added{', masked' if new[name].masked else ''}" for name in new if name not in old]
     changes += [f"field {name} is removed" for name in old if name not in new]
     kept = [name for name in new if name in old]
@@ -106,35 +106,35 @@ def _field_changes(before: tuple[Field, ...], wanted: tuple[Field, ...]) -> list
     return changes
 
 
-def _flag_changes(before: Flags, wanted: Flags) -> list[str]:
+def _flag_changes(before: Flags, desired: Flags) -> list[str]:
     def text(value: bool | int) -> str:
         return str(value).lower()
 
     return [
-        f"{name} changes from {text(getattr(before, name))} to {text(getattr(wanted, name))}"
+        f"{name} changes from {text(getattr(before, name))} to {text(getattr(desired, name))}"
         for name in Flags.__struct_fields__
-        if getattr(before, name) != getattr(wanted, name)
+        if getattr(before, name) != getattr(desired, name)
     ]
 
 
-def _destroys(before: Application, wanted: Application, stored: Stored) -> list[str]:
-    if before.type != wanted.type:
-        return deleted_with(stored.all)
+def _data_losses(before: Application, desired: Application, stored: ApplicationUsage) -> list[str]:
+    if before.type != desired.type:
+        return describe_deletions(stored.all)
     return [
-        f"field {name} is deleted from {_counted(count, noun)}"
+        f"field {name} is deleted from {_pluralize(count, noun)}"
         for name, uses in stored.by_field.items()
         for count, noun in zip(uses, _NOUNS, strict=True)
         if count
     ]
 
 
-def deleted_with(uses: Uses) -> list[str]:
+def describe_deletions(uses: UsageCounts) -> list[str]:
     return [
-        f"{_counted(count, noun)} {'is' if count == 1 else 'are'} deleted"
+        f"{_pluralize(count, noun)} {'is' if count == 1 else 'are'} deleted"
         for count, noun in zip(uses, _NOUNS, strict=True)
         if count
     ]
 
 
-def _counted(count: int, noun: str) -> str:
+def _pluralize(count: int, noun: str) -> str:
     return f"{count} {noun}{'' if count == 1 else 's'}"

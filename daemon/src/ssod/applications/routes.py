@@ -8,19 +8,29 @@ from functools import partial
 
 import msgspec
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ANYBODY, DRY_RUN, ENCRYPTING, IN_APPLICATION, OPENING, STORING, WAIT, Description, Query
-from ssod.api.shapes import after, application_document, config_bytes, entity_tags, sealed_values, time_text
-from ssod.applications.configs import Answer, Configurations
-from ssod.applications.encryption import Encryption
-from ssod.applications.plan import Wanted
-from ssod.applications.service import Applications
-from ssod.common.change_feed import Feed
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import (
+    ANYBODY,
+    APPLICATION_ERRORS,
+    DECRYPT_ERRORS,
+    DRY_RUN,
+    ENCRYPT_ERRORS,
+    WAIT,
+    WRITE_ERRORS,
+    QueryParameter,
+    RouteSpec,
+)
+from ssod.api.shapes import application_document, encode_config, entity_tags, format_optional_time, get_ciphertexts, retry_after
+from ssod.applications.configs import ConfigResponse, ConfigService
+from ssod.applications.encryption import EncryptionService
+from ssod.applications.plan import ApplicationSpec
+from ssod.applications.service import ApplicationService
+from ssod.common.change_feed import ChangeFeed
 from ssod.core.limits import SEALED_BODY_BYTES, WAIT_SECONDS
 from ssod.errors import (
     ApplicationIncomplete,
@@ -37,19 +47,19 @@ from ssod.node.state import Node
 from ssod.schemas.applications import ApplicationDeleted, Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted
 
-REVEAL = Query("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
-WITH_DATA = Query("with_data", bool, "Delete its configurations and mappings with it.")
+REVEAL = QueryParameter("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
+WITH_DATA = QueryParameter("with_data", bool, "Delete its configurations and mappings with it.")
 
 
-class DataRoutes:
+class ApplicationRoutes:
     def __init__(
         self,
-        authority: Authority,
-        encryption: Encryption,
-        applications: Applications,
-        configurations: Configurations,
+        authority: Authorizer,
+        encryption: EncryptionService,
+        applications: ApplicationService,
+        configurations: ConfigService,
         node: Node,
-        feed: Feed,
+        feed: ChangeFeed,
     ) -> None:
         self._authority = authority
         self._encryption = encryption
@@ -57,12 +67,12 @@ class DataRoutes:
         self._configurations = configurations
         self._node = node
         self._feed = feed
-        self._encrypt_body = body_as(d.EncryptBody)
-        self._decrypt_body = body_as(d.DecryptBody)
-        self._encrypt_batch_body = body_as(d.EncryptBatchBody)
-        self._decrypt_batch_body = body_as(d.DecryptBatchBody)
-        self._application_body = body_as(d.ApplicationBody)
-        self._config_body = body_as(d.ConfigBody)
+        self._encrypt_body = body_decoder(d.EncryptBody)
+        self._decrypt_body = body_decoder(d.DecryptBody)
+        self._encrypt_batch_body = body_decoder(d.EncryptBatchBody)
+        self._decrypt_batch_body = body_decoder(d.DecryptBatchBody)
+        self._application_body = body_decoder(d.ApplicationBody)
+        self._config_body = body_decoder(d.ConfigBody)
 
     def routes(self) -> list[Route]:
         return [
@@ -70,53 +80,55 @@ class DataRoutes:
                 "POST",
                 "/v1/encrypt",
                 self.encrypt,
-                Description("Encrypt a value", "encrypt", d.Ciphertext, d.EncryptBody, problems=(*IN_APPLICATION, *ENCRYPTING)),
-                prompt=True,
+                RouteSpec(
+                    "Encrypt a value", "encrypt", d.Ciphertext, d.EncryptBody, problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS)
+                ),
+                fast=True,
             ),
             Route(
                 "POST",
                 "/v1/decrypt",
                 self.decrypt,
-                Description(
+                RouteSpec(
                     "Decrypt a value",
                     "decrypt",
                     d.Plaintext,
                     d.DecryptBody,
-                    problems=(*IN_APPLICATION, *OPENING),
-                    body_bytes=SEALED_BODY_BYTES,
+                    problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
+                    max_body_bytes=SEALED_BODY_BYTES,
                 ),
-                prompt=True,
+                fast=True,
             ),
             Route(
                 "POST",
                 "/v1/encrypt-batch",
                 self.encrypt_batch,
-                Description(
+                RouteSpec(
                     "Encrypt up to 1,000 values",
                     "encrypt",
                     d.Ciphertexts,
                     d.EncryptBatchBody,
-                    problems=(*IN_APPLICATION, *ENCRYPTING),
+                    problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS),
                 ),
             ),
             Route(
                 "POST",
                 "/v1/decrypt-batch",
                 self.decrypt_batch,
-                Description(
+                RouteSpec(
                     "Decrypt up to 1,000 values: all, or none",
                     "decrypt",
                     d.Plaintexts,
                     d.DecryptBatchBody,
-                    problems=(*IN_APPLICATION, *OPENING),
-                    body_bytes=SEALED_BODY_BYTES,
+                    problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
+                    max_body_bytes=SEALED_BODY_BYTES,
                 ),
             ),
             Route(
                 "GET",
                 "/v1/applications",
                 self.list_applications,
-                Description(
+                RouteSpec(
                     "List the applications that the caller may see", ANYBODY, a.Applications, problems=(DatabaseUnavailable,)
                 ),
             ),
@@ -124,13 +136,13 @@ class DataRoutes:
                 "GET",
                 "/v1/applications/{application}",
                 self.show_application,
-                Description("Show an application", "read application", a.Application, problems=(ApplicationNotFound,)),
+                RouteSpec("Show an application", "read application", a.Application, problems=(ApplicationNotFound,)),
             ),
             Route(
                 "PUT",
                 "/v1/applications/{application}",
                 self.put_application,
-                Description(
+                RouteSpec(
                     "Create or change an application",
                     "change application users",
                     a.ApplicationWritten,
@@ -143,7 +155,7 @@ class DataRoutes:
                 "DELETE",
                 "/v1/applications/{application}",
                 self.delete_application,
-                Description(
+                RouteSpec(
                     "Delete an application",
                     "change application",
                     ApplicationDeleted,
@@ -155,7 +167,7 @@ class DataRoutes:
                 "GET",
                 "/v1/applications/{application}/config",
                 self.list_configs,
-                Description(
+                RouteSpec(
                     "List the configurations of an application", "list configuration", Configs, problems=(ApplicationNotFound,)
                 ),
             ),
@@ -163,36 +175,36 @@ class DataRoutes:
                 "GET",
                 "/v1/applications/{application}/config/{config}",
                 self.get_config,
-                Description(
+                RouteSpec(
                     "Read a configuration",
                     "read configuration",
                     Config,
                     query=(REVEAL, WAIT),
-                    problems=(*IN_APPLICATION, ConfigNotFound, *OPENING),
+                    problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
                     conditional=True,
                 ),
-                alone=True,
-                prompt=True,
+                cancel_on_disconnect=True,
+                fast=True,
             ),
             Route(
                 "PUT",
                 "/v1/applications/{application}/config/{config}",
                 self.put_config,
-                Description(
+                RouteSpec(
                     "Replace a configuration",
                     "change configuration",
                     ConfigWritten,
                     d.ConfigBody,
                     query=(DRY_RUN,),
-                    problems=(*IN_APPLICATION, *STORING),
-                    body_bytes=SEALED_BODY_BYTES,
+                    problems=(*APPLICATION_ERRORS, *WRITE_ERRORS),
+                    max_body_bytes=SEALED_BODY_BYTES,
                 ),
             ),
             Route(
                 "DELETE",
                 "/v1/applications/{application}/config/{config}",
                 self.delete_config,
-                Description(
+                RouteSpec(
                     "Delete a configuration",
                     "change configuration",
                     Deleted,
@@ -206,48 +218,52 @@ class DataRoutes:
 
     def encrypt(self, request: Request) -> Response | Awaitable[Response]:
         body = self._encrypt_body(request.body)
-        application = self._authority.known(body.application)
+        application = self._authority.cached_application(body.application)
         if application is None:
-            return after(partial(self._authority.find, body.application), self.encrypt, request)
+            return retry_after(partial(self._authority.get_application, body.application), self.encrypt, request)
         try:
             (ciphertext,) = self._encryption.encrypt(request.call, application, body.context, (body.plaintext,))
         except MasterLost:
-            return after(self._encryption.keyring_for_encryption, self.encrypt, request)
-        return answer(d.Ciphertext(ciphertext))
+            return retry_after(self._encryption.keyring_for_encryption, self.encrypt, request)
+        return json_response(d.Ciphertext(ciphertext))
 
     def decrypt(self, request: Request) -> Response | Awaitable[Response]:
         body = self._decrypt_body(request.body)
-        application = self._authority.known(body.application)
+        application = self._authority.cached_application(body.application)
         if application is None:
-            return after(partial(self._authority.find, body.application), self.decrypt, request)
+            return retry_after(partial(self._authority.get_application, body.application), self.decrypt, request)
         (plaintext,) = self._encryption.decrypt(request.call, application, body.context, (body.ciphertext,))
-        return answer(d.Plaintext(plaintext))
+        return json_response(d.Plaintext(plaintext))
 
     async def encrypt_batch(self, request: Request) -> Response:
         body = self._encrypt_batch_body(request.body)
-        application = self._authority.known(body.application) or await self._authority.find(body.application)
-        if not self._node.attached:
+        application = self._authority.cached_application(body.application) or await self._authority.get_application(
+            body.application
+        )
+        if not self._node.is_attached:
             await self._encryption.keyring_for_encryption()
-        return answer(d.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts)))
+        return json_response(d.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts)))
 
     async def decrypt_batch(self, request: Request) -> Response:
         body = self._decrypt_batch_body(request.body)
-        application = self._authority.known(body.application) or await self._authority.find(body.application)
-        return answer(d.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts)))
+        application = self._authority.cached_application(body.application) or await self._authority.get_application(
+            body.application
+        )
+        return json_response(d.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts)))
 
     async def list_applications(self, request: Request) -> Response:
-        found = await self._applications.visible(request.call)
-        return answer({"applications": [application_document(each) for each in found]})
+        found = await self._applications.list_visible(request.call)
+        return json_response({"applications": [application_document(each) for each in found]})
 
     async def show_application(self, request: Request) -> Response:
-        return answer(application_document(await self._applications.show(request.call, request.path[0])))
+        return json_response(application_document(await self._applications.get(request.call, request.path[0])))
 
     async def put_application(self, request: Request) -> Response:
         b = self._application_body(request.body)
         flags = {name: value for name, value in msgspec.structs.asdict(b.flags).items() if value is not None}
         application, plan = await self._applications.put(
             request.call,
-            Wanted(
+            ApplicationSpec(
                 request.path[0],
                 b.description,
                 b.contact,
@@ -262,22 +278,24 @@ class DataRoutes:
             accept_loss=b.data_loss == "accept",
             dry_run=request.flag("dry_run"),
         )
-        return answer(application_document(application) | {"plan": plan._asdict()})
+        return json_response(application_document(application) | {"plan": plan._asdict()})
 
     async def delete_application(self, request: Request) -> Response:
         destroys = await self._applications.delete(
             request.call, request.path[0], with_data=request.flag("with_data"), dry_run=request.flag("dry_run")
         )
-        return answer({"destroys": destroys})
+        return json_response({"destroys": destroys})
 
     async def list_configs(self, request: Request) -> Response:
-        entries = await self._configurations.names(request.call, request.path[0])
-        return answer({"configs": [each._asdict() | {"updated_at": time_text(each.updated_at)} for each in entries]})
+        entries = await self._configurations.list_configs(request.call, request.path[0])
+        return json_response(
+            {"configs": [each._asdict() | {"updated_at": format_optional_time(each.updated_at)} for each in entries]}
+        )
 
     def get_config(self, request: Request) -> Response | Awaitable[Response]:
         application, name = request.path
         reveal, known, wait = request.flag("reveal"), entity_tags(request), request.seconds("wait", WAIT_SECONDS)
-        found = self._configurations.at_hand(request.call, application, name, known, reveal=reveal)
+        found = self._configurations.cached_response(request.call, application, name, known, reveal=reveal)
         if found is None or (found.body is None and wait):
             return self._get_config(request)
         return self._config_answer(found)
@@ -289,29 +307,29 @@ class DataRoutes:
         loop = asyncio.get_running_loop()
         until = loop.time() + request.seconds("wait", WAIT_SECONDS)
         while True:
-            moment = self._feed.moment
-            found = await self._configurations.answer(request.call, application, name, known, config_bytes, reveal=reveal)
+            moment = self._feed.generation
+            found = await self._configurations.get_response(request.call, application, name, known, encode_config, reveal=reveal)
             if found.body is not None or not await self._feed.wait(application, moment, until - loop.time()):
                 return self._config_answer(found)
-            request = await request.identified_again()
+            request = await request.reidentify()
 
     @staticmethod
-    def _config_answer(found: Answer) -> Response:
+    def _config_answer(found: ConfigResponse) -> Response:
         headers = ((b"etag", found.etag.encode()),)
         return Response(b"", 304, headers=headers) if found.body is None else Response(found.body, headers=headers)
 
     async def put_config(self, request: Request) -> Response:
         application, name = request.path
         body = self._config_body(request.body)
-        given = sealed_values(request, body.ciphertexts, "properties", body.properties) or body.properties
+        given = get_ciphertexts(request, body.ciphertexts, "properties", body.properties) or body.properties
         if given is None:
             raise InvalidValue("the body holds neither properties nor ciphertexts", next_step="give one of them")
         version, changes = await self._configurations.put(
             request.call, application, name, given, body.if_version, dry_run=request.flag("dry_run")
         )
-        return answer({"version": version, "changes": changes._asdict()})
+        return json_response({"version": version, "changes": changes._asdict()})
 
     async def delete_config(self, request: Request) -> Response:
         application, name = request.path
         version = await self._configurations.delete(request.call, application, name, dry_run=request.flag("dry_run"))
-        return answer({"version": version})
+        return json_response({"version": version})

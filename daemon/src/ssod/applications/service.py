@@ -2,45 +2,37 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import NAME, Authority
-from ssod.applications.batch_delete import BEGINNING, Place
-from ssod.applications.plan import Plan, Wanted, deleted_with, missing, plan
-from ssod.applications.repository import ApplicationRepository, refuse_while_in_use, removed_fields
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.applications.batch_delete import START, Cursor
+from ssod.applications.plan import ApplicationSpec, Plan, describe_deletions, incomplete_reasons, plan_change
+from ssod.applications.repository import ApplicationRepository, removed_fields, require_unused
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
-from ssod.core.access import RIGHTS, Caller, check_principal, refuse_joined
-from ssod.core.limits import NAME_CHARACTERS
-from ssod.db.records import Application, Stored, Uses
+from ssod.core.access import RIGHTS, Caller, check_principal, reject_joined_principals
+from ssod.core.names import check_name
+from ssod.db.records import Application, ApplicationUsage, UsageCounts
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue, VersionConflict
 
 
-def check_name(what: str, name: str) -> str:
-    if not NAME.fullmatch(name):
-        raise InvalidValue(
-            f"{what} {name!r} is not allowed", next_step=f"use 1 to {NAME_CHARACTERS} letters, digits, and . _ - inside"
-        )
-    return name
-
-
-class Applications:
-    def __init__(self, repository: ApplicationRepository, authority: Authority, audit: Audit, offload: Offload) -> None:
+class ApplicationService:
+    def __init__(self, repository: ApplicationRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor) -> None:
         self._repository = repository
         self._authority = authority
         self._audit = audit
         self._offload = offload
 
-    async def visible(self, call: Call) -> list[Application]:
+    async def list_visible(self, call: Call) -> list[Application]:
         await self._authority.reload([])
-        found = await self._offload(self._repository.all)
-        return [a for a in found if self._authority.held(call.caller, a) & RIGHTS["read application"]]
+        applications = await self._offload(self._repository.list_all)
+        return [a for a in applications if self._authority.held(call.caller, a) & RIGHTS["read application"]]
 
-    async def show(self, call: Call, name: str) -> Application:
-        application = await self._offload(self._repository.find, name)
+    async def get(self, call: Call, name: str) -> Application:
+        application = await self._offload(self._repository.get, name)
         self._authority.within(call.caller, "read application", application)
         return application
 
     async def put(
-        self, call: Call, wanted: Wanted, if_version: int | None, *, accept_loss: bool, dry_run: bool
+        self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
     ) -> tuple[Application, Plan]:
         """Create or replace the application. Returns it together with the plan of the change. A dry run stores nothing, and returns
         the application as it would be, but with its present version.
@@ -48,8 +40,8 @@ class Applications:
         Raises DataLoss if the change would destroy stored data and `accept_loss` is False. Also raises InvalidValue,
         ApplicationIncomplete and VersionConflict.
         """
-        before = await self._found(wanted.name)
-        after = wanted.over(before)
+        before = await self._find(spec.name)
+        after = spec.apply_to(before)
         act = self._require_change(call.caller, before, after)
         version = before.version if before else 0
         if if_version is not None and if_version != version:
@@ -57,11 +49,11 @@ class Applications:
                 f"application {after.name} is at version {version}, and version {if_version} was expected",
                 next_step="read it again and repeat the change",
             )
-        self._check(after)
+        self._validate(after)
         known = {*before.administrators, *before.users} if before else set()
-        refuse_joined(each for each in (*after.administrators, *after.users) if each not in known)
-        stored = await self._endangered(before, after)
-        planned = plan(before, after, stored)
+        reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in known)
+        stored = await self._count_affected_data(before, after)
+        planned = plan_change(before, after, stored)
         if planned.destroys and not accept_loss:
             raise DataLoss(
                 f"stored data of application {after.name} would be lost by this change",
@@ -73,23 +65,23 @@ class Applications:
         self._audit.record(call, act, after.name)
         written = await self._offload(self._repository.put, after, version, stored)
         while written.leaving:
-            await self._clear(after.name)
+            await self._delete_marked_data(after.name)
             written = await self._offload(self._repository.put, after, version, cleared=written.leaving)
         await self._authority.reload([after.name])
         return written, planned
 
-    async def _clear(self, name: str) -> None:
+    async def _delete_marked_data(self, name: str) -> None:
         """Delete the data of this application that is marked for deletion. Nobody can read marked data. If the deletion is
         interrupted, the next request to change or delete the application continues it.
         """
         await self._authority.reload([name])
-        place: Place | None = BEGINNING
+        place: Cursor | None = START
         while place is not None:
-            place = await self._offload(self._repository.clear, name, place)
+            place = await self._offload(self._repository.delete_batch, name, place)
 
-    async def _found(self, name: str) -> Application | None:
+    async def _find(self, name: str) -> Application | None:
         try:
-            return await self._offload(self._repository.find, name)
+            return await self._offload(self._repository.get, name)
         except ApplicationNotFound:
             return None
 
@@ -105,43 +97,43 @@ class Applications:
         return act
 
     @staticmethod
-    def _check(application: Application) -> None:
+    def _validate(application: Application) -> None:
         check_name("application", application.name)
         for principal in (*application.administrators, *application.users):
             check_principal(principal)
         names = [check_name("field", field.name) for field in application.fields]
         if len(names) != len(set(names)):
             raise InvalidValue(f"application {application.name} declares a field twice")
-        lacking = missing(application)
-        if application.enabled and lacking:
+        problems = incomplete_reasons(application)
+        if application.enabled and problems:
             raise ApplicationIncomplete(
                 f"application {application.name} cannot be enabled yet",
                 next_step="complete it, or leave it disabled",
-                conditions=lacking,
+                conditions=problems,
             )
 
-    async def _endangered(self, before: Application | None, after: Application) -> Stored:
+    async def _count_affected_data(self, before: Application | None, after: Application) -> ApplicationUsage:
         """Count the stored data that the change may destroy. Do not count other data, because this would be too much work for the
         database.
         """
         gone = removed_fields(before, after) if before else []
         if before is None or (before.type == after.type and not gone):
-            return Stored(Uses(0, 0, 0), {})
-        return await self._offload(self._repository.stored, after.name, gone)
+            return ApplicationUsage(UsageCounts(0, 0, 0), {})
+        return await self._offload(self._repository.count_data, after.name, gone)
 
     async def delete(self, call: Call, name: str, *, with_data: bool, dry_run: bool) -> list[str]:
         """Delete an application. Returns sentences about the data that is deleted with it. Raises ApplicationInUse if it has data
         and `with_data` is False.
         """
-        self._authority.within(call.caller, "change application", await self._offload(self._repository.find, name))
-        uses = (await self._offload(self._repository.stored, name)).all
+        self._authority.within(call.caller, "change application", await self._offload(self._repository.get, name))
+        uses = (await self._offload(self._repository.count_data, name)).all
         if not with_data:
-            refuse_while_in_use(name, uses)
+            require_unused(name, uses)
         if not dry_run:
             self._audit.record(call, "delete application", name)
             gone = await self._offload(self._repository.delete, name, with_data=with_data)
             while not gone:
-                await self._clear(name)
-                gone = await self._offload(self._repository.delete, name, with_data=True, begun=True)
+                await self._delete_marked_data(name)
+                gone = await self._offload(self._repository.delete, name, with_data=True, resume=True)
             await self._authority.reload([name])
-        return deleted_with(uses)
+        return describe_deletions(uses)

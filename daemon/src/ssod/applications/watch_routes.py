@@ -4,20 +4,20 @@ from __future__ import annotations
 
 import asyncio
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ANYBODY, WAIT, Description, Query
-from ssod.common.change_feed import Feed, Heard
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter, RouteSpec
+from ssod.common.change_feed import ChangeFeed, ChangesSince
 from ssod.core.access import RIGHTS, Caller
 from ssod.core.limits import WAIT_SECONDS
-from ssod.db.changes import Change, Kind
+from ssod.db.changes import Change, ChangeKind
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
 
 # For each kind of data, the act that reads it. A caller that may do this act is also told about changes of this data.
-_ACTS: dict[Kind, str] = {
+_ACTS: dict[ChangeKind, str] = {
     "application": "read application",
     "config": "list configuration",
     "mapping": "list mappings",
@@ -29,7 +29,7 @@ _ACTS: dict[Kind, str] = {
 
 
 class WatchRoutes:
-    def __init__(self, authority: Authority, feed: Feed) -> None:
+    def __init__(self, authority: Authorizer, feed: ChangeFeed) -> None:
         self._authority = authority
         self._feed = feed
 
@@ -39,18 +39,18 @@ class WatchRoutes:
                 "GET",
                 "/v1/watch",
                 self.watch,
-                Description(
+                RouteSpec(
                     "List what has changed since a cursor, or wait for a change",
                     ANYBODY,
                     a.Watched,
                     query=(
-                        Query("application", d.Name, "Of this application only."),
-                        Query("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
+                        QueryParameter("application", d.Name, "Of this application only."),
+                        QueryParameter("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
                         WAIT,
                     ),
                     problems=(Forbidden, ApplicationNotFound, DatabaseUnavailable),
                 ),
-                alone=True,
+                cancel_on_disconnect=True,
             )
         ]
 
@@ -59,33 +59,33 @@ class WatchRoutes:
         application = request.query.get("application")
         after, wait = request.query.get("after"), request.seconds("wait", WAIT_SECONDS)
         if application is not None:
-            found = await self._authority.find(application)
+            found = await self._authority.get_application(application)
             self._authority.within(request.call.caller, "list configuration", found)
         if after is None:
-            return self._document(Heard(self._feed.cursor, [], lost=False))
+            return self._document(ChangesSince(self._feed.cursor, [], lost=False))
         loop = asyncio.get_running_loop()
         until = loop.time() + wait
         while True:
-            moment = self._feed.moment
-            heard = self._feed.since(after)
+            moment = self._feed.generation
+            heard = self._feed.changes_since(after)
             shown = [each for each in heard.changes if self._may_hear(request.call.caller, each, application)]
             # While this server receives no notifications, every cursor is invalid. Then answer only when it receives them again.
             if (
                 shown
-                or (heard.lost and self._feed.hears)
+                or (heard.lost and self._feed.is_connected)
                 or not await self._feed.wait(application or "", moment, until - loop.time())
             ):
                 return self._document(heard._replace(changes=shown))
-            request = await request.identified_again()
+            request = await request.reidentify()
 
     def _may_hear(self, caller: Caller, change: Change, application: str | None) -> bool:
         if application is not None and change.application not in ("", application):
             return False
-        known = self._authority.known(change.application)
+        known = self._authority.cached_application(change.application)
         # If an application is gone, only callers that may read all applications are told.
         held = self._authority.held(caller, known) if known else self._authority.held_everywhere(caller)
         return not held.isdisjoint(RIGHTS[_ACTS[change.kind]])
 
     @staticmethod
-    def _document(heard: Heard) -> Response:
-        return answer({"cursor": heard.cursor, "changes": [each._asdict() for each in heard.changes], "lost": heard.lost})
+    def _document(heard: ChangesSince) -> Response:
+        return json_response({"cursor": heard.cursor, "changes": [each._asdict() for each in heard.changes], "lost": heard.lost})

@@ -17,33 +17,33 @@ from itertools import islice
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from ssod.core.audit import AuditLine, ChainedLine, Head, read_line
+from ssod.core.audit import AuditLine, ChainedLine, Head, parse_line
 
 # How many bytes to read at a time. ssod writes no line as long as this. Never read a whole line without a limit, because after a
 # power cut, a file can be full of zeros and larger than the memory.
-CHUNK = 65536
-DAMAGED = (OSError, EOFError, zlib.error, lzma.LZMAError)
+CHUNK_BYTES = 65536
+READ_ERRORS = (OSError, EOFError, zlib.error, lzma.LZMAError)
 
 
-class _Lines(Protocol):
+class _LineReader(Protocol):
     def readline(self, size: int, /) -> bytes: ...
 
 
 # Recognize compressed files by their first bytes, not by their names, because logrotate can be configured to use any suffix.
-_OPENERS: dict[bytes, Callable[[BinaryIO], _Lines]] = {
+_OPENERS: dict[bytes, Callable[[BinaryIO], _LineReader]] = {
     b"\x1f\x8b": gzip.open,
     b"BZh": bz2.open,
     b"\xfd7zXZ\x00": lzma.open,
 }
 _ZSTD = b"\x28\xb5\x2f\xfd"
-_BEGINNING = b'{"sequence":'
+_LINE_PREFIX = b'{"sequence":'
 
 # What logrotate adds to the name of a log: a number or a date, and perhaps the suffix of a compressed file.
 _COMPRESSED = {".gz", ".bz2", ".xz", ".zst"}
 _ROTATED = re.compile(r"[-_.][-_.:0-9]*[0-9](\.(gz|bz2|xz|zst))?")
 
 
-def files_of(log: Path) -> list[Path]:
+def find_log_files(log: Path) -> list[Path]:
     """The log and its rotated files, oldest first. Raises one of the exceptions in DAMAGED.
 
     Finds names such as `audit.log.2.gz` and `audit.log-2026-11-23`. Also finds files with other names, or in directories beside the
@@ -58,66 +58,66 @@ def files_of(log: Path) -> list[Path]:
             others.append(path)
     # While logrotate compresses a file, both forms exist. Use the uncompressed one.
     known = [path for path in known if path.suffix not in _COMPRESSED or path.with_suffix("") not in known]
-    return in_order([*known, *_before(known, others)])
+    return sort_by_sequence([*known, *_find_predecessors(known, others)])
 
 
-def _before(known: list[Path], others: list[Path]) -> Iterator[Path]:
+def _find_predecessors(known: list[Path], others: list[Path]) -> Iterator[Path]:
     """The files in `others` that belong to the log: their last line comes right before the first line of a known file."""
-    begun = [first for path in known if (first := _first(path)) is not None]
+    first_lines = [first for path in known if (first := _read_first_line(path)) is not None]
     ends: dict[str, tuple[int, Path, str]] = {}
     for path in others:
-        with suppress(*DAMAGED):
-            first = _first(path)
-            if first is None or first.chain in {each.chain for each in begun}:
+        with suppress(*READ_ERRORS):
+            first = _read_first_line(path)
+            if first is None or first.chain in {each.chain for each in first_lines}:
                 continue
-            last = last_of(path)
+            last = read_head(path)
             if last is not None:
                 ends[last.chain] = (last.sequence, path, first.line.after)
-    wanted = [first.line.after for first in begun]
-    if not begun and ends:  # right after a rotation, the log is empty
-        wanted = [max(ends, key=lambda chain: ends[chain][0])]
-    while wanted:
-        found = ends.pop(wanted.pop(), None)
+    missing_chains = [first.line.after for first in first_lines]
+    if not first_lines and ends:  # right after a rotation, the log is empty
+        missing_chains = [max(ends, key=lambda chain: ends[chain][0])]
+    while missing_chains:
+        found = ends.pop(missing_chains.pop(), None)
         if found is not None:
             yield found[1]
-            wanted.append(found[2])
+            missing_chains.append(found[2])
 
 
-def in_order(files: list[Path]) -> list[Path]:
+def sort_by_sequence(files: list[Path]) -> list[Path]:
     """Sort files by the sequence number in their first line, because their names and times may have been changed. Raises one of
     the exceptions in DAMAGED.
     """
 
     def place(path: Path) -> tuple[int, float]:
-        first = _first(path)
+        first = _read_first_line(path)
         return first.line.sequence if first is not None else 0, path.stat().st_mtime
 
     return sorted(files, key=place)
 
 
-def lines_of(path: Path) -> Iterator[bytes]:
+def read_lines(path: Path) -> Iterator[bytes]:
     """Yield each line with its line end. Lines longer than CHUNK are cut. Raises an exception in DAMAGED."""
     with path.open("rb") as file:
         beginning = file.read(len(_ZSTD) + 2)
         file.seek(0)
         if beginning.startswith(_ZSTD):
-            yield from _lines_of_zstd(path)
+            yield from _read_zstd_lines(path)
             return
         compressed = next((opener for magic, opener in _OPENERS.items() if beginning.startswith(magic)), None)
         if compressed is None and path.suffix == ".gz" and beginning:
             compressed = gzip.open  # a .gz file without gzip's first bytes is damaged, so let gzip raise the error
-        yield from _cut(compressed(file) if compressed is not None else file)
+        yield from _read_truncated_lines(compressed(file) if compressed is not None else file)
 
 
-def _cut(file: _Lines) -> Iterator[bytes]:
-    while line := file.readline(CHUNK):
+def _read_truncated_lines(file: _LineReader) -> Iterator[bytes]:
+    while line := file.readline(CHUNK_BYTES):
         rest = line
         while rest and not rest.endswith(b"\n"):
-            rest = file.readline(CHUNK)
+            rest = file.readline(CHUNK_BYTES)
         yield line if rest is line or not rest else line + b"\n"
 
 
-def _lines_of_zstd(path: Path) -> Iterator[bytes]:
+def _read_zstd_lines(path: Path) -> Iterator[bytes]:
     """Use the program `zstd`, because Python before 3.14 cannot read this format."""
     try:
         process = subprocess.Popen(["zstd", "-dcq", "--", path], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)  # noqa: S603, S607
@@ -125,7 +125,7 @@ def _lines_of_zstd(path: Path) -> Iterator[bytes]:
         raise OSError(f"{path} is compressed by zstd, which is not installed here") from None
     with process:
         assert process.stdout is not None  # noqa: S101
-        yield from _cut(process.stdout)
+        yield from _read_truncated_lines(process.stdout)
     if process.returncode:
         raise EOFError(f"{path} is damaged: zstd cannot read it")
 
@@ -133,7 +133,7 @@ def _lines_of_zstd(path: Path) -> Iterator[bytes]:
 def _may_be_log(path: Path) -> bool:
     """Whether the first bytes are those of a log or of a compressed file. Callers do not read other files, which may be large."""
     with suppress(OSError), path.open("rb") as file:
-        return file.read(len(_BEGINNING)).startswith((_BEGINNING, *_OPENERS, _ZSTD))
+        return file.read(len(_LINE_PREFIX)).startswith((_LINE_PREFIX, *_OPENERS, _ZSTD))
     return False
 
 
@@ -142,35 +142,35 @@ def _is_compressed(path: Path) -> bool:
         return file.read(len(_ZSTD) + 2).startswith((*_OPENERS, _ZSTD)) or path.suffix == ".gz"
 
 
-def _first(path: Path) -> ChainedLine | None:
-    entries = (read_line(raw.rstrip(b"\n")) for raw in lines_of(path))
+def _read_first_line(path: Path) -> ChainedLine | None:
+    entries = (parse_line(raw.rstrip(b"\n")) for raw in read_lines(path))
     return next((entry for entry in entries if entry is not None), None)
 
 
-def newest_rotated(log: Path) -> Head | None:
+def read_rotated_head(log: Path) -> Head | None:
     """The number and hash of the last line in the newest rotated file. None if there is no such file or no line. Raises one of the
     exceptions in DAMAGED.
     """
-    rotated = [path for path in files_of(log) if path != log]
-    return last_of(rotated[-1]) if rotated else None
+    rotated = [path for path in find_log_files(log) if path != log]
+    return read_head(rotated[-1]) if rotated else None
 
 
-def last_of(path: Path) -> Head | None:
+def read_head(path: Path) -> Head | None:
     """The number and hash of the last valid line in a file, or None. Raises an exception in DAMAGED."""
     if not _is_compressed(path):
-        return next((entry.head for raw in _backwards(path) if (entry := read_line(raw))), None)
+        return next((entry.head for raw in _read_backwards(path) if (entry := parse_line(raw))), None)
     last = None
-    for raw in lines_of(path):
-        last = read_line(raw.rstrip(b"\n")) or last
+    for raw in read_lines(path):
+        last = parse_line(raw.rstrip(b"\n")) or last
     return last.head if last else None
 
 
-def newest_lines(log: Path, count: int) -> list[AuditLine]:
+def read_recent_lines(log: Path, count: int) -> list[AuditLine]:
     """The last `count` lines of the log and its rotated files, oldest first. Raises an exception in DAMAGED."""
     found: list[AuditLine] = []
     for path in _newest_first(log):
         compressed = _is_compressed(path)
-        entries = (read_line(each.rstrip(b"\n")) for each in (lines_of(path) if compressed else _backwards(path)))
+        entries = (parse_line(each.rstrip(b"\n")) for each in (read_lines(path) if compressed else _read_backwards(path)))
         lines = (entry.line for entry in entries if entry is not None)
         missing = count - len(found)
         found += reversed(deque(lines, missing)) if compressed else islice(lines, missing)
@@ -183,15 +183,15 @@ def _newest_first(log: Path) -> Iterator[Path]:
     """Yield the present file first. Look for the rotated files only if the caller wants more files, because there may be many."""
     if log.exists():
         yield log
-    yield from reversed([path for path in files_of(log) if path != log])
+    yield from reversed([path for path in find_log_files(log) if path != log])
 
 
-def torn_bytes(path: Path) -> int:
+def count_partial_bytes(path: Path) -> int:
     """How many bytes of an incomplete line are at the end of the file. Raises OSError."""
     with path.open("rb") as file:
         size = position = file.seek(0, os.SEEK_END)
         while position > 0:
-            length = min(CHUNK, position)
+            length = min(CHUNK_BYTES, position)
             position = file.seek(position - length)
             line_end = file.read(length).rfind(b"\n")
             if line_end >= 0:
@@ -199,15 +199,15 @@ def torn_bytes(path: Path) -> int:
     return size
 
 
-def _backwards(path: Path) -> Iterator[bytes]:
+def _read_backwards(path: Path) -> Iterator[bytes]:
     """Yield the text between the line ends of a file, starting with the last one. Lines that are longer than CHUNK are cut."""
     with path.open("rb") as file:
         position = file.seek(0, os.SEEK_END)
         rest = b""
         while position > 0:
-            size = min(CHUNK, position)
+            size = min(CHUNK_BYTES, position)
             position = file.seek(position - size)
             rest, *lines = (file.read(size) + rest).split(b"\n")
             yield from reversed(lines)
-            rest = rest[: 2 * CHUNK]
+            rest = rest[: 2 * CHUNK_BYTES]
         yield rest

@@ -18,9 +18,9 @@ NOTICE, WARNING = "5", "4"
 AUTHPRIV = "10"
 
 # Programs do these acts very often. Copy them only if they are refused.
-BULK = frozenset({"encrypt", "decrypt", "selftest"})
+FREQUENT_ACTIONS = frozenset({"encrypt", "decrypt", "selftest"})
 # If the same caller reads the same value again, copy that only after REPEAT_SECONDS.
-DISCLOSURES = frozenset(
+READ_ACTIONS = frozenset(
     {
         "read configuration",
         "reveal configuration",
@@ -35,16 +35,16 @@ DISCLOSURES = frozenset(
     }
 )
 REPEAT_SECONDS = 60.0
-REMEMBERED = 10_000
+MAX_TRACKED = 10_000
 # Copy at most this many lines at once, and then one line every PAUSE seconds. journald would accept ten times as many before it
 # drops messages of a service.
-AT_ONCE = 1000
-PAUSE = 1 / 32
+RATE_BURST = 1000
+RATE_INTERVAL = 1 / 32
 
 _LENGTH = struct.Struct("<Q")
 
 
-class JournalCopy:
+class JournalMirror:
     """Sends lines to the journal. With `everything`, copies all lines. Otherwise, leaves out lines that are very frequent."""
 
     def __init__(self, *, everything: bool, monotonic: Callable[[], float], path: str = SOCKET) -> None:
@@ -53,19 +53,19 @@ class JournalCopy:
         self._path = path
         self._socket: socket.socket | None = None
         self._sent: OrderedDict[tuple[str, str, str, str], float] = OrderedDict()
-        self._used = float("-inf")
+        self._bucket_full_at = float("-inf")
         self._dropped = 0
 
     def __call__(self, line: AuditLine, chain: str) -> None:
         if not self._everything:
-            if not self._is_news(line):
+            if not self._should_send(line):
                 return
             now = self._monotonic()
-            self._used = max(self._used, now)
-            if self._used - now > (AT_ONCE - 1) * PAUSE:
+            self._bucket_full_at = max(self._bucket_full_at, now)
+            if self._bucket_full_at - now > (RATE_BURST - 1) * RATE_INTERVAL:
                 self._dropped += 1
                 return
-            self._used += PAUSE
+            self._bucket_full_at += RATE_INTERVAL
         fields = {
             "MESSAGE": f"{line.caller}: {line.act} {line.subject}: {line.outcome}",
             "MESSAGE_ID": MESSAGE_ID,
@@ -82,7 +82,7 @@ class JournalCopy:
             "HOLDFAST_CHAIN": chain,
             "HOLDFAST_DROPPED": str(self._dropped),
         }
-        entry = b"".join(_field(name, value.encode()) for name, value in fields.items())
+        entry = b"".join(_encode_field(name, value.encode()) for name, value in fields.items())
         self._dropped = 0 if self._send(entry) or self._send(entry) else self._dropped + 1
 
     def _send(self, entry: bytes) -> bool:
@@ -104,23 +104,23 @@ class JournalCopy:
             return False
         return True
 
-    def _is_news(self, line: AuditLine) -> bool:
-        if line.act in BULK:
+    def _should_send(self, line: AuditLine) -> bool:
+        if line.act in FREQUENT_ACTIONS:
             if line.outcome == "allowed":
                 return False
-        elif line.act not in DISCLOSURES:
+        elif line.act not in READ_ACTIONS:
             return True
         what, now = (line.caller, line.act, line.subject, line.outcome), self._monotonic()
         if now - self._sent.get(what, float("-inf")) < REPEAT_SECONDS:
             return False
         self._sent[what] = now
         self._sent.move_to_end(what)
-        if len(self._sent) > REMEMBERED:
+        if len(self._sent) > MAX_TRACKED:
             self._sent.popitem(last=False)
         return True
 
 
-def _field(name: str, value: bytes) -> bytes:
+def _encode_field(name: str, value: bytes) -> bytes:
     """A field in journald's format. If the value has a line break, its length comes first, so that the rest is not read as another
     field.
     """

@@ -9,9 +9,9 @@ from contextlib import suppress
 
 # The size of the reserved space (bytes). It is enough for about 60,000 lines, so that somebody has time to notice that the disk is
 # full.
-RESERVE = 16 * 1024 * 1024
+RESERVE_BYTES = 16 * 1024 * 1024
 # Release this much of the reserved space at a time (bytes). If the disk has less free space than this, it counts as full.
-STEP = 65536
+RELEASE_BYTES = 65536
 _NO_SPACE = frozenset({errno.ENOSPC, errno.EDQUOT})
 
 
@@ -22,18 +22,18 @@ class ReservedFile:
     can still log requests, and need not refuse them.
     """
 
-    def __init__(self, path: str, reserve: int = RESERVE) -> None:
+    def __init__(self, path: str, reserve: int = RESERVE_BYTES) -> None:
         self._path = path
         self._descriptor = self._open()
         # Files that logrotate has moved. Their last lines may not be on the disk yet.
-        self._left: list[int] = []
-        self._swapping = threading.Lock()
+        self._rotated_descriptors: list[int] = []
+        self._lock = threading.Lock()
         self._size = reserve
         self._reserve: int | None = None
-        self._failed: OSError | None = None
+        self._last_error: OSError | None = None
         with suppress(OSError):  # if ssod cannot create files here, there is no reserved space
             self._reserve = os.open(f"{path}.reserve", os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
-            self._lacking()
+            self._refill_reserve()
 
     def _open(self) -> int:
         return os.open(self._path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, 0o640)
@@ -41,10 +41,10 @@ class ReservedFile:
     def reopen(self) -> None:
         """Call this after logrotate has moved the file."""
         new = self._open()
-        with self._swapping:
-            self._left.append(self._descriptor)
+        with self._lock:
+            self._rotated_descriptors.append(self._descriptor)
             self._descriptor = new
-        self._failed = None
+        self._last_error = None
 
     def is_empty(self) -> bool:
         return os.fstat(self._descriptor).st_size == 0
@@ -67,20 +67,20 @@ class ReservedFile:
             while written < len(content):
                 written += self._write(content[written:])
         except OSError as error:
-            self._failed = error
+            self._last_error = error
             if written:
-                self.take_back(written)
+                self.truncate_by(written)
             raise
-        self._failed = None
+        self._last_error = None
 
-    def take_back(self, size: int) -> None:
+    def truncate_by(self, size: int) -> None:
         os.ftruncate(self._descriptor, os.fstat(self._descriptor).st_size - size)
 
     def sync(self) -> None:
         """Make sure that everything appended so far is on the disk. Blocks. Raises OSError."""
-        with self._swapping:
-            descriptors = [*self._left, os.dup(self._descriptor)]
-            self._left = []
+        with self._lock:
+            descriptors = [*self._rotated_descriptors, os.dup(self._descriptor)]
+            self._rotated_descriptors = []
         try:
             for descriptor in descriptors:
                 os.fdatasync(descriptor)
@@ -99,54 +99,54 @@ class ReservedFile:
 
     def problem(self) -> OSError | None:
         """Why no lines can be written, now or soon. None means that there is no problem, and the reserved space is complete."""
-        if self._failed is None or self._failed.errno in _NO_SPACE:
-            lacking = self._lacking()
-            if lacking is None or lacking.errno not in _NO_SPACE:
-                self._failed = lacking
-            return lacking
-        return self._failed
+        if self._last_error is None or self._last_error.errno in _NO_SPACE:
+            space_error = self._refill_reserve()
+            if space_error is None or space_error.errno not in _NO_SPACE:
+                self._last_error = space_error
+            return space_error
+        return self._last_error
 
     @property
-    def is_in_doubt(self) -> bool:
+    def may_fail(self) -> bool:
         """Whether the next line may fail, because the last one has failed, or because there is no space left."""
-        return self._failed is not None or (self._held() == 0 and self._is_full())
+        return self._last_error is not None or (self._reserved_bytes() == 0 and self._is_full())
 
-    def _lacking(self) -> OSError | None:
+    def _refill_reserve(self) -> OSError | None:
         """Why there is too little free space. If there is enough, refill the reserved space."""
         if self._reserve is None:
             return OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)) if self._is_full() else None
-        held = self._held()
-        if held == self._size and self._failed is None and self._free() >= STEP:
-            os.ftruncate(self._reserve, held)  # test the disk: this changes nothing, but blocks if the disk does not answer
+        reserved = self._reserved_bytes()
+        if reserved == self._size and self._last_error is None and self._free_bytes() >= RELEASE_BYTES:
+            os.ftruncate(self._reserve, reserved)  # test the disk: this changes nothing, but blocks if the disk does not answer
             return None
         try:
-            os.posix_fallocate(self._reserve, 0, self._size + STEP)
-            held = self._size
+            os.posix_fallocate(self._reserve, 0, self._size + RELEASE_BYTES)
+            reserved = self._size
         except OSError as error:
             return error
         finally:
-            os.ftruncate(self._reserve, held)
+            os.ftruncate(self._reserve, reserved)
         return None
 
     def _is_full(self) -> bool:
-        return self._free() == 0
+        return self._free_bytes() == 0
 
-    def _free(self) -> int:
+    def _free_bytes(self) -> int:
         disk = os.fstatvfs(self._descriptor)
         return disk.f_bavail * disk.f_frsize
 
-    def _held(self) -> int:
+    def _reserved_bytes(self) -> int:
         return os.fstat(self._reserve).st_size if self._reserve is not None else 0
 
     def _shrink_reserve(self) -> bool:
         """Release a part of the reserved space for the log. Returns False if nothing is left."""
-        held = self._held()
-        if self._reserve is not None and held > 0:
-            os.ftruncate(self._reserve, max(0, held - STEP))
-        return held > 0
+        reserved = self._reserved_bytes()
+        if self._reserve is not None and reserved > 0:
+            os.ftruncate(self._reserve, max(0, reserved - RELEASE_BYTES))
+        return reserved > 0
 
     def close(self) -> None:
-        for descriptor in (*self._left, self._descriptor):
+        for descriptor in (*self._rotated_descriptors, self._descriptor):
             os.close(descriptor)
         if self._reserve is not None:
             os.close(self._reserve)

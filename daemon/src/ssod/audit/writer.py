@@ -13,182 +13,182 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.audit.files import DAMAGED, last_of, newest_lines, newest_rotated, torn_bytes
-from ssod.audit.reserved_file import RESERVE, ReservedFile
+from ssod.audit.files import READ_ERRORS, count_partial_bytes, read_head, read_recent_lines, read_rotated_head
+from ssod.audit.reserved_file import RESERVE_BYTES, ReservedFile
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.audit import BEGINNING, CUT, TORN, AuditLine, Head, Trouble, write_line
-from ssod.core.ha.health_messages import MEND_LOG
-from ssod.errors import UNREADABLE, AuditUnavailable
+from ssod.core.audit import EMPTY_HEAD, LOG_CUT_ACTION, LOG_TORN_ACTION, AuditLine, AuditProblem, Head, encode_line
+from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
+from ssod.errors import DECODE_ERRORS, AuditUnavailable
 
 # Keep this many of the last lines in memory, for the status page.
-KEPT = 20
+RECENT_LINES = 20
 
 # After a problem, ssod writes a line with this act, to test whether it can write again.
-RESUMED = "audit log is written again"
+RESUMED_ACTION = "audit log is written again"
 
 # The caller in lines that ssod writes about the log itself.
-ITSELF = Call(Caller("ssod", frozenset()), "")
+SYSTEM_CALL = Call(Caller("ssod", frozenset()), "")
 
-Copy = Callable[[AuditLine, str], None]
+Mirror = Callable[[AuditLine, str], None]
 
 
-def no_copy(_line: AuditLine, _chain: str) -> None:
+def no_mirror(_line: AuditLine, _chain: str) -> None:
     pass
 
 
-def line_of(call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> AuditLine:
+def new_line(call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> AuditLine:
     """Create a line with the present time. It gets its number when it is written."""
     return AuditLine(0, time.time_ns(), call.tracking_id, call.caller.name, act, subject, key_id, outcome)
 
 
-class FileAudit:
+class AuditWriter:
     """The file of the audit log. All methods may block. Call all of them from the same thread, except `anchor()`.
 
-    The file `anchor` has the number and hash of the last line that is certainly on the disk. `copy` is called with each line.
-    `findings` has sentences about problems in the log. The caller reports them and then removes them.
+    The file `anchor` has the number and hash of the last line that is certainly on the disk. `mirror` is called with each line.
+    `warnings` has sentences about problems in the log. The caller reports them and then removes them.
     """
 
-    def __init__(self, path: str, anchor: Path, copy: Copy = no_copy, reserve: int = RESERVE) -> None:
+    def __init__(self, path: str, checkpoint_path: Path, mirror: Mirror = no_mirror, reserve: int = RESERVE_BYTES) -> None:
         self._path = path
-        self._anchor = anchor
-        self._copy = copy
+        self._checkpoint_path = checkpoint_path
+        self._mirror = mirror
         self._file = ReservedFile(path, reserve)
-        self._fresh = self._file.is_empty()
-        self.findings: list[str] = []
-        self._head: tuple[int, str] = self._last()
-        self._newest = deque(self._lines_before(), KEPT)
-        self.anchored: Head | None = None
-        torn = torn_bytes(Path(path))
+        self._is_new_file = self._file.is_empty()
+        self.warnings: list[str] = []
+        self._head: tuple[int, str] = self._read_head()
+        self._recent_lines = deque(self._read_recent_lines(), RECENT_LINES)
+        self.last_checkpoint: Head | None = None
+        torn = count_partial_bytes(Path(path))
         if torn:
-            self._file.take_back(torn)
-            self._find(TORN, f"{torn} bytes of a torn line were taken back")
-        known = self._read_anchor()
+            self._file.truncate_by(torn)
+            self._report_damage(LOG_TORN_ACTION, f"{torn} bytes of a torn line were taken back")
+        known = self._read_checkpoint()
         if known is not None:
-            self.expect(known, str(anchor))
+            self.verify_head(known, str(checkpoint_path))
 
     @property
     def head(self) -> Head:
         return Head(*self._head)
 
     @property
-    def newest(self) -> list[AuditLine]:
-        return list(self._newest)
+    def recent_lines(self) -> list[AuditLine]:
+        return list(self._recent_lines)
 
     def record(self, call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> None:
-        self.write([line_of(call, act, subject, key_id, outcome)])
+        self.write([new_line(call, act, subject, key_id, outcome)])
 
     def write(self, lines: Sequence[AuditLine]) -> None:
         """Write all lines at once, or none. Raises AuditUnavailable."""
         try:
             if self._file.is_deleted:
-                self._begin_anew()
+                self._recreate_file()
             chains = self._append(lines)
         except OSError as error:
-            raise AuditUnavailable(self._unwritable(error), next_step=MEND_LOG) from None
+            raise AuditUnavailable(self._unwritable_message(error), next_step=HINT_FIX_AUDIT_LOG) from None
         self._head = (lines[-1].sequence, chains[-1])
-        self._fresh = False
-        self._newest.extend(lines)
+        self._is_new_file = False
+        self._recent_lines.extend(lines)
         for line, chain in zip(lines, chains, strict=True):
-            self._copy(line, chain)
+            self._mirror(line, chain)
 
     def _append(self, lines: Sequence[AuditLine]) -> list[str]:
         sequence, before = self._head
-        lines[0].after = before if self._fresh else ""
+        lines[0].after = before if self._is_new_file else ""
         content, chains = [], []
         for number, line in enumerate(lines, sequence + 1):
             line.sequence = number
-            written, before = write_line(line, before)
+            written, before = encode_line(line, before)
             content.append(written)
             chains.append(before)
         self._file.append(b"".join(content))
         return chains
 
-    def _begin_anew(self) -> None:
+    def _recreate_file(self) -> None:
         """Somebody has deleted the file, and its lines are lost. Continue in a new file. Raises OSError."""
         self.reopen()
-        self._find(CUT, f"its file was deleted while ssod wrote to it, and ssod knows of line {self._head[0]}")
+        self._report_damage(LOG_CUT_ACTION, f"its file was deleted while ssod wrote to it, and ssod knows of line {self._head[0]}")
 
-    def look(self) -> Trouble | None:
+    def check(self) -> AuditProblem | None:
         """Check whether the log can be written now, and whether there is enough space. Returns the problem, or None."""
         try:
             if self._file.is_deleted:
-                self._begin_anew()
+                self._recreate_file()
             problem = self._file.problem()
-            if problem is not None and self._file.is_in_doubt:
+            if problem is not None and self._file.may_fail:
                 # Write a line, to test whether the log can be written again. Do not wait for the next request: a load balancer may
                 # send no requests to a server with a problem.
-                self.record(ITSELF, RESUMED, str(problem.strerror))
+                self.record(SYSTEM_CALL, RESUMED_ACTION, str(problem.strerror))
                 problem = self._file.problem()
         except AuditUnavailable as error:
-            return Trouble(error.detail, refuses=True)
+            return AuditProblem(error.detail, blocks_requests=True)
         except OSError as error:
-            return Trouble(self._unwritable(error), refuses=True)
+            return AuditProblem(self._unwritable_message(error), blocks_requests=True)
         if problem is None:
             return None
-        return Trouble(f"the audit log {self._path} has little space left: {problem.strerror}", refuses=False)
+        return AuditProblem(f"the audit log {self._path} has little space left: {problem.strerror}", blocks_requests=False)
 
-    def _unwritable(self, error: OSError) -> str:
+    def _unwritable_message(self, error: OSError) -> str:
         return f"the audit log {self._path} cannot be written: {error.strerror}"
 
-    def expect(self, known: Head, by: str) -> str | None:
-        """Check that the log still has the line `known`, which `by` (for example the database) has recorded. If lines are missing,
-        leave a gap in the numbers, and return a message.
+    def verify_head(self, known: Head, source: str) -> str | None:
+        """Check that the log still has the line `known`, which `source` (for example the database) has recorded. If lines are
+        missing, leave a gap in the numbers, and return a message.
         """
         sequence, chain = self._head
         if known.sequence < sequence or known == self._head:
             return None
         if known.sequence == sequence:
-            return self._find(CUT, f"line {sequence} is another than {by} knows")
+            return self._report_damage(LOG_CUT_ACTION, f"line {sequence} is another than {source} knows")
         # Continue with the number after `known`. Keep the hash (`chain`) of the last line, so that a check finds where lines are
         # missing.
         self._head = (known.sequence, known.chain if sequence == 0 else chain)
-        return self._find(CUT, f"it ends with line {sequence}, and {by} knows of line {known.sequence}")
+        return self._report_damage(LOG_CUT_ACTION, f"it ends with line {sequence}, and {source} knows of line {known.sequence}")
 
     def reopen(self) -> None:
         """Call this after logrotate has moved the file."""
         self._file.reopen()
-        self._fresh = self._file.is_empty()
+        self._is_new_file = self._file.is_empty()
 
-    def anchor(self) -> None:
+    def checkpoint(self) -> None:
         """Sync the log to the disk, and write the number and hash of its last line to the anchor file. Blocks. Raises OSError."""
         head = self.head
         self._file.sync()
-        if head != self.anchored:
-            temporary = self._anchor.with_name(f"{self._anchor.name}.new")
+        if head != self.last_checkpoint:
+            temporary = self._checkpoint_path.with_name(f"{self._checkpoint_path.name}.new")
             temporary.write_bytes(msgspec.json.encode(head))
-            os.replace(temporary, self._anchor)
-            self.anchored = head
+            os.replace(temporary, self._checkpoint_path)
+            self.last_checkpoint = head
 
     def close(self) -> None:
         self._file.close()
 
-    def _last(self) -> Head:
+    def _read_head(self) -> Head:
         """The last line before this start: in the log itself, or in the newest rotated file if the log is empty."""
         try:
-            return last_of(Path(self._path)) or newest_rotated(Path(self._path)) or BEGINNING
-        except DAMAGED as error:
-            self.findings.append(f"the audit log {self._path} cannot be read back: {error}")
-            return BEGINNING
+            return read_head(Path(self._path)) or read_rotated_head(Path(self._path)) or EMPTY_HEAD
+        except READ_ERRORS as error:
+            self.warnings.append(f"the audit log {self._path} cannot be read back: {error}")
+            return EMPTY_HEAD
 
-    def _lines_before(self) -> list[AuditLine]:
+    def _read_recent_lines(self) -> list[AuditLine]:
         try:
-            return newest_lines(Path(self._path), KEPT)
-        except DAMAGED:
-            return []  # `_last` has already reported a damaged file
+            return read_recent_lines(Path(self._path), RECENT_LINES)
+        except READ_ERRORS:
+            return []  # `_read_head` has already reported a damaged file
 
-    def _read_anchor(self) -> Head | None:
+    def _read_checkpoint(self) -> Head | None:
         try:
-            return msgspec.json.decode(self._anchor.read_bytes(), type=Head)
+            return msgspec.json.decode(self._checkpoint_path.read_bytes(), type=Head)
         except FileNotFoundError:
             return None
-        except (OSError, *UNREADABLE) as error:
-            self.findings.append(f"the audit log's anchor {self._anchor} cannot be read: {error}")
+        except (OSError, *DECODE_ERRORS) as error:
+            self.warnings.append(f"the audit log's anchor {self._checkpoint_path} cannot be read: {error}")
             return None
 
-    def _find(self, act: str, what: str) -> str:
+    def _report_damage(self, act: str, what: str) -> str:
         with suppress(AuditUnavailable):  # if the log cannot be written, the journal still gets this sentence
-            self.record(ITSELF, act, what)
+            self.record(SYSTEM_CALL, act, what)
         sentence = f"the audit log {self._path}: {what}"
-        self.findings.append(sentence)
+        self.warnings.append(sentence)
         return sentence

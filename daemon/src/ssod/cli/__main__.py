@@ -13,7 +13,7 @@ from typing import NoReturn, TextIO
 from ssod.cli.common.exit_codes import ExitCode
 from ssod.cli.fast import fastpath, nagios
 
-DISK_FULL = (errno.ENOSPC, errno.EDQUOT)
+DISK_FULL_ERRNOS = (errno.ENOSPC, errno.EDQUOT)
 
 
 def main() -> NoReturn:
@@ -22,10 +22,10 @@ def main() -> NoReturn:
         # If the locale does not have a character, print an escape sequence. By default, Python does this only for standard error.
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
-        code = _code(sys.argv[1:])
+        code = _dispatch(sys.argv[1:])
         _flush(sys.__stdout__ or sys.stdout)
     except OSError as error:
-        if error.errno not in DISK_FULL:
+        if error.errno not in DISK_FULL_ERRNOS:
             raise
         _discard(sys.__stdout__ or sys.stdout)
         print(f"ssoctl: the output cannot be written: {error.strerror}", file=sys.stderr)
@@ -42,11 +42,11 @@ def _open_missing_streams() -> None:
             setattr(sys, name, open(os.devnull, mode))  # noqa: SIM115  it stays open until the end
 
 
-def _code(arguments: list[str]) -> int:
-    asked = fastpath.asked(arguments)
-    if asked is not None:
-        return fastpath.run(*asked)
-    return nagios.as_plugin(_run) if nagios.is_asked_for(arguments) else _run()
+def _dispatch(arguments: list[str]) -> int:
+    fast_command = fastpath.match_command(arguments)
+    if fast_command is not None:
+        return fastpath.run(*fast_command)
+    return nagios.run_as_plugin(_run_full_cli) if nagios.is_health_check(arguments) else _run_full_cli()
 
 
 def _flush(stream: TextIO) -> None:
@@ -63,7 +63,7 @@ def _discard(stream: TextIO) -> None:
         os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
 
 
-def _run() -> int:
+def _run_full_cli() -> int:
     # Loading modules creates many objects and little garbage. So look for garbage less often.
     gc.set_threshold(100_000)
     try:

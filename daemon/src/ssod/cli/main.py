@@ -14,15 +14,15 @@ from typer.core import TyperGroup
 
 from ssod import __version__
 from ssod.cli.common.errors import CliError
-from ssod.cli.common.exit_codes import MEANINGS, ExitCode
-from ssod.cli.common.output import explain, one_line, say
+from ssod.cli.common.exit_codes import DESCRIPTIONS, ExitCode
+from ssod.cli.common.output import echo, escape_line, print_error
 from ssod.cli.common.session import DEFAULT_SOCKET, Session
-from ssod.cli.common.steps import Journal
+from ssod.cli.common.steps import StepLog
 from ssod.cli.entsso import hints
 from ssod.cli.fast import fastpath
-from ssod.cli.fast.nagios import as_plugin, is_asked_for
+from ssod.cli.fast.nagios import is_health_check, run_as_plugin
 
-EPILOGUE = "\n".join(["Exit codes:", *(f"{code.value:>3}  {meaning}" for code, meaning in MEANINGS.items())])
+EXIT_CODES_HELP = "\n".join(["Exit codes:", *(f"{code.value:>3}  {meaning}" for code, meaning in DESCRIPTIONS.items())])
 
 # Each command with its module in this package, and the name of its function or group there. `ssoctl` loads only the command that
 # it runs, because loading all of them takes longer than most commands.
@@ -41,7 +41,7 @@ COMMANDS = {
     "ticket": ("data.credentials", "ticket_app"),
     "unit-credential": ("data.units", "app"),
     "export": ("data.export", "export"),
-    "import": ("data.export", "take"),
+    "import": ("data.export", "import_store"),
     "original": ("entsso.command", "app"),
     "encrypt": ("data.cipher", "encrypt"),
     "decrypt": ("data.cipher", "decrypt"),
@@ -56,9 +56,9 @@ COMMANDS = {
 }
 
 
-def _show_version(is_asked: bool) -> None:
-    if is_asked:
-        say(__version__)
+def _show_version(is_requested: bool) -> None:
+    if is_requested:
+        echo(__version__)
         raise typer.Exit
 
 
@@ -72,18 +72,18 @@ def ssoctl(
     ] = False,
 ) -> None:
     """Holdfast's command-line tool. It talks to the ssod of this host over its unix socket."""
-    journal: Journal = context.obj
-    context.obj = Session(socket, journal)
+    steps: StepLog = context.obj
+    context.obj = Session(socket, steps)
 
 
 @cache
-def _with_commands(*names: str) -> TyperGroup:
+def build_cli(*names: str) -> TyperGroup:
     app = typer.Typer(
         name="ssoctl",
         callback=ssoctl,
         no_args_is_help=True,
         pretty_exceptions_enable=False,
-        epilog=EPILOGUE,
+        epilog=EXIT_CODES_HELP,
         context_settings={"help_option_names": ["-h", "--help"]},
     )
     for name in names:
@@ -93,39 +93,39 @@ def _with_commands(*names: str) -> TyperGroup:
         if isinstance(command, typer.Typer):
             app.add_typer(command, name=name)
         else:
-            app.command(name, cls=module.WithProgram if name == "exec" else None)(command)
+            app.command(name, cls=module.CommandWithProgram if name == "exec" else None)(command)
     return cast("TyperGroup", typer.main.get_command(app))
 
 
 def run(arguments: Sequence[str] | None = None) -> int:
     """Run one command, and return the exit code."""
-    journal = Journal()
-    given = sys.argv[1:] if arguments is None else list(arguments)
-    _socket, words = fastpath.socket_and_words(given)
+    steps = StepLog()
+    argv = sys.argv[1:] if arguments is None else list(arguments)
+    _socket, words = fastpath.split_socket_option(argv)
     needed = words[:1] if words and words[0] in COMMANDS else COMMANDS
-    if is_asked_for(given):
-        return as_plugin(lambda: _with_commands(*needed).main(args=given, prog_name="ssoctl", standalone_mode=False, obj=journal))
+    if is_health_check(argv):
+        return run_as_plugin(lambda: build_cli(*needed).main(args=argv, prog_name="ssoctl", standalone_mode=False, obj=steps))
     try:
-        if hint := hints.answer(words, COMMANDS):
+        if hint := hints.find_hint(words, COMMANDS):
             raise hint
-        _with_commands(*needed).main(args=given, prog_name="ssoctl", obj=journal)
+        build_cli(*needed).main(args=argv, prog_name="ssoctl", obj=steps)
     except CliError as error:
-        explain(error)
+        print_error(error)
         return error.exit_code
     except SystemExit as end:
         if isinstance(end.__context__, BrokenPipeError):  # as with `| head`; typer's exit code 1 would mean a refusal
             return ExitCode.OK
         code = end.code if isinstance(end.code, int) else ExitCode.USAGE
         if code == ExitCode.INTERRUPTED:
-            _tell_interruption(journal)
+            _report_interruption(steps)
         return code
     except KeyboardInterrupt:
-        _tell_interruption(journal)
+        _report_interruption(steps)
         return ExitCode.INTERRUPTED
     return ExitCode.OK
 
 
-def _tell_interruption(journal: Journal) -> None:
+def _report_interruption(steps: StepLog) -> None:
     print("\nssoctl: interrupted", file=sys.stderr)
-    for line in journal.story():
-        print(f"  - {one_line(line)}", file=sys.stderr)
+    for line in steps.summary():
+        print(f"  - {escape_line(line)}", file=sys.stderr)

@@ -3,7 +3,7 @@
     with Client() as sso:
         password = sso.get_config("billing", "prod").properties["password"]
 
-See docs/client.md.
+See docs/guide/python-client.md.
 """
 
 from .answers import Config, Credentials, Ticket

@@ -12,16 +12,16 @@ from . import exchange
 from .answers import Config, Credentials, Ticket
 from .blocking import DEFAULT_SOCKET, DEFAULT_TIMEOUT, RETRY_PAUSE
 from .errors import NotUnderstood, Unavailable, Unreachable, unreachable
-from .exchange import Question, Response, Watch
+from .exchange import Request, Response, Watch
 
 T = TypeVar("T")
 
 
-class _Closed(Exception):
+class _ConnectionClosed(Exception):
     """`ssod` closed the connection before it sent any part of an answer."""
 
 
-class _Line:
+class _Session:
     """One connection to ssod. The first request opens it, and later ones use it again. If `ssod` has closed it in the meantime, it
     is opened once more.
     """
@@ -30,15 +30,15 @@ class _Line:
         self._client = client
         self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
 
-    async def ask(self, question: Question[T], patience: float = 0.0) -> Response:
-        """Send a request, and return the answer. `patience` is added to the time limit (seconds). Raises Unreachable,
+    async def send(self, request: Request[T], extra_timeout: float = 0.0) -> Response:
+        """Send a request, and return the answer. `extra_timeout` is added to the time limit (seconds). Raises Unreachable,
         NotUnderstood.
         """
-        limit = self._client.timeout + patience
-        if question.repeatable and self._streams is not None:
+        time_limit = self._client.timeout + extra_timeout
+        if request.repeatable and self._streams is not None:
             try:
-                return await self._exchange(question, limit)
-            except _Closed:
+                return await self._exchange(request, time_limit)
+            except _ConnectionClosed:
                 pass  # ssod has closed the idle connection, so open a new one
         self.close()
         try:
@@ -47,33 +47,33 @@ class _Line:
         except OSError as error:
             raise unreachable(error, self._client.timeout, perhaps_done=False) from None
         try:
-            return await self._exchange(question, limit)
-        except _Closed:
+            return await self._exchange(request, time_limit)
+        except _ConnectionClosed:
             raise Unreachable("the connection to ssod was lost", perhaps_done=True) from None
 
-    async def _exchange(self, question: Question[T], limit: float) -> Response:
-        assert self._streams is not None  # noqa: S101  for the type checker: `ask` has created them
+    async def _exchange(self, request: Request[T], time_limit: float) -> Response:
+        assert self._streams is not None  # noqa: S101  for the type checker: `send` has created them
         reader, writer = self._streams
-        whole = False
+        is_complete = False
         try:
-            async with asyncio.timeout(limit):
-                writer.write(_request(question))
+            async with asyncio.timeout(time_limit):
+                writer.write(_encode_request(request))
                 await writer.drain()
-                response = await _response(reader)
-            whole = True
+                response = await _read_response(reader)
+            is_complete = True
             return response
         except ConnectionError:
-            raise _Closed from None
+            raise _ConnectionClosed from None
         except asyncio.IncompleteReadError as error:
             if not error.partial:
-                raise _Closed from None
+                raise _ConnectionClosed from None
             raise Unreachable("the connection to ssod was lost within an answer", perhaps_done=True) from None
         except OSError as error:  # this includes TimeoutError
-            raise unreachable(error, limit, perhaps_done=True) from None
+            raise unreachable(error, time_limit, perhaps_done=True) from None
         except (ValueError, asyncio.LimitOverrunError):
             raise NotUnderstood("an answer that is not HTTP") from None
         finally:
-            if not whole:
+            if not is_complete:
                 self.close()  # otherwise, a late answer could be taken for the answer to the next request
 
     def close(self) -> None:
@@ -82,12 +82,12 @@ class _Line:
             self._streams = None
 
 
-def _request(question: Question[T]) -> bytes:
-    lines = [f"{question.method} {question.target} HTTP/1.1", *(f"{name}: {value}" for name, value in question.headers.items())]
-    return "\r\n".join([*lines, "", ""]).encode("ascii") + (question.body or b"")
+def _encode_request(request: Request[T]) -> bytes:
+    lines = [f"{request.method} {request.target} HTTP/1.1", *(f"{name}: {value}" for name, value in request.headers.items())]
+    return "\r\n".join([*lines, "", ""]).encode("ascii") + (request.body or b"")
 
 
-async def _response(reader: asyncio.StreamReader) -> Response:
+async def _read_response(reader: asyncio.StreamReader) -> Response:
     head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n")
     version, status, _ = (head[0] + "  ").split(" ", 2)
     if version != "HTTP/1.1":
@@ -118,8 +118,8 @@ class AsyncClient:
         self.tls = tls
         self.server_name = server_name or (address[0] if address else None)
         self.timeout = timeout
-        self._line = _Line(self)
-        self._turn = asyncio.Lock()
+        self._session = _Session(self)
+        self._lock = asyncio.Lock()
 
     async def __aenter__(self) -> AsyncClient:
         return self
@@ -128,51 +128,51 @@ class AsyncClient:
         await self.close()
 
     async def close(self) -> None:
-        async with self._turn:
-            self._line.close()
+        async with self._lock:
+            self._session.close()
 
     async def connect(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         if self.address is None:
             return await asyncio.open_unix_connection(self.socket)
         return await asyncio.open_connection(*self.address, ssl=self.tls, server_hostname=self.server_name)
 
-    async def _ask(self, question: Question[T]) -> T:
-        async with self._turn:
-            response = await self._line.ask(question)
-        return question.take(response)
+    async def _call(self, request: Request[T]) -> T:
+        async with self._lock:
+            response = await self._session.send(request)
+        return request.parse(response)
 
     async def get_config(self, application: str, name: str, *, reveal: bool = True) -> Config:
-        return await self._ask(exchange.get_config(application, name, reveal=reveal))
+        return await self._call(exchange.get_config(application, name, reveal=reveal))
 
     async def get_credentials(self, application: str) -> Credentials:
-        return await self._ask(exchange.get_credentials(application))
+        return await self._call(exchange.get_credentials(application))
 
     async def encrypt(self, application: str, context: str, plaintext: bytes) -> str:
-        return await self._ask(exchange.encrypt(application, context, plaintext))
+        return await self._call(exchange.encrypt(application, context, plaintext))
 
     async def decrypt(self, application: str, context: str, ciphertext: str) -> bytes:
-        return await self._ask(exchange.decrypt(application, context, ciphertext))
+        return await self._call(exchange.decrypt(application, context, ciphertext))
 
     async def issue_ticket(self, application: str) -> Ticket:
-        return await self._ask(exchange.issue_ticket(application))
+        return await self._call(exchange.issue_ticket(application))
 
     async def redeem_ticket(self, application: str, ticket: str, *, sender: str | None = None) -> Credentials:
-        return await self._ask(exchange.redeem_ticket(application, ticket, sender))
+        return await self._call(exchange.redeem_ticket(application, ticket, sender))
 
     async def watch(self, application: str, name: str, *, reveal: bool = True, wait: float = 30.0) -> AsyncIterator[Config]:
         """Like Client.watch. To end it, close the iterator (contextlib.aclosing), or cancel its task."""
-        line, watch = _Line(self), Watch(application, name, reveal=reveal, wait=wait)
+        line, watch = _Session(self), Watch(application, name, reveal=reveal, wait=wait)
         try:
             while True:
                 try:
-                    response = await line.ask(watch.question(), watch.patience)
-                    config = watch.take(response)
+                    response = await line.send(watch.next_request(), watch.extra_timeout)
+                    config = watch.handle(response)
                 except (Unreachable, Unavailable):
                     await asyncio.sleep(RETRY_PAUSE)
                     continue
                 if config is not None:
                     yield config
-                elif watch.is_idle(response):
+                elif watch.needs_pause(response):
                     await asyncio.sleep(RETRY_PAUSE)  # ssod answered without waiting for a change, so wait here
         finally:
             line.close()

@@ -16,7 +16,7 @@ from typing import TypeVar
 from . import exchange
 from .answers import Config, Credentials, Ticket
 from .errors import Unavailable, Unreachable, unreachable
-from .exchange import Question, Response, Watch
+from .exchange import Request, Response, Watch
 
 T = TypeVar("T")
 
@@ -35,24 +35,24 @@ class _Connection(http.client.HTTPConnection):
     def connect(self) -> None:
         client = self._client
         if client.address is None:
-            made = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+            sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         else:
-            made = socket.create_connection(client.address, self.timeout)
+            sock = socket.create_connection(client.address, self.timeout)
         try:
-            made.settimeout(self.timeout)
+            sock.settimeout(self.timeout)
             if client.address is None:
-                made.connect(client.socket)
+                sock.connect(client.socket)
             else:
-                made.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 assert client.tls is not None  # noqa: S101  for the type checker: with an address, `tls` is required
-                made = client.tls.wrap_socket(made, server_hostname=client.server_name)
+                sock = client.tls.wrap_socket(sock, server_hostname=client.server_name)
         except BaseException:
-            made.close()
+            sock.close()
             raise
-        self.sock = made
+        self.sock = sock
 
 
-class _Line:
+class _Session:
     """One connection to ssod. The first request opens it, and later ones use it again. If `ssod` has closed it in the meantime, it
     is opened once more.
     """
@@ -60,34 +60,34 @@ class _Line:
     def __init__(self, client: Client) -> None:
         self._client = client
         self._connection: _Connection | None = None
-        self._process = 0
+        self._pid = 0
 
-    def ask(self, question: Question[T], patience: float = 0.0) -> Response:
-        """Send a request, and return the answer. `patience` is added to the time limit (seconds). Raises Unreachable."""
+    def send(self, request: Request[T], extra_timeout: float = 0.0) -> Response:
+        """Send a request, and return the answer. `extra_timeout` is added to the time limit (seconds). Raises Unreachable."""
         # After a fork, the child process must not use the connection of its parent.
-        kept = self._connection if question.repeatable and self._process == os.getpid() else None
-        if kept is not None:
+        reusable = self._connection if request.repeatable and self._pid == os.getpid() else None
+        if reusable is not None:
             with suppress(ConnectionError, http.client.BadStatusLine):  # ssod has closed the idle connection
-                return self._exchange(kept, question, patience)
+                return self._exchange(reusable, request, extra_timeout)
         self.close()
         connection = _Connection(self._client)
         try:
             connection.connect()
         except OSError as error:
             raise unreachable(error, self._client.timeout, perhaps_done=False) from None
-        self._connection, self._process = connection, os.getpid()
+        self._connection, self._pid = connection, os.getpid()
         try:
-            return self._exchange(connection, question, patience)
+            return self._exchange(connection, request, extra_timeout)
         except (ConnectionError, http.client.BadStatusLine) as error:
             raise Unreachable(f"the connection to ssod was lost: {type(error).__name__}", perhaps_done=True) from None
 
-    def _exchange(self, connection: _Connection, question: Question[T], patience: float) -> Response:
+    def _exchange(self, connection: _Connection, request: Request[T], extra_timeout: float) -> Response:
         try:
-            connection.sock.settimeout(self._client.timeout + patience)
-            connection.putrequest(question.method, question.target, skip_host=True, skip_accept_encoding=True)
-            for name, value in question.headers.items():
+            connection.sock.settimeout(self._client.timeout + extra_timeout)
+            connection.putrequest(request.method, request.target, skip_host=True, skip_accept_encoding=True)
+            for name, value in request.headers.items():
                 connection.putheader(name, value)
-            connection.endheaders(question.body)
+            connection.endheaders(request.body)
             response = connection.getresponse()
             headers = {name.lower(): value for name, value in response.getheaders()}
             return Response(response.status, headers, response.read())
@@ -97,7 +97,7 @@ class _Line:
                 error, OSError | http.client.HTTPException
             ):
                 raise
-            raise unreachable(error, self._client.timeout + patience, perhaps_done=True) from None
+            raise unreachable(error, self._client.timeout + extra_timeout, perhaps_done=True) from None
 
     def close(self) -> None:
         if self._connection is not None:
@@ -128,8 +128,8 @@ class Client:
         self.tls = tls
         self.server_name = server_name or (address[0] if address else None)
         self.timeout = timeout
-        self._line = _Line(self)
-        self._turn = threading.Lock()
+        self._session = _Session(self)
+        self._lock = threading.Lock()
 
     def __enter__(self) -> Client:
         return self
@@ -138,41 +138,41 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        with self._turn:
-            self._line.close()
+        with self._lock:
+            self._session.close()
 
-    def _ask(self, question: Question[T]) -> T:
-        with self._turn:
-            response = self._line.ask(question)
-        return question.take(response)
+    def _call(self, request: Request[T]) -> T:
+        with self._lock:
+            response = self._session.send(request)
+        return request.parse(response)
 
     def get_config(self, application: str, name: str, *, reveal: bool = True) -> Config:
         """Return a configuration, including masked values such as passwords. The audit log records this. With `reveal=False`,
         masked values are left out.
         """
-        return self._ask(exchange.get_config(application, name, reveal=reveal))
+        return self._call(exchange.get_config(application, name, reveal=reveal))
 
     def get_credentials(self, application: str) -> Credentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
-        return self._ask(exchange.get_credentials(application))
+        return self._call(exchange.get_credentials(application))
 
     def encrypt(self, application: str, context: str, plaintext: bytes) -> str:
         """Encrypt a value. Raises Detached if the server has lost the master, and cannot encrypt at the moment."""
-        return self._ask(exchange.encrypt(application, context, plaintext))
+        return self._call(exchange.encrypt(application, context, plaintext))
 
     def decrypt(self, application: str, context: str, ciphertext: str) -> bytes:
         """Decrypt a value. Raises CiphertextRejected, UnknownKeyId."""
-        return self._ask(exchange.decrypt(application, context, ciphertext))
+        return self._call(exchange.decrypt(application, context, ciphertext))
 
     def issue_ticket(self, application: str) -> Ticket:
         """Return a ticket for the caller. Another program can redeem it to get the caller's credentials."""
-        return self._ask(exchange.issue_ticket(application))
+        return self._call(exchange.issue_ticket(application))
 
     def redeem_ticket(self, application: str, ticket: str, *, sender: str | None = None) -> Credentials:
         """Return the credentials of the user who requested the ticket. If the application validates tickets, `sender` must name
         this user. Raises TicketRejected.
         """
-        return self._ask(exchange.redeem_ticket(application, ticket, sender))
+        return self._call(exchange.redeem_ticket(application, ticket, sender))
 
     def watch(self, application: str, name: str, *, reveal: bool = True, wait: float = 30.0) -> Iterator[Config]:
         """Yield the present configuration, and then each new version, within a second of the change. This never ends by itself.
@@ -180,18 +180,18 @@ class Client:
         If ssod restarts or loses its database, `watch` waits and continues. It raises other errors, such as NotAllowed or NotFound.
         It has its own connection, so you can use this client at the same time.
         """
-        line, watch = _Line(self), Watch(application, name, reveal=reveal, wait=wait)
+        session, watch = _Session(self), Watch(application, name, reveal=reveal, wait=wait)
         try:
             while True:
                 try:
-                    response = line.ask(watch.question(), watch.patience)
-                    config = watch.take(response)
+                    response = session.send(watch.next_request(), watch.extra_timeout)
+                    config = watch.handle(response)
                 except (Unreachable, Unavailable):
                     time.sleep(RETRY_PAUSE)
                     continue
                 if config is not None:
                     yield config
-                elif watch.is_idle(response):
+                elif watch.needs_pause(response):
                     time.sleep(RETRY_PAUSE)  # ssod answered without waiting for a change, so wait here
         finally:
-            line.close()
+            session.close()

@@ -49,7 +49,7 @@ class NotUnderstood(HoldfastError):
 
 
 class Problem(HoldfastError):
-    """`ssod` has refused the request. `problem` is the name of the reason, and never changes (docs/api.md)."""
+    """`ssod` has refused the request. `problem` is the name of the reason, and never changes (docs/reference/api.md)."""
 
     name: ClassVar[str] = ""
 
@@ -171,14 +171,14 @@ class AuditUnavailable(Unavailable):
 _BY_STATUS: dict[int, type[Problem]] = {403: NotAllowed, 404: NotFound, 409: Refused, 422: Rejected, 503: Unavailable}
 
 
-def _named(kind: type[Problem]) -> dict[str, type[Problem]]:
-    found = {kind.name: kind} if kind.name else {}
+def _classes_by_name(kind: type[Problem]) -> dict[str, type[Problem]]:
+    classes = {kind.name: kind} if kind.name else {}
     for child in kind.__subclasses__():
-        found |= _named(child)
-    return found
+        classes |= _classes_by_name(child)
+    return classes
 
 
-_BY_NAME = _named(Problem)
+_BY_NAME = _classes_by_name(Problem)
 
 
 def problem_in(status: int, body: bytes) -> HoldfastError:

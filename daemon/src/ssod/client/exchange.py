@@ -22,7 +22,7 @@ class Response(NamedTuple):
     body: bytes
 
 
-class Question(Generic[T]):
+class Request(Generic[T]):
     """A request. If `repeatable` is true, the client may send it again after a lost connection."""
 
     def __init__(
@@ -37,7 +37,7 @@ class Question(Generic[T]):
         self.repeatable = repeatable
         self._read = read
 
-    def take(self, response: Response) -> T:
+    def parse(self, response: Response) -> T:
         if response.status >= 400:
             raise problem_in(response.status, response.body)
         try:
@@ -50,69 +50,69 @@ def _path(*segments: str) -> str:
     return "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
 
 
-def get_config(application: str, name: str, *, reveal: bool) -> Question[Config]:
-    return Question("GET", _path("applications", application, "config", name) + ("?reveal=true" if reveal else ""), _config)
+def get_config(application: str, name: str, *, reveal: bool) -> Request[Config]:
+    return Request("GET", _path("applications", application, "config", name) + ("?reveal=true" if reveal else ""), _parse_config)
 
 
-def get_credentials(application: str) -> Question[Credentials]:
-    return Question("GET", _path("applications", application, "credentials"), _credentials)
+def get_credentials(application: str) -> Request[Credentials]:
+    return Request("GET", _path("applications", application, "credentials"), _parse_credentials)
 
 
-def encrypt(application: str, context: str, plaintext: bytes) -> Question[str]:
+def encrypt(application: str, context: str, plaintext: bytes) -> Request[str]:
     body = {"application": application, "context": context, "plaintext": base64.b64encode(plaintext).decode()}
-    return Question("POST", "/v1/encrypt", lambda document: str(document["ciphertext"]), body)
+    return Request("POST", "/v1/encrypt", lambda document: str(document["ciphertext"]), body)
 
 
-def decrypt(application: str, context: str, ciphertext: str) -> Question[bytes]:
+def decrypt(application: str, context: str, ciphertext: str) -> Request[bytes]:
     body = {"application": application, "context": context, "ciphertext": ciphertext}
-    return Question("POST", "/v1/decrypt", lambda document: base64.b64decode(document["plaintext"], validate=True), body)
+    return Request("POST", "/v1/decrypt", lambda document: base64.b64decode(document["plaintext"], validate=True), body)
 
 
-def issue_ticket(application: str) -> Question[Ticket]:
+def issue_ticket(application: str) -> Request[Ticket]:
     path = _path("applications", application, "tickets")
-    return Question("POST", path, lambda document: Ticket(str(document["ticket"]), str(document["expires_at"])), {})
+    return Request("POST", path, lambda document: Ticket(str(document["ticket"]), str(document["expires_at"])), {})
 
 
-def redeem_ticket(application: str, ticket: str, sender: str | None) -> Question[Credentials]:
+def redeem_ticket(application: str, ticket: str, sender: str | None) -> Request[Credentials]:
     """Do not repeat this request. If the first answer was lost, the ticket may already be used."""
     path = _path("applications", application, "tickets", "redeem")
-    return Question("POST", path, _credentials, {"ticket": ticket, "sender": sender}, repeatable=False)
+    return Request("POST", path, _parse_credentials, {"ticket": ticket, "sender": sender}, repeatable=False)
 
 
 class Watch:
     """Requests one configuration repeatedly. The server answers when the configuration has changed, or after `wait` seconds."""
 
     def __init__(self, application: str, name: str, *, reveal: bool, wait: float) -> None:
-        self._plain = get_config(application, name, reveal=reveal)
+        self._base_request = get_config(application, name, reveal=reveal)
         self._wait = wait
         self._etag: str | None = None
-        self._seen: int | None = None
+        self._last_version: int | None = None
 
     @property
-    def patience(self) -> float:
+    def extra_timeout(self) -> float:
         """How long the server may wait for a change before it answers (seconds)."""
         return self._wait if self._etag is not None else 0.0
 
-    def question(self) -> Question[Config]:
-        target = self._plain.target
+    def next_request(self) -> Request[Config]:
+        target = self._base_request.target
         if self._etag is None:
-            return Question("GET", target, _config)
-        question = Question("GET", f"{target}{'&' if '?' in target else '?'}wait={self._wait:g}", _config)
-        question.headers["If-None-Match"] = self._etag
-        return question
+            return Request("GET", target, _parse_config)
+        request = Request("GET", f"{target}{'&' if '?' in target else '?'}wait={self._wait:g}", _parse_config)
+        request.headers["If-None-Match"] = self._etag
+        return request
 
-    def take(self, response: Response) -> Config | None:
+    def handle(self, response: Response) -> Config | None:
         """Return the configuration if it has changed since the last time. Raises Problem, NotUnderstood."""
         if response.status == 304:
             return None
-        config = self._plain.take(response)
+        config = self._base_request.parse(response)
         etag, self._etag = self._etag, response.headers.get("etag")
-        if config.version == self._seen and etag == self._etag:
+        if config.version == self._last_version and etag == self._etag:
             return None
-        self._seen = config.version
+        self._last_version = config.version
         return config
 
-    def is_idle(self, response: Response) -> bool:
+    def needs_pause(self, response: Response) -> bool:
         """If nothing has changed, return whether the client must wait before the next request. After a 304, it need not wait,
         because the server has already waited for a change. Other answers come at once, so without a pause, the client could
         overload the server.
@@ -120,7 +120,7 @@ class Watch:
         return response.status != 304
 
 
-def _config(document: dict[str, Any]) -> Config:
+def _parse_config(document: dict[str, Any]) -> Config:
     return Config(
         document["application"],
         document["name"],
@@ -133,7 +133,7 @@ def _config(document: dict[str, Any]) -> Config:
     )
 
 
-def _credentials(document: dict[str, Any]) -> Credentials:
+def _parse_credentials(document: dict[str, Any]) -> Credentials:
     return Credentials(
         document["application"],
         document["principal"],

@@ -12,10 +12,10 @@ from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import Generic, TypeVar
 
-from ssod.common.change_feed import Feed
+from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import Clock
-from ssod.db.changes import Change, Kind
-from ssod.errors import Absent, DatabaseUnavailable
+from ssod.db.changes import Change, ChangeKind
+from ssod.errors import DatabaseUnavailable, NotFound
 
 V = TypeVar("V")
 
@@ -32,47 +32,47 @@ class _Entry(Generic[V]):
 
     __slots__ = ("as_of", "exact", "size", "value")
 
-    def __init__(self, value: V, size: int, as_of: datetime, *, exact: bool) -> None:
+    def __init__(self, value: V, size: int, as_of: datetime, *, is_fresh: bool) -> None:
         self.value = value
         self.size = size
         self.as_of = as_of
-        self.exact = exact
+        self.exact = is_fresh
 
 
 class Cache(Generic[V]):
-    """Caches values of one kind, such as configurations. Above `count` values or `room` bytes, it drops the least recently used
-    ones.
+    """Caches values of one kind, such as configurations. Above `max_entries` values or `max_bytes` bytes, it drops the least
+    recently used ones.
     """
 
     def __init__(
         self,
-        kind: Kind,
-        feed: Feed,
+        kind: ChangeKind,
+        feed: ChangeFeed,
         clock: Clock,
-        is_lost: Callable[[], bool],
+        is_database_lost: Callable[[], bool],
         size: Callable[[V], int],
         *,
-        count: int,
-        room: int,
+        max_entries: int,
+        max_bytes: int,
     ) -> None:
-        """`is_lost` returns whether the database is known to be lost. `size` returns the bytes of a value."""
+        """`is_database_lost` returns whether the database is known to be lost. `size` returns the bytes of a value."""
         self._kind = kind
         self._feed = feed
         self._clock = clock
-        self._is_lost = is_lost
+        self._is_database_lost = is_database_lost
         self._size = size
-        self._count = count
-        self._room = room
-        self._used = 0
+        self._max_entries = max_entries
+        self._max_bytes = max_bytes
+        self._used_bytes = 0
         self._entries: OrderedDict[Key, _Entry[V]] = OrderedDict()
-        self._of_name: dict[tuple[str, str], set[Key]] = {}
-        self._reading: dict[Key, asyncio.Task[V]] = {}
-        feed.keep_exact(self)
+        self._keys_by_name: dict[tuple[str, str], set[Key]] = {}
+        self._loads: dict[Key, asyncio.Task[V]] = {}
+        feed.subscribe(self)
 
-    def exact(self, key: Key) -> V | None:
+    def get_fresh(self, key: Key) -> V | None:
         """The cached value if it is certainly current, otherwise None."""
         entry = self._entries.get(key)
-        if entry is None or not entry.exact or self._is_lost():
+        if entry is None or not entry.exact or self._is_database_lost():
             return None
         self._entries.move_to_end(key)
         return entry.value
@@ -84,18 +84,18 @@ class Cache(Generic[V]):
         Several readers at the same time share one call of `load`. Raises the exceptions of `load`, but DatabaseUnavailable only if
         there is no cached value.
         """
-        found = self.exact(key)
-        if found is not None:
-            return found, None
+        fresh = self.get_fresh(key)
+        if fresh is not None:
+            return fresh, None
         entry = self._entries.get(key)
-        if entry is not None and self._is_lost():
+        if entry is not None and self._is_database_lost():
             return entry.value, entry.as_of
-        reading = self._reading.get(key)
-        if reading is None:
-            reading = self._reading[key] = asyncio.create_task(self._load(key, load))
-            reading.add_done_callback(_retrieve)
+        loading = self._loads.get(key)
+        if loading is None:
+            loading = self._loads[key] = asyncio.create_task(self._load(key, load))
+            loading.add_done_callback(_ignore_exception)
         try:
-            return await asyncio.shield(reading), None
+            return await asyncio.shield(loading), None
         except DatabaseUnavailable:
             entry = self._entries.get(key)
             if entry is None:
@@ -103,81 +103,81 @@ class Cache(Generic[V]):
             return entry.value, entry.as_of
 
     async def _load(self, key: Key, load: Callable[[], Awaitable[V]]) -> V:
-        here = asyncio.current_task()
+        this_task = asyncio.current_task()
         try:
             value = await load()
-        except Absent:
-            if self._reading.get(key) is here:
+        except NotFound:
+            if self._loads.get(key) is this_task:
                 self._drop(key)
             raise
         finally:
             # If a change arrived during the load, the value may be older than the change. Then do not cache it.
-            unchanged = self._reading.get(key) is here
+            unchanged = self._loads.get(key) is this_task
             if unchanged:
-                del self._reading[key]
+                del self._loads[key]
         if unchanged:
-            self._keep(key, value)
+            self._store(key, value)
         return value
 
-    def _keep(self, key: Key, value: V) -> None:
+    def _store(self, key: Key, value: V) -> None:
         self._drop(key)
-        self._entries[key] = _Entry(value, 0, self._clock.now().utc, exact=self._feed.hears)
+        self._entries[key] = _Entry(value, 0, self._clock.now().utc, is_fresh=self._feed.is_connected)
         for name in key[1]:
-            self._of_name.setdefault((key[0], name), set()).add(key)
+            self._keys_by_name.setdefault((key[0], name), set()).add(key)
         self.grow(key, ENTRY_BYTES + NAME_BYTES * len(key[1]) + self._size(value))
 
     def grow(self, key: Key, size: int) -> None:
         entry = self._entries[key]
         entry.size += size
-        self._used += size
-        if entry.size > self._room:
+        self._used_bytes += size
+        if entry.size > self._max_bytes:
             self._drop(key)  # it does not fit, even if all other values are dropped
-        while self._used > self._room or len(self._entries) > self._count:
+        while self._used_bytes > self._max_bytes or len(self._entries) > self._max_entries:
             self._drop(next(iter(self._entries)))
 
     def _drop(self, key: Key) -> None:
         entry = self._entries.pop(key, None)
         if entry is None:
             return
-        self._used -= entry.size
+        self._used_bytes -= entry.size
         for name in key[1]:
-            keys = self._of_name[key[0], name]
+            keys = self._keys_by_name[key[0], name]
             keys.discard(key)
             if not keys:
-                del self._of_name[key[0], name]
+                del self._keys_by_name[key[0], name]
 
-    def void(self, change: Change) -> None:
+    def invalidate(self, change: Change) -> None:
         """Drop the values that this change is about, so that `ssod` never answers with them while the database is lost."""
         if change.kind != self._kind:
             return
-        for key in [key for key in self._reading if _concerns(change, key)]:
-            del self._reading[key]
+        for key in [key for key in self._loads if _affects(change, key)]:
+            del self._loads[key]
         if change.name:
             applications = (change.application, "")
-            voided = [key for application in applications for key in self._of_name.get((application, change.name), ())]
+            affected = [key for application in applications for key in self._keys_by_name.get((application, change.name), ())]
         else:
-            voided = [key for key in self._entries if _concerns(change, key)]
-        for key in voided:
+            affected = [key for key in self._entries if _affects(change, key)]
+        for key in affected:
             self._drop(key)
 
-    def vouch(self) -> None:
-        self.distrust()
+    def on_connected(self) -> None:
+        self.on_disconnected()
 
-    def distrust(self) -> None:
+    def on_disconnected(self) -> None:
         """From now on, do not treat the present values as current. Keep them, in case the database is lost."""
         now = self._clock.now().utc
-        self._reading.clear()
+        self._loads.clear()
         for entry in self._entries.values():
             if entry.exact:
                 entry.exact, entry.as_of = False, now
 
 
-def _concerns(change: Change, key: Key) -> bool:
+def _affects(change: Change, key: Key) -> bool:
     application, names = key
     return (application in ("", change.application) or not change.application) and (not change.name or change.name in names)
 
 
-def _retrieve(task: asyncio.Task[object]) -> None:
+def _ignore_exception(task: asyncio.Task[object]) -> None:
     """Keep asyncio from logging the exception of a load if no reader waits for it any more."""
     if not task.cancelled():
         task.exception()

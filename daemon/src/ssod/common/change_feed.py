@@ -13,23 +13,23 @@ from typing import NamedTuple, Protocol
 from ssod.db.changes import Change
 
 # A client that has missed more changes than this must read everything again.
-KEPT_CHANGES = 10_000
+MAX_HISTORY = 10_000
 
 
-class Copy(Protocol):
+class Subscriber(Protocol):
     """A cache of values from the database. The feed tells it what has changed."""
 
-    def void(self, change: Change) -> None:
+    def invalidate(self, change: Change) -> None:
         """Drop the values that this change is about."""
 
-    def vouch(self) -> None:
+    def on_connected(self) -> None:
         """From now on, every change is reported. Values that were cached before may be outdated."""
 
-    def distrust(self) -> None:
+    def on_disconnected(self) -> None:
         """From now on, changes may be missed."""
 
 
-class Heard(NamedTuple):
+class ChangesSince(NamedTuple):
     """The changes since a cursor. If `lost` is true, some may be missing, and the caller must read everything again."""
 
     cursor: str
@@ -37,53 +37,53 @@ class Heard(NamedTuple):
     lost: bool
 
 
-class Feed:
+class ChangeFeed:
     """A *cursor* is a position in the list of changes, from which a client can continue. Use a feed only in the event loop's
     thread.
     """
 
-    def __init__(self, name: Callable[[], str]) -> None:
-        """`name` returns a new random name at each call. Each cursor begins with such a name. So a cursor from another server, or
-        from before a lost connection, can be recognized.
+    def __init__(self, new_session_id: Callable[[], str]) -> None:
+        """`new_session_id` returns a new random name at each call. Each cursor begins with such a name. So a cursor from another
+        server, or from before a lost connection, can be recognized.
         """
-        self._name = name
-        self._session = name()
-        self._kept: deque[Change] = deque(maxlen=KEPT_CHANGES)
-        self._copies: list[Copy] = []
-        self._waiting: dict[str, set[asyncio.Future[None]]] = {}
+        self._new_session_id = new_session_id
+        self._session = new_session_id()
+        self._history: deque[Change] = deque(maxlen=MAX_HISTORY)
+        self._subscribers: list[Subscriber] = []
+        self._waiters: dict[str, set[asyncio.Future[None]]] = {}
         self._number = 0
         self._closed = False
-        self.hears = False
+        self.is_connected = False
         # This number rises with each change. Data that was read at a lower number may be outdated.
-        self.moment = 0
+        self.generation = 0
 
-    def keep_exact(self, copy: Copy) -> None:
-        self._copies.append(copy)
+    def subscribe(self, subscriber: Subscriber) -> None:
+        self._subscribers.append(subscriber)
 
-    def begin(self) -> None:
+    def mark_connected(self) -> None:
         """From now on, every change is received."""
-        self.hears = True
-        self._session, self._number = self._name(), 0
-        self._kept.clear()
-        for copy in self._copies:
-            copy.vouch()
+        self.is_connected = True
+        self._session, self._number = self._new_session_id(), 0
+        self._history.clear()
+        for subscriber in self._subscribers:
+            subscriber.on_connected()
         self.wake()
 
-    def lose(self) -> None:
-        """From now on, changes may be missed, until the next call of `begin`."""
-        self.hears = False
-        for copy in self._copies:
-            copy.distrust()
+    def mark_disconnected(self) -> None:
+        """From now on, changes may be missed, until the next call of `mark_connected`."""
+        self.is_connected = False
+        for subscriber in self._subscribers:
+            subscriber.on_disconnected()
 
-    def void(self, changes: Sequence[Change]) -> None:
-        """Drop outdated copies after a change by this server. `hear` wakes the waiting requests later."""
+    def invalidate(self, changes: Sequence[Change]) -> None:
+        """Drop outdated copies after a change by this server. `publish` wakes the waiting requests later."""
         for change in changes:
-            for copy in self._copies:
-                copy.void(change)
+            for subscriber in self._subscribers:
+                subscriber.invalidate(change)
 
-    def hear(self, changes: Sequence[Change]) -> None:
-        self.void(changes)
-        self._kept.extend(changes)
+    def publish(self, changes: Sequence[Change]) -> None:
+        self.invalidate(changes)
+        self._history.extend(changes)
         self._number += len(changes)
         for application in {change.application for change in changes}:
             # A change without an application is about all applications.
@@ -93,9 +93,9 @@ class Feed:
         """Wake the requests that wait for a change of this application, and those that wait for any change. Without `application`,
         wake all waiting requests.
         """
-        self.moment += 1
-        for key in list(self._waiting) if application is None else (application, ""):
-            for waiter in self._waiting.pop(key, ()):
+        self.generation += 1
+        for key in list(self._waiters) if application is None else (application, ""):
+            for waiter in self._waiters.pop(key, ()):
                 if not waiter.done():
                     waiter.set_result(None)
 
@@ -108,23 +108,23 @@ class Feed:
     def cursor(self) -> str:
         return f"{self._session}-{self._number}"
 
-    def since(self, cursor: str) -> Heard:
+    def changes_since(self, cursor: str) -> ChangesSince:
         """The changes since this cursor."""
         session, _, number = cursor.rpartition("-")
         missed = self._number - int(number) if number.isascii() and number.isdigit() and len(number) < 20 else -1
-        if not self.hears or session != self._session or not 0 <= missed <= len(self._kept):
-            return Heard(self.cursor, [], lost=True)
-        changes = [self._kept[index] for index in range(-missed, 0)]
-        return Heard(self.cursor, list(dict.fromkeys(changes)), lost=False)
+        if not self.is_connected or session != self._session or not 0 <= missed <= len(self._history):
+            return ChangesSince(self.cursor, [], lost=True)
+        changes = [self._history[index] for index in range(-missed, 0)]
+        return ChangesSince(self.cursor, list(dict.fromkeys(changes)), lost=False)
 
     async def wait(self, application: str, since: int, seconds: float) -> bool:
         """Wait for a change of the application ("" for any) after the moment `since`. Returns False if none comes in `seconds`."""
         if self._closed or seconds <= 0:
             return False
-        if since != self.moment:
+        if since != self.generation:
             return True
         waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._waiting.setdefault(application, set()).add(waiter)
+        self._waiters.setdefault(application, set()).add(waiter)
         try:
             async with asyncio.timeout(seconds):
                 await waiter
@@ -132,8 +132,8 @@ class Feed:
         except TimeoutError:
             return False
         finally:
-            waiters = self._waiting.get(application)
+            waiters = self._waiters.get(application)
             if waiters is not None:
                 waiters.discard(waiter)
                 if not waiters:
-                    del self._waiting[application]
+                    del self._waiters[application]

@@ -5,11 +5,14 @@ from __future__ import annotations
 from typing import NamedTuple, Protocol
 
 from ssod.core.access import Caller
-from ssod.core.audit import AuditLine, Head, Trouble
+from ssod.core.audit import AuditLine, AuditProblem, Head
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant
 from ssod.db.records import ServerRecord
+
+# How long a health check waits for the database or for the disk (seconds).
+CHECK_TIMEOUT = 0.8
 
 
 class Clock(Protocol):
@@ -30,27 +33,27 @@ class Audit(Protocol):
         """Write a line. It is in the file before the request continues (system/audit_barrier.py). Raises AuditUnavailable."""
 
     @property
-    def trouble(self) -> Trouble | None:
+    def problem(self) -> AuditProblem | None:
         """What is wrong with the log, or None."""
 
-    async def look(self) -> bool:
-        """Check the log now, and update `trouble`. Returns False if the disk has not answered within a second."""
+    async def check(self) -> bool:
+        """Check the log now, and update `problem`. Returns False if the disk has not answered within a second."""
 
     @property
     def head(self) -> Head:
         """The number and chain of the last line."""
 
     @property
-    def newest(self) -> list[AuditLine]:
+    def recent_lines(self) -> list[AuditLine]:
         """The last lines that are kept in memory, oldest first."""
 
     @property
-    def anchored(self) -> Head | None:
+    def last_checkpoint(self) -> Head | None:
         """The last line that is certainly on the disk. None if this has not been checked yet."""
 
-    async def expect(self, known: Head, by: str) -> str | None:
-        """Check that the log still has the line `known`, which `by` (for example the database) has recorded. If lines are missing,
-        write that to the log, and return a message. Raises OSError.
+    async def verify_head(self, known: Head, source: str) -> str | None:
+        """Check that the log still has the line `known`, which `source` (for example the database) has recorded. If lines are
+        missing, write that to the log, and return a message. Raises OSError.
         """
 
 
@@ -62,14 +65,14 @@ class Mandate(Protocol):
     @property
     def managed_by(self) -> str: ...
 
-    def given(self) -> bool:
+    def is_granted(self) -> bool:
         """Whether this server has the permission now. This is called often, so it must not block."""
 
-    def missing(self) -> str:
+    def missing_reason(self) -> str:
         """A sentence that says why there is no permission."""
 
 
-class Noticed(NamedTuple):
+class NoticeResult(NamedTuple):
     """A server's answer to a notice. `detail` says why it is not attached. Earlier versions do not send `held_key_ids`."""
 
     name: str
@@ -83,7 +86,7 @@ class Noticed(NamedTuple):
     sealed_key_id: str | None = None
 
 
-class Looked(NamedTuple):
+class PeerStatus(NamedTuple):
     """The state of a server. `proved`: whether it could encrypt and decrypt a test value, or None if this was not tested.
 
     `problem` says why the test failed, or why the server does not answer.
@@ -101,7 +104,7 @@ class Looked(NamedTuple):
     problem: str = ""
 
 
-class Fetched(NamedTuple):
+class KeyringResponse(NamedTuple):
     """The master's answer to a request for the keyring. `keyring` is None if this server already has the current one, or if there
     is no master secret yet. `ledger_digest` is None if the master runs an earlier version, which has no ledger.
     """
@@ -121,19 +124,19 @@ class LedgerRequest(NamedTuple):
 
 
 class Peers(Protocol):
-    async def fetch(self, master: ServerRecord, etag: str | None, wait: float) -> Fetched:
+    async def fetch_keyring(self, master: ServerRecord, etag: str | None, wait: float) -> KeyringResponse:
         """Ask the master for the keyring. Raises PeerFailed."""
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> Noticed: ...
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult: ...
 
-    async def look(self, server: ServerRecord, timeout: float, *, selftest: bool) -> Looked:
+    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerStatus:
         """Ask another server for its state. Raises PeerFailed."""
 
-    async def ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
+    async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
         """Ask another server for its ledger. The answer has its keyring too, if this server lacks a secret. Raises PeerFailed."""
 
 
-class PeerRenewed(Exception):
+class CertificateRenewed(Exception):
     """This server closed its connections itself, because its certificate was renewed. The other server has not failed."""
 
 
@@ -153,5 +156,5 @@ class PeerRefused(PeerFailed):
     """The other server says that this server's certificate is revoked."""
 
 
-class NotDelivered(Exception):
+class DeliveryFailed(Exception):
     """A notification about an event was not delivered. The message says why."""

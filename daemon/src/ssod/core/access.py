@@ -33,10 +33,10 @@ _ADMIN = frozenset({Role.SSO_ADMINISTRATOR})
 _AFFILIATE = _ADMIN | {Role.SSO_AFFILIATE_ADMINISTRATOR}
 _APP_ADMIN = _AFFILIATE | {Role.APPLICATION_ADMINISTRATOR}
 _APP_USER = _APP_ADMIN | {Role.APPLICATION_USER}
-_USER_HIMSELF = frozenset({Role.APPLICATION_USER})
+_APP_USER_ONLY = frozenset({Role.APPLICATION_USER})
 _AUDITOR = frozenset({Role.SSO_AUDITOR})
 
-# docs/access.md shows the same table.
+# docs/guide/access-control.md shows the same table.
 RIGHTS: dict[str, frozenset[Role]] = {
     "encrypt": _APP_USER,
     "decrypt": _APP_USER,
@@ -50,9 +50,9 @@ RIGHTS: dict[str, frozenset[Role]] = {
     "list mappings": _APP_ADMIN | _AUDITOR,
     "read mapping": _APP_ADMIN | _AUDITOR,
     "manage mappings": _APP_ADMIN,
-    "manage own mapping": _USER_HIMSELF,
-    "look up own credentials": _USER_HIMSELF,
-    "issue ticket": _USER_HIMSELF,
+    "manage own mapping": _APP_USER_ONLY,
+    "look up own credentials": _APP_USER_ONLY,
+    "issue ticket": _APP_USER_ONLY,
     "redeem ticket": _APP_ADMIN,
     "manage unit credentials": _APP_ADMIN,
     "read roles": _AFFILIATE | _AUDITOR,
@@ -86,7 +86,7 @@ class Grants:
     sso_auditors: frozenset[str] = frozenset()
 
     @classmethod
-    def of(cls, members: Mapping[str, Iterable[str]]) -> Grants:
+    def from_members(cls, members: Mapping[str, Iterable[str]]) -> Grants:
         """Create the grants from a mapping of role names to principals. Unknown role names are ignored."""
         return cls(*(frozenset(members.get(name, ())) for name in ENVIRONMENT_ROLES))
 
@@ -103,7 +103,7 @@ class Grants:
         )
 
 
-def has_control(name: str) -> bool:
+def has_control_character(name: str) -> bool:
     """Whether a name has a control character. This is always a mistake. For example, a single backslash before the letter t means
     a tab in JSON.
     """
@@ -112,14 +112,14 @@ def has_control(name: str) -> bool:
 
 def check_principal(principal: str) -> str:
     kind, _, name = principal.partition(":")
-    if has_control(principal):
+    if has_control_character(principal):
         raise InvalidValue(f"{principal!r} has a control character", next_step=r"write \\ for a backslash")
     if kind not in {"group", "user", "certificate"} or not name or name != name.strip() or not name.isprintable():
         raise InvalidValue(f"{principal!r} names nobody", next_step="write group:UNIX-GROUP, user:UNIX-USER or certificate:NAME")
     return principal
 
 
-def refuse_joined(principals: Iterable[str]) -> None:
+def reject_joined_principals(principals: Iterable[str]) -> None:
     """Raises InvalidValue if a text has several principals, like "group:a,group:b". Such a text matches nobody. Check only new
     principals, not stored ones: earlier versions stored such texts, and a request may send them back unchanged.
     """
@@ -133,39 +133,43 @@ def refuse_joined(principals: Iterable[str]) -> None:
             )
 
 
-def canonical(principal: str) -> str:
+def normalize_principal(principal: str) -> str:
     """The principal in the form that is used to compare it. DNS names ignore case, so names of certificates are in lower case."""
     return principal.lower() if principal.startswith("certificate:") else principal
 
 
-def _is_among(caller: Caller, granted: Iterable[str]) -> bool:
+def _is_member(caller: Caller, granted: Iterable[str]) -> bool:
     granted = granted if isinstance(granted, frozenset) else frozenset(granted)
     if not caller.principals.isdisjoint(granted):
         return True
     # Upper and lower case are equal in names of certificates, but not in names of users and groups.
-    return caller.name.startswith("certificate:") and not set(map(canonical, caller.principals)).isdisjoint(map(canonical, granted))
+    return caller.name.startswith("certificate:") and not set(map(normalize_principal, caller.principals)).isdisjoint(
+        map(normalize_principal, granted)
+    )
 
 
-def roles(caller: Caller, grants: Grants, administrators: Iterable[str] = (), users: Iterable[str] = ()) -> frozenset[Role]:
+def effective_roles(
+    caller: Caller, grants: Grants, administrators: Iterable[str] = (), users: Iterable[str] = ()
+) -> frozenset[Role]:
     """The caller's environment-wide roles, and the caller's roles in an application with these `administrators` and `users`."""
-    held = set()
-    if _is_among(caller, grants.sso_administrators):
-        held.add(Role.SSO_ADMINISTRATOR)
-    if _is_among(caller, grants.sso_affiliate_administrators):
-        held.add(Role.SSO_AFFILIATE_ADMINISTRATOR)
-    if _is_among(caller, grants.sso_auditors):
-        held.add(Role.SSO_AUDITOR)
-    if _is_among(caller, administrators):
-        held.add(Role.APPLICATION_ADMINISTRATOR)
-    if _is_among(caller, users):
-        held.add(Role.APPLICATION_USER)
-    return frozenset(held)
+    caller_roles = set()
+    if _is_member(caller, grants.sso_administrators):
+        caller_roles.add(Role.SSO_ADMINISTRATOR)
+    if _is_member(caller, grants.sso_affiliate_administrators):
+        caller_roles.add(Role.SSO_AFFILIATE_ADMINISTRATOR)
+    if _is_member(caller, grants.sso_auditors):
+        caller_roles.add(Role.SSO_AUDITOR)
+    if _is_member(caller, administrators):
+        caller_roles.add(Role.APPLICATION_ADMINISTRATOR)
+    if _is_member(caller, users):
+        caller_roles.add(Role.APPLICATION_USER)
+    return frozenset(caller_roles)
 
 
-def require(act: str, caller: Caller, held: frozenset[Role], what: str = "") -> None:
-    """Raises Forbidden unless one of the roles in `held` allows the act. The message names the roles that do."""
+def require_right(act: str, caller: Caller, caller_roles: frozenset[Role], what: str = "") -> None:
+    """Raises Forbidden unless one of the roles in `caller_roles` allows the act. The message names the roles that do."""
     allowed = RIGHTS[act]
-    if held & allowed:
+    if caller_roles & allowed:
         return
     needed = ", ".join(role for role in Role if role in allowed)
     raise Forbidden(

@@ -1,4 +1,4 @@
-"""All limits for what people and programs may send. A test checks that the table in docs/api.md shows the same limits."""
+"""All limits for what people and programs may send. A test checks that the table in docs/reference/api.md shows the same limits."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final, Literal, NamedTuple
 Unit = Literal["bytes", "characters", "entries", "seconds", ""]
 
 
-def size_text(size: int) -> str:
+def format_size(size: int) -> str:
     for unit, shift in (("MiB", 20), ("KiB", 10)):
         if size and size % (1 << shift) == 0:
             return f"{size >> shift} {unit}"
@@ -15,24 +15,24 @@ def size_text(size: int) -> str:
 
 
 class Limit(NamedTuple):
-    """`what` is limited to `most`. `refusal` is the answer to a request beyond the limit."""
+    """`description` is limited to `maximum`. `response` is the answer to a request beyond the limit."""
 
-    what: str
-    most: int
+    description: str
+    maximum: int
     unit: Unit
-    refusal: str
+    response: str
 
     def __str__(self) -> str:
-        """The limit as docs/api.md shows it."""
-        return size_text(self.most) if self.unit == "bytes" else f"{self.most:,} {self.unit}".strip()
+        """The limit as docs/reference/api.md shows it."""
+        return format_size(self.maximum) if self.unit == "bytes" else f"{self.maximum:,} {self.unit}".strip()
 
 
-TABLE: Final[list[Limit]] = []
+ALL_LIMITS: Final[list[Limit]] = []
 
 
-def _limit(most: int, unit: Unit, what: str, refusal: str = "400 malformed-request") -> int:
-    TABLE.append(Limit(what, most, unit, refusal))
-    return most
+def _limit(maximum: int, unit: Unit, description: str, response: str = "400 malformed-request") -> int:
+    ALL_LIMITS.append(Limit(description, maximum, unit, response))
+    return maximum
 
 
 HEAD_BYTES: Final = _limit(64 << 10, "bytes", "the path and the headers of a request", "431 head-too-large")

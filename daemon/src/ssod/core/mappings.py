@@ -7,13 +7,13 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable
 
-from ssod.core.access import Caller, canonical, check_principal, has_control, refuse_joined
+from ssod.core.access import Caller, check_principal, has_control_character, normalize_principal, reject_joined_principals
 from ssod.core.limits import PRINCIPAL_CHARACTERS
 from ssod.core.text import has_curly_quotes, has_unseen
 from ssod.errors import InvalidValue
 
 # The kinds of principals that each type of application maps. Applications of other types have no mappings.
-PRINCIPALS = {
+PRINCIPAL_KINDS = {
     "individual": ("user", "certificate"),
     "group": ("group", "user", "certificate"),
     "host_group": ("certificate", "group", "user"),
@@ -21,52 +21,52 @@ PRINCIPALS = {
 
 # Spaces and invisible characters at the beginning or end of a text. People copy them together with a name, from a web page or a
 # Windows dialog.
-_AROUND = re.compile(r"\A[\s{0}]+|[\s{0}]+\Z".format("\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"))
+_SURROUNDING_SPACE = re.compile(r"\A[\s{0}]+|[\s{0}]+\Z".format("\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"))
 
 
-def keeps_mappings(kind: str) -> bool:
-    return kind in PRINCIPALS
+def supports_mappings(kind: str) -> bool:
+    return kind in PRINCIPAL_KINDS
 
 
-def is_exclusive(kind: str) -> bool:
+def has_unique_accounts(kind: str) -> bool:
     """Whether an external account may belong to only one principal."""
     return kind == "individual"
 
 
-def tidy_account(external_id: str) -> str:
-    return _AROUND.sub("", external_id)
+def strip_account(external_id: str) -> str:
+    return _SURROUNDING_SPACE.sub("", external_id)
 
 
-def is_spaced(value: str) -> bool:
+def has_paste_error(value: str) -> bool:
     """Whether a value has a typical copying error: a space at its beginning or end, curly quotes around it, an invisible character,
     or a line end after its only line. If a value has several lines, like a private key, it may end with a line end.
     """
     lines = value.rstrip("\r\n")
     text = lines if "\n" in lines else value
-    return tidy_account(text) != text or has_unseen(text) or has_curly_quotes(text)
+    return strip_account(text) != text or has_unseen(text) or has_curly_quotes(text)
 
 
 def mapping_problem(
-    kind: str, fields: Collection[str], principal: str, named: Iterable[str], *, is_new: bool = False
+    kind: str, fields: Collection[str], principal: str, given_fields: Iterable[str], *, is_new: bool = False
 ) -> str | None:
     """Why a mapping of `principal` is not allowed, or None. `kind` is the type of the application, and `fields` are its fields.
-    `named` are the fields that the mapping sets.
+    `given_fields` are the fields that the mapping sets.
 
     A new mapping has stricter rules than a stored one.
     """
-    if kind not in PRINCIPALS:
+    if kind not in PRINCIPAL_KINDS:
         return f"an application of type {kind} keeps no mappings"
     try:
         check_principal(principal)
         if is_new:
-            refuse_joined([principal])
-    except InvalidValue as refusal:
-        return f"{refusal.detail}: {refusal.next_step}"
+            reject_joined_principals([principal])
+    except InvalidValue as error:
+        return f"{error.detail}: {error.next_step}"
     if len(principal) > PRINCIPAL_CHARACTERS:
         return f"it is longer than {PRINCIPAL_CHARACTERS} characters"
-    if principal.partition(":")[0] not in PRINCIPALS[kind]:
-        return f"an application of type {kind} maps {' and '.join(f'{each}:NAME' for each in PRINCIPALS[kind])}"
-    unknown = sorted(set(named) - set(fields))
+    if principal.partition(":")[0] not in PRINCIPAL_KINDS[kind]:
+        return f"an application of type {kind} maps {' and '.join(f'{each}:NAME' for each in PRINCIPAL_KINDS[kind])}"
+    unknown = sorted(set(given_fields) - set(fields))
     return f"the application has no field {', '.join(unknown)}" if unknown else None
 
 
@@ -76,12 +76,12 @@ def account_problem(external_id: str | None, stored: str | None) -> str | None:
     """
     if external_id == "":
         return "its external_id is blank"
-    if external_id and external_id != stored and has_control(external_id):
+    if external_id and external_id != stored and has_control_character(external_id):
         return r"its external_id has a control character: write \\ for a backslash"
     return None
 
 
-def looked_up(kind: str, caller: Caller, server: str) -> frozenset[str]:
+def lookup_principals(kind: str, caller: Caller, server: str) -> frozenset[str]:
     """The principals whose mappings may apply to this caller. If the application has the type `host_group` and the caller is a
     Unix user, these include `server`, the host on which the caller runs.
 
@@ -94,4 +94,4 @@ def looked_up(kind: str, caller: Caller, server: str) -> frozenset[str]:
         names = caller.principals | {f"certificate:{server}"}
     else:
         names = frozenset({caller.name})
-    return names | frozenset(map(canonical, names))
+    return names | frozenset(map(normalize_principal, names))

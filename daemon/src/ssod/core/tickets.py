@@ -1,5 +1,5 @@
 """Reads tickets, and decides whether a ticket is valid. A ticket says who requested it, and how long it is valid.
-docs/ticket-format.md specifies it.
+docs/reference/formats.md specifies it.
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ import msgspec
 
 from ssod.core.access import Caller
 from ssod.core.crypto.envelope import Place
-from ssod.errors import UNREADABLE, TicketRejected
+from ssod.errors import DECODE_ERRORS, TicketRejected
 
 TEXT_PREFIX: Final = "hft1."
 ID_BYTES: Final = 16
 # A ticket may be from this far in the future, because the clocks of two servers can differ (seconds).
-SKEW: Final = 5
+MAX_CLOCK_SKEW: Final = 5
 
 
 class Ticket(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -37,7 +37,7 @@ _encode = msgspec.json.Encoder().encode
 _decoder = msgspec.json.Decoder(Ticket)
 
 
-def place_of(application: str) -> Place:
+def ticket_place(application: str) -> Place:
     return Place(application, "ticket", "", "")
 
 
@@ -49,14 +49,14 @@ def decode(plaintext: bytes) -> Ticket:
     """Read a decrypted ticket. Raises TicketRejected if it has another format version."""
     try:
         ticket = _decoder.decode(plaintext)
-    except UNREADABLE:
+    except DECODE_ERRORS:
         raise TicketRejected("the ticket was made by another version") from None
     if len(ticket.id) != ID_BYTES:
         raise TicketRejected("the ticket was made by another version")
     return ticket
 
 
-def check(ticket: Ticket, now: float, sender: str | None, *, validated: bool) -> None:
+def validate(ticket: Ticket, now: float, sender: str | None, *, validated: bool) -> None:
     """Raises TicketRejected if the ticket is not valid `now`, or was not issued to `sender`.
 
     `validated` is the application's flag `tickets_validated`. If it is false, `sender` may be None. Then the tickets of all users
@@ -67,7 +67,7 @@ def check(ticket: Ticket, now: float, sender: str | None, *, validated: bool) ->
             f"the ticket has expired, {now - ticket.expires_at:.0f} s ago",
             next_step="issue a new one; if it was new, compare the clocks of the servers",
         )
-    if ticket.issued_at > now + SKEW:
+    if ticket.issued_at > now + MAX_CLOCK_SKEW:
         raise TicketRejected(
             f"the ticket is not yet valid: it was issued {ticket.issued_at - now:.0f} s in the future",
             next_step="compare the clocks of the servers",

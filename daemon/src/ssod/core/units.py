@@ -6,18 +6,18 @@ import re
 
 # After a boot, a unit waits this long for ssod to get the keyring and to reach the database (seconds). systemd gives a unit 90 s
 # for its start by default.
-START_SECONDS = 45.0
+STARTUP_WAIT_SECONDS = 45.0
 
 # The name of a unit. `name@.service` is a template. Its instances are called `name@INSTANCE.service`.
-UNIT = re.compile(r"(?P<prefix>[A-Za-z0-9:_.\\-]+)(@(?P<instance>[A-Za-z0-9:_.\\-]*))?\.(?P<type>service|socket|mount|swap)")
+UNIT_NAME = re.compile(r"(?P<prefix>[A-Za-z0-9:_.\\-]+)(@(?P<instance>[A-Za-z0-9:_.\\-]*))?\.(?P<type>service|socket|mount|swap)")
 
 
-def template_of(unit: str) -> str | None:
+def template_name(unit: str) -> str | None:
     """The template of an instance: `name@.service` for `name@INSTANCE.service`. None for all other units."""
-    parts = UNIT.fullmatch(unit)
+    parts = UNIT_NAME.fullmatch(unit)
     return f"{parts['prefix']}@.{parts['type']}" if parts and parts["instance"] else None
 
 
-def meet(one: str, other: str) -> bool:
+def names_overlap(one: str, other: str) -> bool:
     """Whether the two names can mean the same unit: they are equal, or one is the template of the other."""
-    return one == other or template_of(one) == other or one == template_of(other)
+    return one == other or template_name(one) == other or one == template_name(other)

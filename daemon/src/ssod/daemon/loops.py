@@ -7,57 +7,57 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 
-from ssod.access.authorizer import Authority
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit
 from ssod.core.ha.state import Mastership
-from ssod.daemon.change_dispatcher import Listener
+from ssod.daemon.change_dispatcher import ChangeDispatcher
 from ssod.db.environment import Database
 from ssod.db.records import Environment, ServerRecord
 from ssod.errors import DatabaseUnavailable, SsodError
-from ssod.failover.auto_takeover import Takeovers
-from ssod.node.sealed_cache import WRITE_PAUSE, SealedCache
-from ssod.node.sync import Membership
-from ssod.rotation.progress import Tally
+from ssod.failover.auto_takeover import AutoTakeover
+from ssod.node.sealed_cache import WRITE_INTERVAL, SealedCache
+from ssod.node.sync import NodeSync
+from ssod.rotation.progress import ReEncryptionCounter
 from ssod.system import audit_barrier
 
 # Seconds between two reads of the database. A master reads often, because it also confirms its mastership. If all servers
 # read so often, they would overload the database. WATCH_TOLD is for a server that is connected to the master and gets
 # notifications of changes from the database. Such a server reads only in case it has missed a notification.
-WATCH_AS_MASTER = 2.0
-WATCH_ATTACHED = 5.0
-WATCH_TOLD = 20.0
-WATCH_DETACHED = 1.0
+POLL_INTERVAL_MASTER = 2.0
+POLL_INTERVAL_ATTACHED = 5.0
+POLL_INTERVAL_LISTENING = 20.0
+POLL_INTERVAL_DETACHED = 1.0
 # Seconds between two attempts to read the database while it is lost. Servers that can become the master try more often than
 # others. If all servers tried so often, they would overload a database that is starting.
-WATCH_LOST_AS_MEMBER = 0.25
-WATCH_LOST = 0.75
+RECONNECT_INTERVAL_STANDBY = 0.25
+RECONNECT_INTERVAL = 0.75
 # If a read of the database takes longer than this (seconds), its connection may be dead. Then begin another read on a new
 # connection, and use the answer that comes first.
-LOOK_PATIENCE = 1.5
-LOOK_PATIENCE_LOST = 0.5
-LOOKS_AT_ONCE = 4
+READ_TIMEOUT = 1.5
+READ_TIMEOUT_RECONNECTING = 0.5
+MAX_CONCURRENT_READS = 4
 # While the watcher waits, it checks this often whether the state of this server has changed (seconds).
-WATCH_TICK = 0.5
+STATE_CHECK_INTERVAL = 0.5
 # Seconds between two checks whether this server must ask others for their ledgers.
-LEDGER_PAUSE = 1.0
+LEDGER_SYNC_INTERVAL = 1.0
 # Seconds between two checks whether the cluster lets this server act as the master. Without a cluster, the checks are rare.
 # They still run, because a reload of the configuration may add a cluster.
-MANDATE_PAUSE = 0.25
-MANDATE_UNMINDED = 5.0
+MANDATE_INTERVAL = 0.25
+MANDATE_INTERVAL_NO_CLUSTER = 5.0
 # Every ANCHOR_PAUSE seconds, ssod records which line of the audit log is the last. If somebody removes lines that are newer than
 # the recorded line, there is no warning.
-ANCHOR_PAUSE = 30.0
+CHECKPOINT_INTERVAL = 30.0
 # Warn if it takes longer than this (seconds) to sync the audit log to the disk. No request waits for the sync.
-ANCHOR_LIMIT = 5.0
+CHECKPOINT_TIMEOUT = 5.0
 # Seconds between two checks whether the log can be written. Each request for the status also checks this.
-LOG_PAUSE = 5.0
+AUDIT_CHECK_INTERVAL = 5.0
 # Seconds between two checks whether the unix sockets are still there.
-SOCKET_PAUSE = 5.0
+SOCKET_CHECK_INTERVAL = 5.0
 # Seconds between two counts of the values that a rotation must still re-encrypt.
-TALLY_PAUSE = 60.0
+RECOUNT_INTERVAL = 60.0
 # Seconds between two checks of the sealed copy. Without a copy, a standby would have no keyring after a restart.
-SEAL_PAUSE = 15.0
+SEAL_CHECK_INTERVAL = 15.0
 
 
 async def forever(work: Callable[[], Awaitable[None]], failed: Callable[[BaseException], None], pause: float) -> None:
@@ -78,26 +78,28 @@ class Warden:
     creates and removes.
     """
 
-    def __init__(self, membership: Membership) -> None:
+    def __init__(self, membership: NodeSync) -> None:
         self._membership = membership
         self._checking: asyncio.Task[None] | None = None
 
     async def once(self) -> None:
         node = self._membership.node
-        node.mind_mandate()
+        node.step_down_if_unmandated()
         # `mind_mandate` reads the database, which may take long. So run it in the background, and continue to check the file.
         if self._checking is not None and self._checking.done():
             checked, self._checking = self._checking, None
             checked.result()  # if the task failed with an unexpected exception, raise it here
         if self._checking is None:
-            self._checking = asyncio.create_task(self._membership.mind_mandate())
-        await asyncio.sleep(MANDATE_PAUSE if node.mandate.managed_by == "cluster" else MANDATE_UNMINDED)
+            self._checking = asyncio.create_task(self._membership.handle_mandate_change())
+        await asyncio.sleep(MANDATE_INTERVAL if node.mandate.managed_by == "cluster" else MANDATE_INTERVAL_NO_CLUSTER)
 
 
 class Anchors:
     """Regularly records the last line of the audit log, on this host and in the database, to find missing lines."""
 
-    def __init__(self, membership: Membership, anchor: Callable[[], None], disk: Offload, warn: Callable[[str], None]) -> None:
+    def __init__(
+        self, membership: NodeSync, anchor: Callable[[], None], disk: BlockingExecutor, warn: Callable[[str], None]
+    ) -> None:
         self._membership = membership
         self._anchor = anchor
         self._disk = disk
@@ -106,7 +108,7 @@ class Anchors:
     async def once(self) -> None:
         await self.keep()
         await self._membership.report_audit()
-        await asyncio.sleep(ANCHOR_PAUSE)
+        await asyncio.sleep(CHECKPOINT_INTERVAL)
 
     async def keep(self) -> None:
         try:
@@ -122,8 +124,8 @@ class LogKeeper:
         self._audit = audit
 
     async def once(self) -> None:
-        await self._audit.look()
-        await asyncio.sleep(LOG_PAUSE)
+        await self._audit.check()
+        await asyncio.sleep(AUDIT_CHECK_INTERVAL)
 
 
 class SocketKeeper:
@@ -147,7 +149,7 @@ class SocketKeeper:
         if problem and problem != self._problem:
             self._warn(problem)
         self._problem = problem
-        await asyncio.sleep(SOCKET_PAUSE)
+        await asyncio.sleep(SOCKET_CHECK_INTERVAL)
 
 
 class CacheKeeper:
@@ -157,30 +159,30 @@ class CacheKeeper:
         self._cache = cache
 
     async def once(self) -> None:
-        await self._cache.note_use()
-        await asyncio.sleep(min(WRITE_PAUSE, self._cache.max_age / 10))
+        await self._cache.record_age()
+        await asyncio.sleep(min(WRITE_INTERVAL, self._cache.max_age / 10))
 
 
 class SealKeeper:
     """Regularly checks whether the sealed copy of the keyring is still on the disk."""
 
-    def __init__(self, membership: Membership) -> None:
+    def __init__(self, membership: NodeSync) -> None:
         self._membership = membership
 
     async def once(self) -> None:
-        await self._membership.sealing.check()
-        await asyncio.sleep(SEAL_PAUSE)
+        await self._membership.sealing.check_sealed_copy()
+        await asyncio.sleep(SEAL_CHECK_INTERVAL)
 
 
 class LedgerSyncLoop:
     """After a rollback, asks the other servers for what this one lacks."""
 
-    def __init__(self, membership: Membership) -> None:
+    def __init__(self, membership: NodeSync) -> None:
         self._membership = membership
 
     async def once(self) -> None:
-        await self._membership.sync.retry()
-        await asyncio.sleep(LEDGER_PAUSE)
+        await self._membership.ledger_sync.retry_if_incomplete()
+        await asyncio.sleep(LEDGER_SYNC_INTERVAL)
 
 
 class TallyKeeper:
@@ -188,131 +190,136 @@ class TallyKeeper:
     know the number yet, so it counts without waiting for TALLY_PAUSE.
     """
 
-    def __init__(self, tally: Tally) -> None:
+    def __init__(self, tally: ReEncryptionCounter) -> None:
         self._tally = tally
         self._due = 0.0
 
     async def once(self) -> None:
-        if self._tally.is_unknown or time.monotonic() >= self._due:
-            self._due = time.monotonic() + TALLY_PAUSE
+        if self._tally.needs_count or time.monotonic() >= self._due:
+            self._due = time.monotonic() + RECOUNT_INTERVAL
             with suppress(DatabaseUnavailable):  # the watcher reports this
-                await self._tally.count()
+                await self._tally.recount()
         # Use the interval of the watcher, because a new master should have the number soon.
-        await asyncio.sleep(WATCH_AS_MASTER)
+        await asyncio.sleep(POLL_INTERVAL_MASTER)
 
 
 class TakeoverKeeper:
     """On a standby, regularly checks whether the master is lost."""
 
-    def __init__(self, takeovers: Takeovers) -> None:
+    def __init__(self, takeovers: AutoTakeover) -> None:
         self._takeovers = takeovers
 
     async def once(self) -> None:
-        await self._takeovers.look()
-        await asyncio.sleep(self._takeovers.pause_seconds)
+        await self._takeovers.check_master()
+        await asyncio.sleep(self._takeovers.check_interval)
 
 
-class Watcher:
+class DatabasePoller:
     """Reads the database regularly, and after each change that it announces. Tells the follower if there is a new master."""
 
     def __init__(
-        self, membership: Membership, authority: Authority, follower: Follower, database: Database, listener: Listener
+        self,
+        membership: NodeSync,
+        authority: Authorizer,
+        keyring_poller: KeyringPoller,
+        database: Database,
+        listener: ChangeDispatcher,
     ) -> None:
         self._membership = membership
         self._database = database
         self._listener = listener
-        self._looks: dict[asyncio.Task[Environment | None], float] = {}
+        self._reads: dict[asyncio.Task[Environment | None], float] = {}
         self._authority = authority
-        self._follower = follower
+        self._keyring_poller = keyring_poller
 
-    async def once(self) -> None:
-        self._listener.environment.clear()
-        reachable = await self._look()
-        self._listener.note_database(reachable=reachable)
-        if reachable and not self._listener.hears:
+    async def poll(self) -> None:
+        self._listener.environment_changed.clear()
+        reachable = await self._read_database()
+        self._listener.set_database_state(reachable=reachable)
+        if reachable and not self._listener.is_listening:
             with suppress(DatabaseUnavailable):  # the next read reports it
                 await self._authority.reload()
         # Other tasks change the state too. If one makes this server the master, the next read must come in time to confirm that.
-        began = time.monotonic()
-        self._follower.retarget()
-        while (left := began + self._pause() - time.monotonic()) > 0 and not self._listener.environment.is_set():
+        started = time.monotonic()
+        self._keyring_poller.retarget()
+        while (left := started + self._interval() - time.monotonic()) > 0 and not self._listener.environment_changed.is_set():
             with suppress(TimeoutError):
-                async with asyncio.timeout(min(left, WATCH_TICK)):
-                    await self._listener.environment.wait()
-            self._follower.retarget()
+                async with asyncio.timeout(min(left, STATE_CHECK_INTERVAL)):
+                    await self._listener.environment_changed.wait()
+            self._keyring_poller.retarget()
 
-    def _pause(self) -> float:
-        node, pause = self._membership.node, WATCH_DETACHED
-        if node.attached:
-            pause = WATCH_TOLD if self._listener.hears else WATCH_ATTACHED
+    def _interval(self) -> float:
+        node, pause = self._membership.node, POLL_INTERVAL_DETACHED
+        if node.is_attached:
+            pause = POLL_INTERVAL_LISTENING if self._listener.is_listening else POLL_INTERVAL_ATTACHED
         if node.mastership is Mastership.ACTIVE:
-            pause = WATCH_AS_MASTER
-        if node.state.database_lost is not None:
-            pause = WATCH_LOST_AS_MEMBER if node.may_become_master else WATCH_LOST
+            pause = POLL_INTERVAL_MASTER
+        if node.state.database_error is not None:
+            pause = RECONNECT_INTERVAL_STANDBY if node.may_become_master else RECONNECT_INTERVAL
         return min(pause, node.state.refresh_interval)
 
-    async def _look(self) -> bool:
+    async def _read_database(self) -> bool:
         """Read the database, and return whether it has answered. If a read hangs, begin another one, and use the first answer."""
-        lost = self._membership.node.state.database_lost is not None
+        lost = self._membership.node.state.database_error is not None
         # Reads of an earlier call may have ended since. Their results are too old to answer this one.
-        for look in [look for look in self._looks if look.done()]:
-            del self._looks[look]
-            look.result()  # if the read failed with an unexpected exception, raise it here
+        for read in [read for read in self._reads if read.done()]:
+            del self._reads[read]
+            read.result()  # if the read failed with an unexpected exception, raise it here
         while True:
-            if len(self._looks) < LOOKS_AT_ONCE:
-                self._looks[asyncio.create_task(self._membership.observe())] = time.monotonic()
-            patience = LOOK_PATIENCE_LOST if lost else LOOK_PATIENCE
-            done, _ = await asyncio.wait(self._looks, timeout=patience, return_when=asyncio.FIRST_COMPLETED)
-            ended = {look: self._looks.pop(look) for look in done}
-            answered = [began for look, began in ended.items() if look.result() is not None]
+            if len(self._reads) < MAX_CONCURRENT_READS:
+                self._reads[asyncio.create_task(self._membership.sync())] = time.monotonic()
+            timeout = READ_TIMEOUT_RECONNECTING if lost else READ_TIMEOUT
+            done, _ = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+            ended = {read: self._reads.pop(read) for read in done}
+            answered = [started for read, started in ended.items() if read.result() is not None]
             if answered:
-                if any(began < max(answered) for began in self._looks.values()):
+                if any(started < max(answered) for started in self._reads.values()):
                     # Close older connections: their reads hang, and will never get an answer.
-                    self._database.cut(before=max(answered))
+                    self._database.close_connections(before=max(answered))
                 return True
             if done:
                 return False
             self._database.replace_connections()
 
 
-class Follower:
+class KeyringPoller:
     """Asks the master for a newer keyring, again and again."""
 
-    def __init__(self, membership: Membership, jitter: Callable[[], float]) -> None:
+    def __init__(self, membership: NodeSync, jitter: Callable[[], float]) -> None:
         self._membership = membership
         self._jitter = jitter
         self._target: ServerRecord | None = None
-        self._moved = asyncio.Event()
+        self._target_changed = asyncio.Event()
 
     def retarget(self) -> None:
         """If there is a new master, stop waiting for an answer of the earlier one."""
-        if self._identity(self._membership.followed()) != self._identity(self._target):
-            self._moved.set()
+        if self._identity(self._membership.master_to_follow()) != self._identity(self._target):
+            self._target_changed.set()
 
-    async def refresh_every(self, seconds: float) -> None:
+    async def set_refresh_interval(self, seconds: float) -> None:
         if seconds != self._membership.node.state.refresh_interval:
             # First get a new answer from the master. If `seconds` is less than before, the last answer may be too old, and this
             # server would count as detached.
             await self._membership.refresh()
-            self._membership.node.refresh_every(seconds)
-            self._moved.set()
+            self._membership.node.set_refresh_interval(seconds)
+            self._target_changed.set()
 
     @staticmethod
     def _identity(server: ServerRecord | None) -> tuple[str, str] | None:
         return (server.name, server.address) if server else None
 
-    async def once(self) -> None:
-        self._moved.clear()
-        self._target = self._membership.followed()
+    async def poll(self) -> None:
+        self._target_changed.clear()
+        self._target = self._membership.master_to_follow()
         if self._target is None:
-            await self._moved.wait()
+            await self._target_changed.wait()
             return
         node = self._membership.node
         # Let a new master answer the first request at once, so that this server can soon encrypt again.
         interval = node.state.refresh_interval * self._jitter()
-        wait = interval if node.attached and node.state.master == self._target.name else 0.0
+        wait = interval if node.is_attached and node.state.master == self._target.name else 0.0
         polling = asyncio.create_task(self._membership.follow(self._target, wait))
-        moved = asyncio.create_task(self._moved.wait())
+        moved = asyncio.create_task(self._target_changed.wait())
         try:
             await asyncio.wait({polling, moved}, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -323,12 +330,12 @@ class Follower:
             return
         if polling.result():
             if wait:
-                await self._membership.report_again()
+                await self._membership.force_report()
             return
         if wait:
             return  # perhaps only the connection was lost: ask again at once, and after that every second
         try:
-            async with asyncio.timeout(WATCH_DETACHED):
-                await self._moved.wait()
+            async with asyncio.timeout(POLL_INTERVAL_DETACHED):
+                await self._target_changed.wait()
         except TimeoutError:
             pass

@@ -17,32 +17,33 @@ from typing import Any
 import uvloop
 
 from ssod import __version__
-from ssod.access.authorizer import Authority
-from ssod.access.repository import StandingRepository
+from ssod.access.authorizer import Authorizer
+from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.alerts.monitor import Hook
+from ssod.alerts.monitor import AlertMonitor
 from ssod.api.app import App
-from ssod.api.callers import Callers
-from ssod.api.listeners import Faces
-from ssod.api.loopback_listener import LocalApp, LoopbackFace
-from ssod.api.peer_client import HttpPeers
+from ssod.api.callers import CallerResolver
+from ssod.api.listeners import Listeners
+from ssod.api.loopback_listener import LoopbackApp, LoopbackListener
+from ssod.api.peer_client import PeerClient
 from ssod.audit.async_log import AuditLog
-from ssod.audit.writer import FileAudit
-from ssod.common.change_feed import Feed
-from ssod.common.denial_log import Denials
-from ssod.common.executor import Offload, database_silent, disk_silent
-from ssod.config import Config, load, mistakes
-from ssod.core.audit import Trouble
-from ssod.core.ha.events import Announce
-from ssod.core.ha.health_messages import MEND_LOG, removed
+from ssod.audit.writer import AuditWriter
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.denial_log import DenialLog
+from ssod.common.executor import BlockingExecutor, database_timeout_error, disk_timeout_error
+from ssod.config import Config, find_warnings, load
+from ssod.core.audit import AuditProblem
+from ssod.core.ha.events import LogMessage
+from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG, removal_message
 from ssod.core.ha.state import State
-from ssod.daemon.change_dispatcher import Listener
-from ssod.daemon.from_config import audit_copy, mandate_of, promotion_of
+from ssod.daemon.change_dispatcher import ChangeDispatcher
+from ssod.daemon.from_config import create_audit_mirror, create_mandate, create_promotion
 from ssod.daemon.loops import (
-    ANCHOR_LIMIT,
+    CHECKPOINT_TIMEOUT,
     Anchors,
     CacheKeeper,
-    Follower,
+    DatabasePoller,
+    KeyringPoller,
     LedgerSyncLoop,
     LogKeeper,
     SealKeeper,
@@ -50,7 +51,6 @@ from ssod.daemon.loops import (
     TakeoverKeeper,
     TallyKeeper,
     Warden,
-    Watcher,
     forever,
 )
 from ssod.daemon.schema_check import SchemaCheck
@@ -58,21 +58,20 @@ from ssod.daemon.wiring import Held, use_cases
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.errors import SsodError
-from ssod.node.instance import begin
-from ssod.node.keyring_store import Sealing, sealing_of
+from ssod.node.instance import register_instance
+from ssod.node.keyring_store import KeyringStore, create_sealing
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.own_certificate import OwnCertificate
 from ssod.node.state import Node
-from ssod.node.sync import Membership
-from ssod.openbao.app import Apis, OpenBaoApp
-from ssod.openbao.local_app import LocalOpenBaoApp
-from ssod.rotation.progress import Tally
+from ssod.node.sync import NodeSync
+from ssod.openbao.app import ApiDispatcher, OpenBaoApp
+from ssod.openbao.local_app import LoopbackOpenBaoApp
+from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository
-from ssod.rotation.worker_client import ReEncryption
-from ssod.seal.provider import sealing_keys
+from ssod.rotation.worker_client import ReEncryptionWorker
+from ssod.seal.provider import load_sealing_keys
 from ssod.status.metrics import Metrics
-from ssod.system import log
-from ssod.system import tls
+from ssod.system import log, tls
 from ssod.system.clock import SystemClock
 from ssod.system.sd_notify import SystemdNotifier
 from ssod.unit_credentials.socket import CredentialsSocket
@@ -80,10 +79,10 @@ from ssod.unit_credentials.socket import CredentialsSocket
 STOP_GRACE = 10.0
 # At its start, ssod waits at most this long (seconds) for the first answers of the database and the master. Then it reports to
 # systemd that it is ready, even without these answers.
-FIRST_LOOK = 10.0
+FIRST_SYNC_TIMEOUT = 10.0
 
 # The sections of the configuration that a reload applies. The others need a restart.
-RELOADED = frozenset({"tls", "access", "master"})
+RELOADABLE_SECTIONS = frozenset({"tls", "access", "master"})
 
 
 class Daemon:
@@ -94,52 +93,56 @@ class Daemon:
         self._config_path = config_path
         self._notifier = SystemdNotifier()
         clock = SystemClock()
-        instance = begin(Path(config.server.state_directory) / "instance", os.urandom(16).hex())
+        instance = register_instance(Path(config.server.state_directory) / "instance", os.urandom(16).hex())
         self._database = Database(connect(config.database.url, config.database.password_file), instance)
-        self._offload = Offload(late=self._database_silent, slow=self._database_slow)
+        self._db_executor = BlockingExecutor(timeout_error=self._database_silent, on_slow=self._database_slow)
         # The watcher has its own threads, because all other database threads may be waiting for a lost database.
-        self._looks = Offload(6, late=self._database_silent)
-        self._disk = Offload(1, late=disk_silent)
+        self._sync_executor = BlockingExecutor(6, timeout_error=self._database_silent)
+        self._disk_executor = BlockingExecutor(1, timeout_error=disk_timeout_error)
         # A sync to a busy disk may take long. It has its own thread and time limit. Otherwise, a slow sync would look like a disk
         # that does not answer.
-        self._syncing = Offload(1, ANCHOR_LIMIT, late=disk_silent)
-        writer = FileAudit(config.audit.file, Path(config.server.state_directory) / "audit.anchor", audit_copy(config.audit, clock))
+        self._fsync_executor = BlockingExecutor(1, CHECKPOINT_TIMEOUT, timeout_error=disk_timeout_error)
+        writer = AuditWriter(
+            config.audit.file, Path(config.server.state_directory) / "audit.anchor", create_audit_mirror(config.audit, clock)
+        )
         self._audit = AuditLog(writer, self._audit_trouble, log.warning)
         state = State(config.server.name, config.master.refresh_interval, since=clock.now())
         self._node = Node(
             state,
             clock,
             self._announce,
-            mandate_of(config.master),
+            create_mandate(config.master),
             self._audit,
             may_become_master=config.server.may_become_master,
             encrypt_while_detached=config.master.encrypt_while_detached == "allow",
         )
-        self._node.promotion = promotion_of(config.master)
+        self._node.promotion = create_promotion(config.master)
         environment, servers = EnvironmentRepository(self._database), ServerRepository(self._database)
-        certificate = self._certificate = OwnCertificate(self._node, config.tls, CertificateRepository(self._database), self._disk)
-        standing = StandingRepository(self._database)
-        self._authority = Authority(standing, self._offload, config.grants)
-        self._node.has_read_applications = self._authority.has_read
-        self._peers = HttpPeers(lambda: certificate.loaded.client, self._authority.refuse_revoked, certificate.client_problem)
-        self._membership = Membership(
+        certificate = self._certificate = OwnCertificate(
+            self._node, config.tls, CertificateRepository(self._database), self._disk_executor
+        )
+        standing = AccessRepository(self._database)
+        self._authority = Authorizer(standing, self._db_executor, config.grants)
+        self._node.has_read_applications = self._authority.is_loaded
+        self._peers = PeerClient(lambda: certificate.loaded.client, self._authority.reject_revoked, certificate.client_problem)
+        self._membership = NodeSync(
             self._node,
             environment,
             servers,
             self._peers,
             self._sealing(),
-            LedgerStore(self._node, Path(config.server.state_directory) / "ledger.json", self._disk, log.warning),
+            LedgerStore(self._node, Path(config.server.state_directory) / "ledger.json", self._disk_executor, log.warning),
             self._audit,
-            self._looks,
+            self._sync_executor,
             log.warning,
-            certificate.note,
+            certificate.record,
         )
-        self._follower = Follower(self._membership, lambda: random.SystemRandom().uniform(0.9, 1.1))
-        self._feed = Feed(lambda: os.urandom(8).hex())
-        self._listener = Listener(self._database, self._feed, self._authority, Offload(1), log.info)
-        self._tally = Tally(self._node, RotationRepository(self._database), self._offload)
+        self._follower = KeyringPoller(self._membership, lambda: random.SystemRandom().uniform(0.9, 1.1))
+        self._feed = ChangeFeed(lambda: os.urandom(8).hex())
+        self._listener = ChangeDispatcher(self._database, self._feed, self._authority, BlockingExecutor(1), log.info)
+        self._tally = ReEncryptionCounter(self._node, RotationRepository(self._database), self._db_executor)
         metrics = Metrics(self._node, certificate.expires_timestamp, self._tally)
-        self._re_encryption = ReEncryption(config.database.url, config.database.password_file)
+        self._re_encryption = ReEncryptionWorker(config.database.url, config.database.password_file)
         held = Held(
             self._membership,
             self._database,
@@ -148,84 +151,92 @@ class Daemon:
             self._feed,
             metrics,
             self._tally,
-            self._offload,
-            self._disk,
+            self._db_executor,
+            self._disk_executor,
             self._re_encryption,
             lambda: certificate.identity,
-            host_checks=(certificate.problem,),
+            host_checks=(certificate.server_problem,),
         )
         routes, page, openbao, units, self._takeovers, self._followers = use_cases(held)
-        self._hook = Hook(
-            config.events, config.tls, config.server.address, self._membership, self._database, self._looks, metrics.count_event
+        self._alert_monitor = AlertMonitor(
+            config.events,
+            config.tls,
+            config.server.address,
+            self._membership,
+            self._database,
+            self._sync_executor,
+            metrics.count_event,
         )
         prefix = os.urandom(4).hex()
-        denials = Denials(self._audit, clock)
-        callers = Callers(clock, self._authority.refuse_revoked)
-        around = (callers, prefix, denials, metrics.observe, self._defect, self._authority.anywhere)
-        self._faces = Faces(Apis(App(routes, *around), OpenBaoApp(openbao, *around)))
-        self._page_face = LoopbackFace(LocalApp(page, *around))
-        self._local_api = LoopbackFace(LocalOpenBaoApp(openbao, *around))
-        self._credentials = CredentialsSocket(units.give, prefix, denials, log.warning, self._defect, self._node.is_starting)
-        self._anchors = Anchors(self._membership, writer.anchor, self._syncing, log.warning)
+        denials = DenialLog(self._audit, clock)
+        callers = CallerResolver(clock, self._authority.reject_revoked)
+        around = (callers, prefix, denials, metrics.count_request, self._log_internal_error, self._authority.precheck)
+        self._listeners = Listeners(ApiDispatcher(App(routes, *around), OpenBaoApp(openbao, *around)))
+        self._page_listener = LoopbackListener(LoopbackApp(page, *around))
+        self._local_api = LoopbackListener(LoopbackOpenBaoApp(openbao, *around))
+        self._credentials = CredentialsSocket(
+            units.load, prefix, denials, log.warning, self._log_internal_error, self._node.is_starting
+        )
+        self._anchors = Anchors(self._membership, writer.checkpoint, self._fsync_executor, log.warning)
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()
 
     def _loops(self) -> list[Callable[[], Awaitable[None]]]:
-        watcher = Watcher(self._membership, self._authority, self._follower, self._database, self._listener)
+        watcher = DatabasePoller(self._membership, self._authority, self._follower, self._database, self._listener)
         warden = Warden(self._membership)
         cache = self._membership.sealing.cache
         loops: list[Callable[[], Awaitable[None]]] = [CacheKeeper(cache).once] if cache is not None else []
         loops += [
-            watcher.once,
-            self._follower.once,
+            watcher.poll,
+            self._follower.poll,
             warden.once,
             self._anchors.once,
-            self._listener.once,
-            self._listener.keep_authority,
+            self._listener.listen,
+            self._listener.reload_access,
         ]
         loops += [SealKeeper(self._membership).once, TallyKeeper(self._tally).once, TakeoverKeeper(self._takeovers).once]
-        loops.append(SocketKeeper([self._faces.reopen_socket, self._credentials.reopen], log.warning).once)
-        return [*loops, LedgerSyncLoop(self._membership).once, LogKeeper(self._audit).once, *self._hook.loops()]
+        loops.append(SocketKeeper([self._listeners.reopen_socket, self._credentials.reopen], log.warning).once)
+        return [*loops, LedgerSyncLoop(self._membership).once, LogKeeper(self._audit).once, *self._alert_monitor.loops()]
 
     def _database_slow(self) -> None:
         # The database may have moved to another host. Wake the watcher, which checks this and closes the old connections.
-        self._listener.environment.set()
+        self._listener.environment_changed.set()
 
     def _database_silent(self, seconds: float) -> SsodError | OSError:
         # Close the connections. Otherwise, their threads would stay blocked, even when the database is back.
-        self._database.cut()
-        return database_silent(seconds)
+        self._database.close_connections()
+        return database_timeout_error(seconds)
 
     def _refuse_revoked(self) -> None:
         """Call this when the list of revoked certificates has changed. This server's own certificate may be on it."""
-        own = self._authority.revoked.get(self._certificate.identity.key)
-        self._node.removed = removed(own.revoked_at) if own is not None else None
-        self._faces.cut(self._authority.revoked)
+        own = self._authority.revoked_keys.get(self._certificate.identity.key)
+        self._node.removed = removal_message(own.revoked_at) if own is not None else None
+        self._listeners.disconnect_revoked(self._authority.revoked_keys)
         if own is not None and self._membership.sealing.cache is not None:
-            self._membership.keep([asyncio.ensure_future(self._membership.sealing.cache.forget())])
+            self._membership.track_tasks([asyncio.ensure_future(self._membership.sealing.cache.destroy())])
 
-    def _announce(self, announce: Announce) -> None:
-        (log.warning if announce.warning else log.info)(announce.sentence)
+    def _announce(self, announce: LogMessage) -> None:
+        (log.warning if announce.is_warning else log.info)(announce.text)
 
     @staticmethod
-    def _audit_trouble(trouble: Trouble | None) -> None:
+    def _audit_trouble(trouble: AuditProblem | None) -> None:
         if trouble is None:
             log.info("the audit log can be written again")
         else:
-            log.warning(trouble.what, next=MEND_LOG)
+            log.warning(trouble.message, next=HINT_FIX_AUDIT_LOG)
 
-    def _defect(self, tracking_id: str, error: BaseException) -> None:
+    def _log_internal_error(self, tracking_id: str, error: BaseException) -> None:
         log.error("a request ended in a defect", tracking_id=tracking_id, cause=error)
 
-    def _sealing(self) -> Sealing:
+    def _sealing(self) -> KeyringStore:
         server, sealing, given = self._config.server, self._config.sealing, os.environ.get("CREDENTIALS_DIRECTORY")
         directory, token = Path(server.state_directory), Path(sealing.token)
-        return sealing_of(
+        return create_sealing(
             self._node,
-            self._disk,
+            self._disk_executor,
             log.warning,
             directory / "keyring.sealed",
-            lambda: sealing_keys(sealing.provider, sealing.credential, token, directory, given, os.urandom),
+            lambda: load_sealing_keys(sealing.provider, sealing.credential, token, directory, given, os.urandom),
             sealing.cache_max_age,
         )
 
@@ -241,33 +252,35 @@ class Daemon:
             task.add_done_callback(tasks.discard)
 
         self._listener.attach()
-        self._authority.revocations_changed = self._refuse_revoked
-        self._membership.ledger.changed = lambda: self._authority.remember(self._node.ledger.revoked(self._node.clock.now().utc))
+        self._authority.on_revocations_changed = self._refuse_revoked
+        self._membership.ledger.on_change = lambda: self._authority.set_ledger_revocations(
+            self._node.ledger.active_revocations(self._node.clock.now().utc)
+        )
         self._membership.ledger.load()
-        schema = SchemaCheck(self._database, self._offload)
-        await schema.ask()
-        await self._membership.sealing.open()
-        await self._faces.start(self._config.server.socket, self._config.server.listen, self._certificate.loaded.server)
-        await self._serve_loopback("the status page", self._page_face, self._config.page.listen)
+        schema = SchemaCheck(self._database, self._db_executor)
+        await schema.check_at_start()
+        await self._membership.sealing.load()
+        await self._listeners.start(self._config.server.socket, self._config.server.listen, self._certificate.loaded.server)
+        await self._serve_loopback("the status page", self._page_listener, self._config.page.listen)
         await self._serve_loopback("the local API", self._local_api, self._config.local_api.listen)
         self._credentials.start(self._config.server.credentials_socket)
         keep(asyncio.create_task(self._notify_systemd()))
         try:
-            async with asyncio.timeout(FIRST_LOOK):
+            async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
                 await self._membership.refresh()
                 with suppress(SsodError):
                     await self._authority.reload()
         except TimeoutError:
-            log.warning("started without having reached database and master", after_seconds=FIRST_LOOK)
-        self._notifier.ready(self._node.sentence())
-        log.info("started", version=__version__, server=self._config.server.name, health=self._node.sentence())
+            log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
+        self._notifier.ready(self._node.health_summary())
+        log.info("started", version=__version__, server=self._config.server.name, health=self._node.health_summary())
         for work in self._loops():
             keep(asyncio.create_task(forever(work, self._loop_failed, 1.0)))
-        keep(asyncio.create_task(schema.mind(self._stopping.set)))
+        keep(asyncio.create_task(schema.retry_until_checked(self._stopping.set)))
         await self._stopping.wait()
         await self._stop(tasks)
-        if schema.refused is not None:
-            raise schema.refused
+        if schema.error is not None:
+            raise schema.error
 
     async def _stop(self, tasks: set[asyncio.Task[Any]]) -> None:
         log.info("stopping")
@@ -276,26 +289,26 @@ class Daemon:
         self._feed.close()
         for task in list(tasks):
             task.cancel()
-        self._page_face.stop()
+        self._page_listener.stop()
         self._local_api.stop()
-        await self._followers.informed()
-        await asyncio.gather(self._credentials.stop(), self._faces.stop(STOP_GRACE))
+        await self._followers.wait_informed()
+        await asyncio.gather(self._credentials.stop(), self._listeners.stop(STOP_GRACE))
         if self._membership.sealing.cache is not None:
-            await self._membership.sealing.cache.note_use()
-        await self._membership.hand_back()
+            await self._membership.sealing.cache.record_age()
+        await self._membership.release()
         await self._membership.ledger.save()
         await self._anchors.keep()
         await self._peers.close()
-        self._offload.close()
-        self._looks.close()
+        self._db_executor.close()
+        self._sync_executor.close()
         self._listener.close()
-        self._disk.close()
-        self._syncing.close()
+        self._disk_executor.close()
+        self._fsync_executor.close()
         self._database.dispose()
         self._audit.close()
 
     @staticmethod
-    async def _serve_loopback(what: str, face: LoopbackFace, address: str) -> None:
+    async def _serve_loopback(what: str, face: LoopbackListener, address: str) -> None:
         """Serve on localhost, if that is configured. If another program uses the port, ssod starts without this service."""
         try:
             if address:
@@ -311,8 +324,8 @@ class Daemon:
         interval = (self._notifier.watchdog_seconds or 30.0) / 3
         sent = ""
         while True:
-            self._notifier.alive()
-            sentence = self._node.sentence()
+            self._notifier.ping_watchdog()
+            sentence = self._node.health_summary()
             if sentence != sent and self._notifier.status(sentence):
                 sent = sentence
             await asyncio.sleep(interval)  # systemd expects a message at this interval
@@ -332,35 +345,35 @@ class Daemon:
             self._notifier.reloading()
             await self._reopen_audit_log()
             try:
-                config = await self._disk(load, self._config_path)
-                loaded = await self._disk(tls.read, config.tls)
+                config = await self._disk_executor(load, self._config_path)
+                loaded = await self._disk_executor(tls.read_material, config.tls)
             except (SsodError, OSError, ValueError) as error:
                 reasons = getattr(error, "conditions", ()) or (str(error),)
                 log.error("the reload is refused and nothing was changed", reasons=list(reasons))
-                self._notifier.ready(self._node.sentence())
+                self._notifier.ready(self._node.health_summary())
                 return
             fixed = [part for part in Config.__struct_fields__ if getattr(config, part) != getattr(self._config, part)]
-            fixed = [part for part in fixed if part not in RELOADED]
+            fixed = [part for part in fixed if part not in RELOADABLE_SECTIONS]
             if fixed:
                 log.warning("these parts of the configuration need a restart", parts=fixed)
-            _warn_of_mistakes(config)
+            _log_config_warnings(config)
             self._certificate.use(config.tls, loaded)
             self._refuse_revoked()
             self._authority.configure(config.grants)
-            self._listener.read_anew()
+            self._listener.invalidate_access()
             self._node.encrypt_while_detached = config.master.encrypt_while_detached == "allow"
-            self._node.mandate = mandate_of(config.master)
-            self._node.promotion = promotion_of(config.master)
+            self._node.mandate = create_mandate(config.master)
+            self._node.promotion = create_promotion(config.master)
             await self._peers.replace_connections()
-            await self._faces.reload(loaded.server)
-            await self._membership.report_again()
-            await self._follower.refresh_every(config.master.refresh_interval)
+            await self._listeners.reload(loaded.server)
+            await self._membership.force_report()
+            await self._follower.set_refresh_interval(config.master.refresh_interval)
             log.info("reloaded")
-            self._notifier.ready(self._node.sentence())
+            self._notifier.ready(self._node.health_summary())
 
 
-def _warn_of_mistakes(config: Config) -> None:
-    if found := mistakes(config):
+def _log_config_warnings(config: Config) -> None:
+    if found := find_warnings(config):
         log.warning("the configuration has mistakes", reasons=found)
 
 
@@ -373,7 +386,7 @@ def main() -> None:
     os.umask(0o077)
     try:
         config = load(arguments.config)
-        _warn_of_mistakes(config)
+        _log_config_warnings(config)
 
         async def live() -> None:
             await Daemon(config, arguments.config).run()

@@ -14,19 +14,19 @@ from ssod.api.app import Route
 from ssod.api.response import PROBLEM_PREFIX, Problem
 from ssod.api.route_spec import Html
 from ssod.core.access import RIGHTS, Role
-from ssod.errors import Absent, PreconditionNotTaken, SsodError
-from ssod.openbao.app import AbsentRefusal, Refusal, status_of
+from ssod.errors import NotFound, PreconditionNotSupported, SsodError
+from ssod.openbao.app import AbsentRefusal, Refusal, openbao_status
 from ssod.schemas.base import Answer
 
 _REFERENCE = "#/components/schemas/{name}"
-_PART = re.compile(r"\{([a-z_]+)\}")
+_PATH_PARAMETER = re.compile(r"\{([a-z_]+)\}")
 _ETAG = {"ETag": {"description": "Names what was answered; for If-None-Match.", "schema": {"type": "string"}}}
 
 
-def document(routes: Iterable[Route], version: str) -> dict[str, Any]:
+def build_openapi(routes: Iterable[Route], version: str) -> dict[str, Any]:
     """Return the whole document, ready for JSON."""
     routes = list(routes)
-    kinds = _Kinds(routes)
+    kinds = _Schemas(routes)
     paths: dict[str, dict[str, Any]] = {}
     for route in routes:
         paths.setdefault(route.path, {})[route.method.lower()] = _operation(route, kinds)
@@ -44,18 +44,18 @@ def document(routes: Iterable[Route], version: str) -> dict[str, Any]:
     }
 
 
-class _Kinds:
+class _Schemas:
     """The JSON Schema of each type in the routes, and the components that these schemas refer to."""
 
     def __init__(self, routes: list[Route]) -> None:
         kinds: list[Any] = [Problem, Refusal, AbsentRefusal]
         for route in routes:
-            about = route.description
-            kinds += [*about.otherwise.values(), *(query.kind for query in about.query)]
-            kinds += [kind for kind in (about.answer, about.body) if kind is not None]
+            spec = route.description
+            kinds += [*spec.other_answers.values(), *(query.kind for query in spec.query)]
+            kinds += [kind for kind in (spec.answer, spec.body) if kind is not None]
         schemas, components = msgspec.json.schema_components(kinds, ref_template=_REFERENCE)
-        answers = _names_of(Answer)
-        self.components = {name: _as_sent(schema) if name in answers else schema for name, schema in components.items()}
+        answers = _subclass_names(Answer)
+        self.components = {name: _require_all_fields(schema) if name in answers else schema for name, schema in components.items()}
         self._schemas = list(zip(kinds, schemas, strict=True))
 
     def schema(self, kind: Any) -> dict[str, Any]:
@@ -66,72 +66,73 @@ class _Kinds:
         return {media: {"schema": self.schema(kind)}}
 
 
-def _names_of(kind: type[Answer]) -> set[str]:
-    return {kind.__name__}.union(*map(_names_of, kind.__subclasses__()))
+def _subclass_names(kind: type[Answer]) -> set[str]:
+    return {kind.__name__}.union(*map(_subclass_names, kind.__subclasses__()))
 
 
-def _as_sent(schema: dict[str, Any]) -> dict[str, Any]:
+def _require_all_fields(schema: dict[str, Any]) -> dict[str, Any]:
     """The schema of an answer: ssod sends all of its fields, and no others. So none has a default."""
     properties = {name: {key: it for key, it in field.items() if key != "default"} for name, field in schema["properties"].items()}
     return {**schema, "properties": properties, "required": list(properties), "additionalProperties": False}
 
 
-def _operation(route: Route, kinds: _Kinds) -> dict[str, Any]:
-    about = route.description
+def _operation(route: Route, kinds: _Schemas) -> dict[str, Any]:
+    spec = route.description
     # For a client of the OpenBao API, an escaped slash is a slash.
-    pattern = r"^[^\u0000/]+$" if about.openbao else r"^[^\u0000]+$"
+    pattern = r"^[^\u0000/]+$" if spec.openbao else r"^[^\u0000]+$"
     parameters: list[dict[str, Any]] = [
         {"name": name, "in": "path", "required": True, "schema": {"type": "string", "pattern": pattern}}
-        for name in _PART.findall(route.path)
+        for name in _PATH_PARAMETER.findall(route.path)
     ]
     parameters += [
-        {"name": query.name, "in": "query", "description": query.text, "schema": kinds.schema(query.kind)} for query in about.query
+        {"name": query.name, "in": "query", "description": query.description, "schema": kinds.schema(query.kind)}
+        for query in spec.query
     ]
-    if about.conditional:
+    if spec.conditional:
         parameters.append({"name": "If-None-Match", "in": "header", "schema": {"type": "string"}})
     operation = {
         "operationId": "-".join([route.method.lower(), *re.findall(r"\w+", route.path.removeprefix("/v1"))]),
-        "summary": about.summary,
-        "description": f"For {_who(about.who)}.",
+        "summary": spec.summary,
+        "description": f"For {_allowed_roles(spec.action)}.",
         "parameters": parameters,
         "responses": _responses(route, kinds),
     }
-    if about.body:
-        operation["requestBody"] = {"required": True, "content": kinds.content(about.body)}
+    if spec.body:
+        operation["requestBody"] = {"required": True, "content": kinds.content(spec.body)}
     return operation
 
 
-def _who(who: str) -> str:
+def _allowed_roles(action: str) -> str:
     """The roles that may do an act, as text. The values ANYBODY and ENROLLED are returned unchanged."""
-    allowed = RIGHTS.get(who)
-    return who if allowed is None else ", ".join(role for role in Role if role in allowed)
+    allowed = RIGHTS.get(action)
+    return action if allowed is None else ", ".join(role for role in Role if role in allowed)
 
 
-def _responses(route: Route, kinds: _Kinds) -> dict[str, Any]:
-    about = route.description
+def _responses(route: Route, kinds: _Schemas) -> dict[str, Any]:
+    spec = route.description
     responses: dict[str, Any] = {"204": {"description": "Done."}}
-    if about.answer is not None:
-        responses = {"200": {"description": "Done.", "content": kinds.content(about.answer)}}
-    if about.conditional:
+    if spec.answer is not None:
+        responses = {"200": {"description": "Done.", "content": kinds.content(spec.answer)}}
+    if spec.conditional:
         responses["200"]["headers"] = _ETAG
         responses["304"] = {"description": "As named in If-None-Match.", "headers": _ETAG}
-    for status, kind in about.otherwise.items():
+    for status, kind in spec.other_answers.items():
         responses[str(status)] = {"description": HTTPStatus(status).phrase, "content": kinds.content(kind)}
-    problems: list[type[SsodError]] = [*about.every_problem, *([PreconditionNotTaken] if route.is_change else [])]
-    status_in = status_of if about.openbao else attrgetter("status")
-    for status in sorted(set(map(status_in, problems)) - about.otherwise.keys()):
-        errors = [error for error in problems if status_in(error) == status]
-        responses[str(status)] = _refusal(status, errors, openbao=about.openbao)
+    problems: list[type[SsodError]] = [*spec.all_problems, *([PreconditionNotSupported] if route.is_mutating else [])]
+    get_status = openbao_status if spec.openbao else attrgetter("status")
+    for status in sorted(set(map(get_status, problems)) - spec.other_answers.keys()):
+        errors = [error for error in problems if get_status(error) == status]
+        responses[str(status)] = _error_response(status, errors, openbao=spec.openbao)
     return responses
 
 
-def _refusal(status: int, errors: list[type[SsodError]], *, openbao: bool) -> dict[str, Any]:
+def _error_response(status: int, errors: list[type[SsodError]], *, openbao: bool) -> dict[str, Any]:
     types = sorted({PROBLEM_PREFIX + error.problem for error in errors})
     schema = {
         "allOf": [{"$ref": _REFERENCE.format(name="Refusal" if openbao else "Problem")}],
         "properties": {"type": {"enum": types}, "status": {"const": status}},
     }
-    if openbao and status == Absent.status:
+    if openbao and status == NotFound.status:
         schema = {"$ref": _REFERENCE.format(name="AbsentRefusal")}
     return {
         "description": "; ".join(dict.fromkeys(error.title for error in errors)),

@@ -7,48 +7,48 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.db.environment import Database
-from ssod.db.schema_version import refusal
+from ssod.db.schema_version import find_incompatibility
 from ssod.errors import SchemaRefused, SsodError
 from ssod.system import log
 
-PAUSE = 1.0
+RETRY_INTERVAL = 1.0
 
 
 class SchemaCheck:
-    def __init__(self, database: Database, offload: Offload) -> None:
+    def __init__(self, database: Database, offload: BlockingExecutor) -> None:
         self._database = database
         self._offload = offload
-        self._is_known = False
-        self.refused: SchemaRefused | None = None
+        self._is_checked = False
+        self.error: SchemaRefused | None = None
 
-    async def ask(self) -> None:
+    async def check_at_start(self) -> None:
         """Check the schema at the start. If the database cannot be reached, ssod starts all the same, because a standby can decrypt
         without it. Raises SchemaRefused.
         """
         try:
-            await self._look()
+            await self._check()
         except SchemaRefused:
             raise
         except SsodError as error:
             log.warning(error.detail)
 
-    async def mind(self, stop: Callable[[], None]) -> None:
+    async def retry_until_checked(self, stop: Callable[[], None]) -> None:
         """Repeat the check until the database has answered. If its schema does not fit, remember the error, and stop ssod."""
-        while not self._is_known:
-            await asyncio.sleep(PAUSE)
+        while not self._is_checked:
+            await asyncio.sleep(RETRY_INTERVAL)
             try:
-                await self._look()
+                await self._check()
             except SchemaRefused as error:
-                self.refused = error
+                self.error = error
                 stop()
                 return
             except SsodError:
                 continue
 
-    async def _look(self) -> None:
-        refused = refusal(await self._offload(self._database.schema))
+    async def _check(self) -> None:
+        refused = find_incompatibility(await self._offload(self._database.read_schema_version))
         if refused is not None:
             raise refused
-        self._is_known = True
+        self._is_checked = True

@@ -1,6 +1,6 @@
 """Receives the changes that other servers announce. PostgreSQL sends notifications. A SQLite file must be checked regularly.
 
-`open_line` and `look` block, so call them in a thread. Call everything else in the event loop.
+`open_listener` and `poll` block, so call them in a thread. Call everything else in the event loop.
 """
 
 from __future__ import annotations
@@ -14,64 +14,64 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 
 from sqlalchemy.exc import SQLAlchemyError
 
-from ssod.db.changes import CHANNEL, ORIGIN, Announced, Change, from_payloads, origin
-from ssod.db.database import describe
+from ssod.db.changes import CHANNEL, ORIGIN_CHANNEL, Change, TransactionChanges, decode_changes, encode_origin
+from ssod.db.database import describe_error
 from ssod.db.environment import Database
-from ssod.db.search_path import SCHEMA
-from ssod.errors import UNREADABLE, DatabaseUnavailable
+from ssod.db.search_path import SCHEMA_KEY
+from ssod.errors import DECODE_ERRORS, DatabaseUnavailable
 
 if TYPE_CHECKING:  # do not load PostgreSQL's driver if SQLite is used
     import psycopg
 
-LOOK_PAUSE = 0.25
+POLL_INTERVAL = 0.25
 
 
-class LineLost(Exception):
+class ListenerDisconnected(Exception):
     """Some changes may have been missed. The message says why."""
 
 
-class Line(Protocol):
+class ChangeListener(Protocol):
     def descriptor(self) -> int | None:
-        """A file descriptor that becomes readable when there are changes. None for SQLite: then call `look` regularly, and `hear`
-        after it.
+        """A file descriptor that becomes readable when there are changes. None for SQLite: then call `poll` regularly, and
+        `receive` after it.
         """
 
-    def look(self) -> None:
-        """Check whether there are new changes. `hear` then returns them."""
+    def poll(self) -> None:
+        """Check whether there are new changes. `receive` then returns them."""
 
-    def hear(self) -> list[Change]:
+    def receive(self) -> list[Change]:
         """Return the changes. Raises LineLost."""
 
-    def own(self, announced: Announced) -> list[Change]:
-        """Call this after a transaction of this process. Returns the changes that `hear` will not return. Raises LineLost."""
+    def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
+        """Call this after a transaction of this process. Returns the changes that `receive` will not return. Raises LineLost."""
 
     def close(self) -> None: ...
 
 
-def open_line(database: Database) -> Line:
+def open_listener(database: Database) -> ChangeListener:
     """Begin to receive changes. After this function has returned, no change is missed. Raises DatabaseUnavailable."""
     try:
-        return PostgresLine(database) if database.kind == "postgresql" else SqliteLine(database)
+        return PostgresListener(database) if database.kind == "postgresql" else SqliteListener(database)
     except (SQLAlchemyError, _driver_error(database), sqlite3.Error) as error:
-        raise DatabaseUnavailable(f"the SSO database does not tell of changes: {describe(error)}") from None
+        raise DatabaseUnavailable(f"the SSO database does not tell of changes: {describe_error(error)}") from None
 
 
 def _driver_error(database: Database) -> type[Exception]:
     return cast("type[Exception]", database.engine.dialect.loaded_dbapi.Error)
 
 
-class PostgresLine:
+class PostgresListener:
     """Listens for PostgreSQL's notifications, on a connection that is used for nothing else."""
 
     def __init__(self, database: Database) -> None:
         pooled = database.engine.raw_connection()
         connection: psycopg.Connection[Any] = cast("psycopg.Connection[Any]", pooled.dbapi_connection)
-        self._schema: str = pooled.info[SCHEMA]
+        self._schema: str = pooled.info[SCHEMA_KEY]
         self._origin: str | None = None
         pooled.detach()
         try:
             connection.autocommit = True
-            connection.execute(f"LISTEN {CHANNEL}; LISTEN {ORIGIN}")
+            connection.execute(f"LISTEN {CHANNEL}; LISTEN {ORIGIN_CHANNEL}")
         except BaseException:
             connection.close()
             raise
@@ -80,42 +80,42 @@ class PostgresLine:
         # Use a copy of the descriptor. When the connection is lost, the driver closes the original, and another file could get its
         # number.
         self._descriptor = os.dup(connection.fileno())
-        self._waiting = select.poll()
-        self._waiting.register(self._descriptor, select.POLLIN)
+        self._poller = select.poll()
+        self._poller.register(self._descriptor, select.POLLIN)
 
     def descriptor(self) -> int:
         return self._descriptor
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Nothing to do, because PostgreSQL sends notifications."""
 
-    def hear(self) -> list[Change]:
+    def receive(self) -> list[Change]:
         wire, payloads = self._connection.pgconn, []
         try:
             # Read everything now, including the end of a closed connection. uvloop reports a closed connection only once, and the
             # driver does not notice it in its first read.
             wire.consume_input()
-            while self._waiting.poll(0):
+            while self._poller.poll(0):
                 wire.consume_input()
             while (notify := wire.notifies()) is not None:
                 sent = notify.extra.decode()
-                if notify.relname.decode() == ORIGIN:
+                if notify.relname.decode() == ORIGIN_CHANNEL:
                     self._origin = sent
                     continue
                 # Version 0.1.0 sends no origin, so its changes may be those of this environment.
-                if self._origin in (None, origin(self._schema, sent)):
+                if self._origin in (None, encode_origin(self._schema, sent)):
                     payloads.append(sent)
                 self._origin = None
-            changes = from_payloads(payloads)
+            changes = decode_changes(payloads)
         except self._error as error:
-            raise LineLost(str(error).strip().partition("\n")[0]) from None
-        except UNREADABLE:
-            raise LineLost("the notification is unknown to this version") from None
+            raise ListenerDisconnected(str(error).strip().partition("\n")[0]) from None
+        except DECODE_ERRORS:
+            raise ListenerDisconnected("the notification is unknown to this version") from None
         if self._connection.info.parameter_status("default_transaction_read_only") == "on":
-            raise LineLost("it is not the primary any more")  # another host is the primary now
+            raise ListenerDisconnected("it is not the primary any more")  # another host is the primary now
         return changes
 
-    def own(self, _: Announced) -> list[Change]:
+    def on_local_commit(self, _: TransactionChanges) -> list[Change]:
         return []
 
     def close(self) -> None:
@@ -123,7 +123,7 @@ class PostgresLine:
         self._connection.close()
 
 
-class SqliteLine:
+class SqliteListener:
     """Checks the counter of announcements in a SQLite file. If the counter has changed without an announcement by this process,
     another process has changed the data.
     """
@@ -132,35 +132,35 @@ class SqliteLine:
         assert database.engine.url.database is not None  # noqa: S101  the configuration gives a path
         # No time limit is needed, because in WAL mode, writers do not block readers.
         self._connection = sqlite3.connect(database.engine.url.database, timeout=0, isolation_level=None, check_same_thread=False)
-        self._number = self._ask()
-        self._seen = (self._number, self._number)
+        self._counter = self._read_counter()
+        self._last_poll = (self._counter, self._counter)
 
-    def _ask(self) -> int:
+    def _read_counter(self) -> int:
         with closing(self._connection.execute("PRAGMA user_version")) as answer:
             return int(answer.fetchone()[0])
 
     def descriptor(self) -> None:
         return None
 
-    def look(self) -> None:
-        known = self._number
+    def poll(self) -> None:
+        known = self._counter
         with suppress(sqlite3.OperationalError):  # try again at the next check
-            self._seen = known, self._ask()
+            self._last_poll = known, self._read_counter()
 
-    def hear(self) -> list[Change]:
-        known, number = self._seen
-        # If this process has written during the check, `_number` is different. Then wait for the next check.
-        if known == self._number != number:
-            self._number = number
-            raise LineLost("another process has changed it")
+    def receive(self) -> list[Change]:
+        known, number = self._last_poll
+        # If this process has written during the check, `_counter` is different. Then wait for the next check.
+        if known == self._counter != number:
+            self._counter = number
+            raise ListenerDisconnected("another process has changed it")
         return []
 
-    def own(self, announced: Announced) -> list[Change]:
-        if announced.numbers is not None:
-            before, after = announced.numbers
-            known, self._number = self._number, after
+    def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
+        if announced.counters is not None:
+            before, after = announced.counters
+            known, self._counter = self._counter, after
             if known not in (before, after):
-                raise LineLost("another process has changed it")
+                raise ListenerDisconnected("another process has changed it")
         return announced.changes
 
     def close(self) -> None:

@@ -14,28 +14,28 @@ from typing import Literal, NamedTuple
 import msgspec
 from sqlalchemy import ARRAY, Connection, Text, bindparam, text
 
-from ssod.db.search_path import SCHEMA
+from ssod.db.search_path import SCHEMA_KEY
 
 CHANNEL = "ssod"
 # All environments in a database share its channels. Version 0.1.0 must still understand CHANNEL, so the schema cannot be in its
 # name or its payload. Instead, a notification on this channel names the schema of the notification that follows it. PostgreSQL
 # delivers the notifications of a transaction together and in order.
-ORIGIN = "ssod_origin"
+ORIGIN_CHANNEL = "ssod_origin"
 # If a transaction has more changes than this, for example a bulk import, announce only which kinds of data have changed in each
 # application, because many announcements could fill PostgreSQL's queue.
-MOST = 100
+MAX_CHANGES = 100
 
 # A counter in the SQLite file counts the announcements. When it reaches this number, it starts again at 0.
-NUMBERS = 1 << 31
+COUNTER_MODULUS = 1 << 31
 
 _PENDING = "ssod changes"
 _NOTIFY = text("SELECT pg_notify(channel, payload) FROM unnest(:channels, :payloads) AS sent (channel, payload)").bindparams(
     bindparam("channels", type_=ARRAY(Text)), bindparam("payloads", type_=ARRAY(Text))
 )
 
-Kind = Literal["application", "config", "mapping", "unit-credential", "role", "sso", "certificate", "environment"]
+ChangeKind = Literal["application", "config", "mapping", "unit-credential", "role", "sso", "certificate", "environment"]
 # The kinds of data that belong to an application.
-DATA: tuple[Kind, ...] = ("config", "mapping", "unit-credential")
+APPLICATION_KINDS: tuple[ChangeKind, ...] = ("config", "mapping", "unit-credential")
 
 
 class Change(NamedTuple):
@@ -43,19 +43,19 @@ class Change(NamedTuple):
     certificate. "" means everything of this kind.
     """
 
-    kind: Kind
+    kind: ChangeKind
     application: str = ""
     name: str = ""
 
 
-class Announced:
-    """What a transaction has announced. `numbers` has the counter in the SQLite file before and after the transaction (see
+class TransactionChanges:
+    """What a transaction has announced. `counters` has the counter in the SQLite file before and after the transaction (see
     `announce`).
     """
 
     def __init__(self) -> None:
         self.changes: list[Change] = []
-        self.numbers: tuple[int, int] | None = None
+        self.counters: tuple[int, int] | None = None
 
 
 def announce(connection: Connection, *changes: Change) -> None:
@@ -64,36 +64,38 @@ def announce(connection: Connection, *changes: Change) -> None:
     SQLite cannot notify other processes. So this increases a counter in the file, which each process checks.
     """
     distinct = list(dict.fromkeys(changes))
-    if len(distinct) > MOST:
+    if len(distinct) > MAX_CHANGES:
         distinct = list(dict.fromkeys(change._replace(name="") for change in distinct))
-    announced: Announced = connection.info.setdefault(_PENDING, Announced())
+    announced: TransactionChanges = connection.info.setdefault(_PENDING, TransactionChanges())
     announced.changes += distinct
     if connection.dialect.name == "postgresql":
-        payloads = [each for sent in map(payload, distinct) for each in (origin(connection.info[SCHEMA], sent), sent)]
-        connection.execute(_NOTIFY, {"channels": [ORIGIN, CHANNEL] * len(distinct), "payloads": payloads})
+        payloads = [
+            each for sent in map(encode_change, distinct) for each in (encode_origin(connection.info[SCHEMA_KEY], sent), sent)
+        ]
+        connection.execute(_NOTIFY, {"channels": [ORIGIN_CHANNEL, CHANNEL] * len(distinct), "payloads": payloads})
         return
     before = int(connection.exec_driver_sql("PRAGMA user_version").scalar_one())
-    after = (before + 1) % NUMBERS
+    after = (before + 1) % COUNTER_MODULUS
     connection.exec_driver_sql(f"PRAGMA user_version = {after}")
-    announced.numbers = (announced.numbers or (before, after))[0], after
+    announced.counters = (announced.counters or (before, after))[0], after
 
 
-def collect(connection: Connection) -> Announced:
+def collect(connection: Connection) -> TransactionChanges:
     """Return an object that collects everything that is announced on this connection from now on."""
-    announced = connection.info[_PENDING] = Announced()
+    announced = connection.info[_PENDING] = TransactionChanges()
     return announced
 
 
-def payload(change: Change) -> str:
+def encode_change(change: Change) -> str:
     return msgspec.json.encode(change).decode()
 
 
-def origin(schema: str, sent: str) -> str:
+def encode_origin(schema: str, sent: str) -> str:
     """The payload for ORIGIN. It repeats the announcement, because PostgreSQL drops equal notifications of a transaction."""
     return f"{schema}\n{sent}"
 
 
-def from_payloads(payloads: Iterable[str]) -> list[Change]:
+def decode_changes(payloads: Iterable[str]) -> list[Change]:
     """Read the changes from the notifications of PostgreSQL. If this version of ssod cannot read a notification, raises one
     of the exceptions in UNREADABLE.
     """

@@ -12,45 +12,45 @@ import weakref
 from typing import Any
 
 
-class Connections:
+class ConnectionRegistry:
     """The connections of this process. Several threads use this object at the same time."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         # Use weak references, because nothing tells this object when a connection is closed. Do not use a WeakValueDictionary: it
         # could change while another thread iterates over it.
-        self._made: dict[int, tuple[weakref.ref[Any], float]] = {}
-        self._server: str | None = None
+        self._connections: dict[int, tuple[weakref.ref[Any], float]] = {}
+        self._server_started: str | None = None
 
-    def note(self, connection: Any, server: str) -> None:
+    def register(self, connection: Any, server: str) -> None:
         """Record a new connection. `server` is the time when the database server started. If this time has changed, the database
         has restarted or moved to another host. Then close all earlier connections, because the old host may never answer.
         """
-        made = (weakref.ref(connection), time.monotonic())
+        entry = (weakref.ref(connection), time.monotonic())
         with self._lock:
-            before, self._server = self._server, server
+            before, self._server_started = self._server_started, server
         if before not in (None, server):
-            self.cut(made[1])
+            self.close_older_than(entry[1])
         with self._lock:
-            for number in [number for number, (known, _) in self._made.items() if known() is None]:
-                del self._made[number]
-            self._made[id(connection)] = made
+            for number in [number for number, (reference, _) in self._connections.items() if reference() is None]:
+                del self._connections[number]
+            self._connections[id(connection)] = entry
 
-    def made(self, connection: Any) -> float:
+    def opened_at(self, connection: Any) -> float:
         """When the connection was made (monotonic seconds). 0 if the connection is unknown."""
         with self._lock:
-            known, moment = self._made.get(id(connection), (None, 0.0))
-        return moment if known is not None and known() is connection else 0.0
+            reference, moment = self._connections.get(id(connection), (None, 0.0))
+        return moment if reference is not None and reference() is connection else 0.0
 
-    def cut(self, before: float) -> None:
+    def close_older_than(self, before: float) -> None:
         with self._lock:
-            made = list(self._made.values())
-        for known, moment in made:  # without the lock, because this may take a moment
-            connection = known()
+            entry = list(self._connections.values())
+        for reference, moment in entry:  # without the lock, because this may take a moment
+            connection = reference()
             if connection is None or moment >= before:
                 continue
             try:
-                with socket.socket(fileno=os.dup(connection.fileno())) as line:
-                    line.shutdown(socket.SHUT_RDWR)
+                with socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
+                    duplicate.shutdown(socket.SHUT_RDWR)
             except Exception:  # noqa: S112  it is already closed, for which the driver has many exceptions
                 continue

@@ -8,54 +8,54 @@ from typing import Any
 from sqlalchemy import Engine, Row, Table, delete, insert, select
 
 from ssod.db import schema as t
-from ssod.db.environment import aware
-from ssod.db.migrations import bring_up
-from ssod.db.schema_version import look
+from ssod.db.environment import as_utc
+from ssod.db.migrations import upgrade_in_transaction
+from ssod.db.schema_version import read_version
 from ssod.errors import RestoreRefused, SchemaRefused
 
-ROWS = 100
+BATCH_ROWS = 100
 
 # First copy the tables to which others refer. `environment` is last, because a trigger changes it when servers are inserted. Leave
 # out `tolerance`, because the migrations fill it.
 TABLES = [table for table in t.metadata.sorted_tables if table not in (t.environment, t.tolerance)] + [t.environment]
 
 
-def copy(source: Engine, target: Engine) -> None:
+def copy_database(source: Engine, target: Engine) -> None:
     """Create the tables in `target`, and copy all rows, in one transaction. Call this only if no ssod uses `source`, because this
     also updates the schema of `source`.
 
     Raises SchemaRefused if `source` is not an SSO database, or if its schema is newer than that of this ssod. Raises RestoreRefused
     if `target` has an SSO database already, or cannot store an entry.
     """
-    _prepare(source)
+    _migrate_source(source)
     with source.connect() as old, target.begin() as new:
-        if look(new).revision is not None:
+        if read_version(new).revision is not None:
             raise RestoreRefused("there is an SSO database at this URL already", next_step="name a new, empty database")
-        bring_up(new)
+        upgrade_in_transaction(new)
         new.execute(delete(t.environment))  # the first migration has created this row
         for table in TABLES:
-            for rows in old.execute(select(table), execution_options={"yield_per": ROWS}).partitions():
-                new.execute(insert(table), [_values(table, row) for row in rows])
+            for rows in old.execute(select(table), execution_options={"yield_per": BATCH_ROWS}).partitions():
+                new.execute(insert(table), [_row_values(table, row) for row in rows])
 
 
-def _prepare(source: Engine) -> None:
+def _migrate_source(source: Engine) -> None:
     with source.begin() as old:
-        if look(old).revision is None:
+        if read_version(old).revision is None:
             raise SchemaRefused("the file is not an SSO database", next_step="name a file of `ssoctl database dump`")
-        bring_up(old, stopped=True)
-        found = look(old)
-        if found.revision != t.REVISION:  # this version of ssod can use the newer database, but does not know all columns
+        upgrade_in_transaction(old, stopped=True)
+        version = read_version(old)
+        if version.revision != t.REVISION:  # this version of ssod can use the newer database, but does not know all columns
             raise SchemaRefused(
-                f"the file has schema {found.revision}, and this ssod can copy only {t.REVISION}",
-                next_step=f"use the ssoctl of ssod {found.version}",
+                f"the file has schema {version.revision}, and this ssod can copy only {t.REVISION}",
+                next_step=f"use the ssoctl of ssod {version.version}",
             )
 
 
-def _values(table: Table, row: Row[Any]) -> dict[str, Any]:
+def _row_values(table: Table, row: Row[Any]) -> dict[str, Any]:
     if any(isinstance(value, str) and "\0" in value for value in row):
         key = "/".join(str(row._mapping[column.name]) for column in table.primary_key)
         raise RestoreRefused(
             f"{table.name} {key} contains a NUL character, which PostgreSQL cannot store",
             next_step="change this entry on the old server, and make another dump",
         )
-    return {name: aware(value) if isinstance(value, datetime) else value for name, value in row._mapping.items()}
+    return {name: as_utc(value) if isinstance(value, datetime) else value for name, value in row._mapping.items()}

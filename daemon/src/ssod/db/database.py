@@ -11,16 +11,16 @@ from sqlalchemy import Connection, Engine, Row, Select, event
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
-from ssod.core.ha.hints import DATABASE_BACK
+from ssod.core.ha.hints import HINT_FIX_DATABASE
 from ssod.core.ha.lease import Instance
-from ssod.db.changes import Announced, collect
-from ssod.db.connections import Connections
-from ssod.db.engine import SERVER, trusting
-from ssod.db.schema_version import Found, look
+from ssod.db.changes import TransactionChanges, collect
+from ssod.db.connections import ConnectionRegistry
+from ssod.db.engine import SERVER_KEY, skip_ping
+from ssod.db.schema_version import SchemaVersion, read_version
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
 
 
-def describe(error: Exception) -> str:
+def describe_error(error: Exception) -> str:
     """The first line of the driver's message, without the SQL statement. If the driver has tried several hosts, return one line for
     each host, but leave out standbys.
     """
@@ -36,14 +36,14 @@ def describe(error: Exception) -> str:
 _ADVICE = {
     "42501": "make the role that the URL names the owner of the database, or grant it the missing rights",
     "3F000": "create a schema for the tables, and name it in the search_path of the role or of the database",
-    "search_path": "create the schema, or correct the search_path (docs/configuration.md)",
+    "search_path": "create the schema, or correct the search_path (docs/reference/configuration.md)",
     "25006": "if this is the primary, set default_transaction_read_only = off for the database and the role",
     "53100": "free space on the disk of the database",
     "pooler shares its sessions": "correct pgbouncer.ini",
     "unsupported startup parameter": "set ignore_startup_parameters = options in pgbouncer.ini",
-    "too many c": "let the database accept more connections (docs/scaling.md)",
+    "too many c": "let the database accept more connections (docs/operations/scaling.md)",
     "no more connections allowed": "set a higher max_client_conn in pgbouncer.ini",
-    "connection slots are reserved": "let the database accept more connections (docs/scaling.md)",
+    "connection slots are reserved": "let the database accept more connections (docs/operations/scaling.md)",
     "alert certificate expired": "the database refuses this host's expired certificate: run renew_certificates.yml",
     "alert certificate revoked": "the database refuses this host's revoked certificate: add the server again with add_server.yml",
     "alert unknown ca": "let the database trust the CA of this host's certificate (ssl_ca_file)",
@@ -68,22 +68,22 @@ _ADVICE_WITH_RESTART = {
     "SASL authentication failed": _WRONG_PASSWORD,
     "no password supplied": _WRONG_PASSWORD,
     "deleted or replaced while in use": "put the right SQLite file in its place",
-    "file is not a database": "restore the SQLite file (docs/recovery.md)",
-    "disk image is malformed": "restore the SQLite file (docs/recovery.md)",
+    "file is not a database": "restore the SQLite file (docs/operations/recovery.md)",
+    "disk image is malformed": "restore the SQLite file (docs/operations/recovery.md)",
 }
 
 
-def advice(error: SQLAlchemyError) -> str | None:
+def find_advice(error: SQLAlchemyError) -> str | None:
     """What an administrator of the database must do about this error. None if that is not known."""
     code = getattr(error.orig, "sqlstate", None) if isinstance(error, DBAPIError) else None
-    message = describe(error)
+    message = describe_error(error)
     return next((step for cause, step in (_ADVICE_WITH_RESTART | _ADVICE).items() if cause == code or cause in message), None)
 
 
 def _next_step(error: SQLAlchemyError) -> str:
-    step = advice(error)
+    step = find_advice(error)
     if step is None:
-        return DATABASE_BACK
+        return HINT_FIX_DATABASE
     return f"{step}, then restart ssod" if step in _ADVICE_WITH_RESTART.values() else f"{step}; this server then recovers by itself"
 
 
@@ -102,20 +102,22 @@ class Database:
         """
         self.engine = engine
         self.instance = instance
-        self._reading = engine.execution_options(isolation_level="AUTOCOMMIT") if engine.dialect.name == "postgresql" else engine
+        self._read_engine = (
+            engine.execution_options(isolation_level="AUTOCOMMIT") if engine.dialect.name == "postgresql" else engine
+        )
         self.read_only = False
         # Called after each transaction of this process that has announced changes, in the same thread.
-        self.hear: Callable[[Announced], None] = lambda _: None
-        self._connections = Connections()
+        self.on_commit: Callable[[TransactionChanges], None] = lambda _: None
+        self._connections = ConnectionRegistry()
         self._lost_at: float | None = None
         if self.kind == "postgresql":
-            event.listen(engine, "connect", self._note_connection)
-            event.listen(engine, "invalidate", self._note_loss)
+            event.listen(engine, "connect", self._on_connect)
+            event.listen(engine, "invalidate", self._on_connection_lost)
 
-    def _note_connection(self, connection: Any, record: ConnectionPoolEntry) -> None:
-        self._connections.note(connection, record.info[SERVER])
+    def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
+        self._connections.register(connection, record.info[SERVER_KEY])
 
-    def _note_loss(self, *_: object) -> None:
+    def _on_connection_lost(self, *_: object) -> None:
         if self._lost_at is None:
             self._lost_at = time.monotonic()
 
@@ -126,38 +128,38 @@ class Database:
     def transaction(self) -> AbstractContextManager[Connection]:
         return self.use(self.engine)
 
-    def reads(self) -> AbstractContextManager[Connection]:
+    def read_only_connection(self) -> AbstractContextManager[Connection]:
         """Like `transaction`, but only for reading. This sends no BEGIN and COMMIT to PostgreSQL, which halves the number of
         requests. The result is the same, because each statement sees all data that was committed before it.
         """
-        return self.use(self._reading)
+        return self.use(self._read_engine)
 
-    def rows(self, statement: Select[Any]) -> Sequence[Row[Any]]:
+    def fetch_all(self, statement: Select[Any]) -> Sequence[Row[Any]]:
         """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
         connection is lost, the statement is repeated on another connection.
         """
         try:
-            with trusting(), self.reads() as connection:
+            with skip_ping(), self.read_only_connection() as connection:
                 return connection.execute(statement).all()
         except ConnectionLost:
-            with self.reads() as connection:
+            with self.read_only_connection() as connection:
                 return connection.execute(statement).all()
 
     @contextmanager
     def use(self, engine: Engine) -> Iterator[Connection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
         try:
-            announced = Announced()
+            announced = TransactionChanges()
             try:
                 with engine.begin() as connection:
                     pending = collect(connection)
                     yield connection
                     announced = pending  # the commit can succeed even if its answer is lost, so pass on the changes
                     if self.kind == "postgresql":
-                        self._note_answer(connection.connection.dbapi_connection)
+                        self._on_success(connection.connection.dbapi_connection)
             finally:
                 if announced.changes:
-                    self.hear(announced)
+                    self.on_commit(announced)
         except IntegrityError:  # another transaction has created or deleted the same row
             raise VersionConflict("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
         except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have
@@ -166,7 +168,7 @@ class Database:
             ) from None
         except SQLAlchemyError as error:
             if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
-                self._note_loss()  # without a SQLSTATE, the connection has failed, not the statement
+                self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
             if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY:
                 # The database may have moved to another host, and the old host is now a standby. So make new connections from now
                 # on.
@@ -174,35 +176,35 @@ class Database:
                 self.replace_connections()
             if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCKED:
                 raise TableLocked(
-                    f"the SSO database is locked: {describe(error)}",
+                    f"the SSO database is locked: {describe_error(error)}",
                     next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE), then repeat this",
                 ) from None
             lost = isinstance(error, DBAPIError) and error.connection_invalidated
             raise (ConnectionLost if lost else DatabaseUnavailable)(
-                f"the SSO database cannot be used: {describe(error)}",
+                f"the SSO database cannot be used: {describe_error(error)}",
                 next_step=_next_step(error),
             ) from None
 
-    def _note_answer(self, connection: Any) -> None:
+    def _on_success(self, connection: Any) -> None:
         # This needs no request to the database, because PostgreSQL 14 and later report each change of this parameter.
         self.read_only = connection.info.parameter_status("default_transaction_read_only") == "on"
         lost = self._lost_at
-        if lost is not None and self._connections.made(connection) > lost:
+        if lost is not None and self._connections.opened_at(connection) > lost:
             # The database is back. Earlier connections will never get an answer, so close them.
             self._lost_at = None
-            self.cut(before=lost)
+            self.close_connections(before=lost)
 
     def replace_connections(self) -> None:
         """Make new connections from now on. Connections that are in use are closed after their transaction."""
         self.engine.dispose()
 
-    def cut(self, before: float = float("inf")) -> None:
+    def close_connections(self, before: float = float("inf")) -> None:
         """Close all connections that were made before the time `before`, even if threads are waiting for an answer."""
-        self._connections.cut(before)
+        self._connections.close_older_than(before)
 
-    def schema(self) -> Found:
-        with self.reads() as connection:
-            return look(connection)
+    def read_schema_version(self) -> SchemaVersion:
+        with self.read_only_connection() as connection:
+            return read_version(connection)
 
     def dispose(self) -> None:
         self.engine.dispose()

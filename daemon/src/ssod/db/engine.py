@@ -21,16 +21,16 @@ from sqlalchemy.exc import DisconnectionError
 from sqlalchemy.pool import ConnectionPoolEntry
 
 from ssod.core.text import NotText, line_of, text_of
-from ssod.db.search_path import SCHEMA, SchemaUnclear, select_schema
+from ssod.db.search_path import SCHEMA_KEY, AmbiguousSchema, select_schema
 from ssod.errors import ConfigurationRefused
-from ssod.system.dns_cache import names
+from ssod.system.dns_cache import shared_cache
 
 # Matches the part of a URL before its parameters, if it has no password.
 _WITHOUT_PASSWORD = re.compile(r"[^:/]+://([^:/@]*@)?(\[[^]@]*\]|[^:/@]*)(:\d*)?/[^@]*")
 
 # The driver's time limits for a database that does not answer (seconds; milliseconds for tcp_user_timeout).
 POSTGRESQL_LIMITS: dict[str, Any] = {
-    "connect_timeout": 2,  # libpq supports no shorter one; `_knock` is faster
+    "connect_timeout": 2,  # libpq supports no shorter one; `_probe_port` is faster
     "tcp_user_timeout": 2000,
     "keepalives_idle": 2,
     "keepalives_interval": 1,
@@ -47,7 +47,7 @@ POSTGRESQL_LIMITS: dict[str, Any] = {
 }
 
 # For a new or restored database that no server uses yet: no time limits, not even those that its administrators have set.
-UNLIMITED: dict[str, Any] = {
+NO_LIMITS: dict[str, Any] = {
     "client_encoding": "utf8",
     "options": "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0",
 }
@@ -66,21 +66,23 @@ SELECT CASE WHEN current_setting('idle_session_timeout', true) IS NOT NULL THEN 
   pg_postmaster_start_time()::text
 """
 # The key in a connection's `info` for the start time of its database server. It identifies the server.
-SERVER = "holdfast server"
+SERVER_KEY = "holdfast server"
 
 
-_SHARED = "a connection pooler shares its sessions: set pool_mode = session and server_reset_query = DISCARD ALL in pgbouncer.ini"
+_SHARED_SESSION_ERROR = (
+    "a connection pooler shares its sessions: set pool_mode = session and server_reset_query = DISCARD ALL in pgbouncer.ini"
+)
 
 
 def _set_up_session(dialect: Dialect, options: str, restored: bool, connection: Any, record: ConnectionPoolEntry) -> None:
     before, connection.autocommit = connection.autocommit, True
-    *_, is_shared, _, record.info[SERVER] = connection.execute(_SET_UP_SESSION).fetchone()
+    *_, is_shared, _, record.info[SERVER_KEY] = connection.execute(_SET_UP_SESSION).fetchone()
     if is_shared:
         connection.close()
-        raise dialect.loaded_dbapi.OperationalError(_SHARED)
+        raise dialect.loaded_dbapi.OperationalError(_SHARED_SESSION_ERROR)
     try:
-        record.info[SCHEMA] = select_schema(connection, options, restored=restored)
-    except SchemaUnclear as error:
+        record.info[SCHEMA_KEY] = select_schema(connection, options, restored=restored)
+    except AmbiguousSchema as error:
         connection.close()
         raise dialect.loaded_dbapi.ProgrammingError(str(error)) from None
     connection.autocommit = before
@@ -88,11 +90,11 @@ def _set_up_session(dialect: Dialect, options: str, restored: bool, connection: 
 
 # If the database's address moves to another host during an attempt to connect, the kernel tries again only after 1, 3 and 7 s. So
 # make a new attempt after KNOCK_PAUSE, and give up after KNOCK_LIMIT (seconds).
-KNOCK_PAUSE = 0.4
-KNOCK_LIMIT = 1.0
+PROBE_INTERVAL = 0.4
+PROBE_TIMEOUT = 1.0
 
 
-def _by_address(parameters: dict[str, Any]) -> None:
+def _use_cached_addresses(parameters: dict[str, Any]) -> None:
     """If a look-up of the host's name is slow, give the driver the addresses, because a look-up by the driver would exceed the
     driver's short time limit.
     """
@@ -101,41 +103,41 @@ def _by_address(parameters: dict[str, Any]) -> None:
         return
     ports = str(parameters.get("port") or 5432).split(",")
     with ThreadPoolExecutor(len(hosts)) as pool:
-        found = list(pool.map(_slow_addresses, hosts))
-    if not any(found):
+        cached = list(pool.map(_slow_addresses, hosts))
+    if not any(cached):
         return
     # Write one entry for each address of a host. If its addresses are unknown, the driver looks up the name.
-    ends = [
+    endpoints = [
         (host, address, ports[number % len(ports)])
-        for number, (host, addresses) in enumerate(zip(hosts, found, strict=True))
+        for number, (host, addresses) in enumerate(zip(hosts, cached, strict=True))
         for address in addresses or [""]
     ]
-    for name, values in zip(("host", "hostaddr", "port"), zip(*ends, strict=True), strict=True):
+    for name, values in zip(("host", "hostaddr", "port"), zip(*endpoints, strict=True), strict=True):
         parameters[name] = ",".join(values)
 
 
 def _slow_addresses(host: str) -> list[str]:
     try:
-        return names.slow(host) or []
+        return shared_cache.addresses_if_slow(host) or []
     except OSError:
         return []
 
 
-def _knock(dialect: Any, _record: object, _arguments: object, parameters: dict[str, Any]) -> None:
+def _probe_port(dialect: Any, _record: object, _arguments: object, parameters: dict[str, Any]) -> None:
     """Before the driver connects, check that the database's port answers. If it does not, raise the driver's exception."""
-    _by_address(parameters)
+    _use_cached_addresses(parameters)
     host, port = parameters.get("hostaddr") or parameters.get("host"), parameters.get("port")
     if not host or "/" in host or "," in host:
         return  # for a unix socket or several hosts, leave this to the driver
-    began = time.monotonic()
+    started = time.monotonic()
     while True:
         try:
-            socket.create_connection((host, port or 5432), timeout=KNOCK_PAUSE).close()
+            socket.create_connection((host, port or 5432), timeout=PROBE_INTERVAL).close()
             return
         except TimeoutError:
-            if time.monotonic() - began < KNOCK_LIMIT:
+            if time.monotonic() - started < PROBE_TIMEOUT:
                 continue
-            why = f"no answer within {KNOCK_LIMIT:g} s"
+            why = f"no answer within {PROBE_TIMEOUT:g} s"
         except OSError as error:
             why = error.strerror or str(error)
         raise dialect.loaded_dbapi.OperationalError(f"connection to {host} port {port or 5432} failed: {why}")
@@ -143,26 +145,26 @@ def _knock(dialect: Any, _record: object, _arguments: object, parameters: dict[s
 
 # Wait up to SQLITE_PATIENCE seconds for other processes that write to a SQLite file. If SQLite does not wait itself, try again
 # after SQLITE_PAUSE seconds.
-SQLITE_PATIENCE = 5.0
-SQLITE_PAUSE = 0.01
+SQLITE_BUSY_TIMEOUT = 5.0
+SQLITE_RETRY_DELAY = 0.01
 
 
-def _write_ahead(connection: Any) -> None:
+def _enable_wal(connection: Any) -> None:
     """Switch a SQLite file to WAL mode. If two processes do this at the same time, one of them gets the error that the file is
     locked. Then it must try again, because SQLite does not wait here.
     """
-    began = time.monotonic()
+    started = time.monotonic()
     while True:
         try:
             connection.execute("PRAGMA journal_mode=WAL").close()
             return
         except sqlite3.OperationalError as error:
-            if error.sqlite_errorcode != sqlite3.SQLITE_BUSY or time.monotonic() - began > SQLITE_PATIENCE:
+            if error.sqlite_errorcode != sqlite3.SQLITE_BUSY or time.monotonic() - started > SQLITE_BUSY_TIMEOUT:
                 raise
-        time.sleep(SQLITE_PAUSE)
+        time.sleep(SQLITE_RETRY_DELAY)
 
 
-def _file_at(path: str) -> tuple[int, int] | None:
+def _file_identity(path: str) -> tuple[int, int] | None:
     try:
         status = os.stat(path)
     except FileNotFoundError:
@@ -170,7 +172,7 @@ def _file_at(path: str) -> tuple[int, int] | None:
     return status.st_dev, status.st_ino
 
 
-def _stay_with_file(engine: Engine, path: str) -> None:
+def _guard_against_replacement(engine: Engine, path: str) -> None:
     """Stop using a SQLite file if somebody deletes or replaces it. Open connections would write to the deleted file, and these
     changes would be lost. New connections would mix the new file with the old log (FILE-wal).
     """
@@ -178,51 +180,51 @@ def _stay_with_file(engine: Engine, path: str) -> None:
 
     @event.listens_for(engine, "do_connect")
     def _refuse_another(dialect: Dialect, *_: object) -> None:
-        if opened and _file_at(path) not in opened:
+        if opened and _file_identity(path) not in opened:
             raise dialect.loaded_dbapi.OperationalError(
                 f"{path} was deleted or replaced while in use: put it back, or restart ssod to use a new one"
             )
 
     @event.listens_for(engine, "connect")
     def _note(*_: object) -> None:
-        file = _file_at(path)
+        file = _file_identity(path)
         if file is not None and not opened:
             opened.add(file)
 
     @event.listens_for(engine, "checkout")
     def _leave(connection: Any, *_: object) -> None:
-        if opened and _file_at(path) not in opened:
+        if opened and _file_identity(path) not in opened:
             connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").close()  # the old log must not change the new file
             raise DisconnectionError
 
 
-class _Trust(threading.local):
-    given = False
+class _PingState(threading.local):
+    is_skipped = False
 
 
-_trust = _Trust()
+_ping_state = _PingState()
 
 
 @contextmanager
-def trusting() -> Iterator[None]:
+def skip_ping() -> Iterator[None]:
     """In this context, the present thread uses connections without testing them first."""
-    _trust.given = True
+    _ping_state.is_skipped = True
     try:
         yield
     finally:
-        _trust.given = False
+        _ping_state.is_skipped = False
 
 
-def _ping_unless_trusted(dialect: Dialect) -> None:
+def _make_ping_optional(dialect: Dialect) -> None:
     ping = dialect.do_ping
 
     def do_ping(connection: DBAPIConnection) -> bool:
-        return _trust.given or ping(connection)
+        return _ping_state.is_skipped or ping(connection)
 
     dialect.do_ping = do_ping  # type: ignore[method-assign,assignment]
 
 
-def _password(file: Path) -> str:
+def _read_password(file: Path) -> str:
     try:
         return line_of(text_of(file.read_bytes()))
     except OSError as error:
@@ -232,7 +234,7 @@ def _password(file: Path) -> str:
     raise ConfigurationRefused("the password of the SSO database is missing", conditions=[f"database.password_file: {file} {why}"])
 
 
-def _parsed(url: str) -> URL:
+def _parse_url(url: str) -> URL:
     """Parse a URL, and escape each "@" in its parameters. Without this, SQLAlchemy could read a part of `sslpassword`, for example,
     as the host, and show it in errors. If there is a password before the host, change nothing: the password may contain a "?", so
     it is not clear where the parameters begin.
@@ -243,18 +245,18 @@ def _parsed(url: str) -> URL:
     return make_url(address + mark + parameters)
 
 
-def connect(url: str, password_file: str | None = None, *, patient: bool = False, restored: bool = False) -> Engine:
+def connect(url: str, password_file: str | None = None, *, no_timeouts: bool = False, restored: bool = False) -> Engine:
     """Return an SQLAlchemy engine for a URL that begins with `postgresql+psycopg://` or `sqlite:///`. The engine connects at its
     first use.
 
-    With `patient`, statements have no time limit. Use this for a database that no server uses yet. With `restored`, the URL of a
-    copy need not name its schema. Raises ConfigurationRefused if the password cannot be read.
+    With `no_timeouts`, statements have no time limit. Use this for a database that no server uses yet. With `restored`, the URL of
+    a copy need not name its schema. Raises ConfigurationRefused if the password cannot be read.
     """
-    parsed = _parsed(url)
+    parsed = _parse_url(url)
     if password_file is not None:
-        parsed = parsed.set(password=_password(Path(password_file)))
+        parsed = parsed.set(password=_read_password(Path(password_file)))
     if parsed.get_backend_name() == "postgresql":
-        limits = UNLIMITED if patient else POSTGRESQL_LIMITS
+        limits = NO_LIMITS if no_timeouts else POSTGRESQL_LIMITS
         options = " ".join(parsed.normalized_query.get("options", ()))
         if options:
             limits = limits | {"options": f"{options} {limits['options']}"}
@@ -270,17 +272,17 @@ def connect(url: str, password_file: str | None = None, *, patient: bool = False
         event.listen(engine, "connect", partial(_set_up_session, engine.dialect, options, restored))
         # Let SQLAlchemy insert many rows with one statement.
         engine.dialect.use_insertmanyvalues_wo_returning = True
-        event.listen(engine, "do_connect", _knock)
-        _ping_unless_trusted(engine.dialect)
+        event.listen(engine, "do_connect", _probe_port)
+        _make_ping_optional(engine.dialect)
         return engine
-    engine = create_engine(parsed, connect_args={"timeout": SQLITE_PATIENCE})
-    _stay_with_file(engine, parsed.database or "")
+    engine = create_engine(parsed, connect_args={"timeout": SQLITE_BUSY_TIMEOUT})
+    _guard_against_replacement(engine, parsed.database or "")
 
     @event.listens_for(engine, "connect")
     def _prepare(connection: Any, _record: object) -> None:
         # Switch off the driver's own transactions, because they begin too late. `_begin` sends `BEGIN` instead.
         connection.isolation_level = None
-        _write_ahead(connection)
+        _enable_wal(connection)
         for pragma in ("synchronous=FULL", "foreign_keys=ON"):
             connection.execute(f"PRAGMA {pragma}")
 

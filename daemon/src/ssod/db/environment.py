@@ -30,30 +30,39 @@ from sqlalchemy import (
     update,
 )
 
-from ssod.core.ha.lease import Holder, Instance, Rival
+from ssod.core.ha.lease import Instance, LeaseHolder, Rival
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.clock import CLOCKS, TIMES, clock
+from ssod.db.clock import NOW_SECONDS, NOW_TIMESTAMP, read_clock
 from ssod.db.database import Database as Database  # noqa: PLC0414  other files import it from here
 from ssod.db.database import TableLocked
 from ssod.db.ledger import put_records, read_ledger
-from ssod.db.records import RIVAL_SECONDS, BackupRecord, Environment, KeyRecord, Look, NextKey, ServerRecord, ServerReport
-from ssod.db.revocations import revoke_all_of
+from ssod.db.records import (
+    RIVAL_TIMEOUT,
+    BackupRecord,
+    Environment,
+    EnvironmentSnapshot,
+    KeyRecord,
+    NextKey,
+    ServerRecord,
+    ServerReport,
+)
+from ssod.db.revocations import revoke_certificates
 from ssod.errors import NotMaster, SecretExists, ServerIsMaster, ServerNotFound, StaleEpoch
 
 
-def aware(moment: datetime) -> datetime:
+def as_utc(moment: datetime) -> datetime:
     """Add the time zone UTC to a time from the database, because SQLite does not store time zones."""
     return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
 
 
 # Announce this after a change of the master, the secrets, the backups or the list of enrolled servers. Do not announce the servers'
 # reports about themselves.
-ENVIRONMENT = Change("environment")
+ENVIRONMENT_CHANGE = Change("environment")
 
 # The address from which this server connects to the database. NULL for a unix socket or a SQLite file.
-_ADDRESSES: dict[str, ColumnElement[Any]] = {
+_CLIENT_ADDRESS: dict[str, ColumnElement[Any]] = {
     "postgresql": literal_column("host(inet_client_addr())", String),
     "sqlite": null(),
 }
@@ -61,7 +70,7 @@ _ADDRESSES: dict[str, ColumnElement[Any]] = {
 
 # The master confirms its mastership in the environment's row, and cannot do so while another transaction has locked this row. So
 # such a transaction may wait only 2 s for other locks.
-_IMPATIENT = literal_column("set_config('lock_timeout', '2000', true)", String).label("impatient")
+_SHORT_LOCK_TIMEOUT = literal_column("set_config('lock_timeout', '2000', true)", String).label("impatient")
 
 
 def read_environment(connection: Connection, *, lock: bool = False, share: bool = False) -> Environment:
@@ -69,87 +78,89 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
     transactions can hold the `share` lock at the same time.
     """
     # Read the next secret of a rotation in the same statement, to save a request. Usually there is none, so use an outer join.
-    both = t.next_key.c.one == t.environment.c.one
-    its_clock = CLOCKS[connection.dialect.name].label("clock")
-    statement = select(t.environment, its_clock, *_NEXT).join_from(t.environment, t.next_key, both, isouter=True)
+    join_condition = t.next_key.c.one == t.environment.c.one
+    clock_column = NOW_SECONDS[connection.dialect.name].label("clock")
+    statement = select(t.environment, clock_column, *_NEXT_KEY_COLUMNS).join_from(
+        t.environment, t.next_key, join_condition, isouter=True
+    )
     if lock or share:
         statement = statement.with_for_update(read=share, of=t.environment)
     row = connection.execute(statement).one()
-    of_keys = select(t.master_key).order_by(t.master_key.c.created_at)
+    keys_query = select(t.master_key).order_by(t.master_key.c.created_at)
     if (lock or share) and connection.dialect.name == "postgresql":
-        of_keys = of_keys.add_columns(_IMPATIENT)
-    keys = connection.execute(of_keys).all()
+        keys_query = keys_query.add_columns(_SHORT_LOCK_TIMEOUT)
+    keys = connection.execute(keys_query).all()
     newest = connection.execute(
         select(t.backup).where(t.backup.c.key_id == row.current_key_id).order_by(t.backup.c.verified_at.desc()).limit(1)
     ).one_or_none()
     confirmed = None if row.confirmed_at is None else max(0.0, row.clock - row.confirmed_at)
-    of_this_epoch = row.confirmed_epoch == row.epoch
+    is_this_epoch = row.confirmed_epoch == row.epoch
     return Environment(
         row.id,
         row.master,
         row.epoch,
         row.current_key_id,
         tuple(
-            KeyRecord(key.key_id, key.canary, aware(key.created_at), aware(key.retired_at) if key.retired_at else None)
+            KeyRecord(key.key_id, key.canary, as_utc(key.created_at), as_utc(key.retired_at) if key.retired_at else None)
             for key in keys
         ),
-        _backup(newest) if newest else None,
+        _backup_from_row(newest) if newest else None,
         confirmed if confirmed is not None and row.confirmed_epoch < row.epoch else None,
-        row.confirmed_at if of_this_epoch else None,
-        confirmed if of_this_epoch else None,
-        _next_key(row),
+        row.confirmed_at if is_this_epoch else None,
+        confirmed if is_this_epoch else None,
+        _next_key_from_row(row),
         row.roster or "",
-        aware(row.epoch_since) if row.epoch_since else None,
-        _holder(row),
-        Rival(row.rival, row.rival_from) if row.rival_at is not None and row.clock - row.rival_at < RIVAL_SECONDS else None,
+        as_utc(row.epoch_since) if row.epoch_since else None,
+        _holder_from_row(row),
+        Rival(row.rival, row.rival_from) if row.rival_at is not None and row.clock - row.rival_at < RIVAL_TIMEOUT else None,
     )
 
 
-def _holder(row: Any) -> Holder:
+def _holder_from_row(row: Any) -> LeaseHolder:
     if row.holder_epoch != row.epoch:  # an older ssod is the master, and has recorded only its confirmation
         at = row.confirmed_at if row.confirmed_epoch == row.epoch else None
-        return Holder(None, at, row.clock - at if at is not None else 0.0)
+        return LeaseHolder(None, at, row.clock - at if at is not None else 0.0)
     # If the master has not confirmed its mastership yet, use the time of its activation.
     at = row.confirmed_at if row.confirmed_epoch == row.epoch else row.held_at
-    return Holder(row.holder, at, row.clock - at if at is not None else 0.0, row.held_from)
+    return LeaseHolder(row.holder, at, row.clock - at if at is not None else 0.0, row.held_from)
 
 
-def _backup(row: Any) -> BackupRecord:
-    return BackupRecord(row.sha256, row.key_id, aware(row.verified_at), row.place, row.protection)
+def _backup_from_row(row: Any) -> BackupRecord:
+    return BackupRecord(row.sha256, row.key_id, as_utc(row.verified_at), row.place, row.protection)
 
 
-_NEXT = [column.label(f"next_{column.name}") for column in t.next_key.c]
+_NEXT_KEY_COLUMNS = [column.label(f"next_{column.name}") for column in t.next_key.c]
 
 
-def _next_key(row: Any) -> NextKey | None:
+def _next_key_from_row(row: Any) -> NextKey | None:
     if row.next_key_id is None:
         return None
     backup = None
     if row.next_sha256 is not None:
-        verified = aware(row.next_verified_at)
+        verified = as_utc(row.next_verified_at)
         backup = BackupRecord(row.next_sha256, row.next_key_id, verified, row.next_place, row.next_protection)
-    return NextKey(row.next_key_id, row.next_canary, aware(row.next_created_at), backup)
+    return NextKey(row.next_key_id, row.next_canary, as_utc(row.next_created_at), backup)
 
 
 @contextmanager
-def acting_as_master(database: Database, server: str, epoch: int) -> Iterator[tuple[Connection, Environment]]:
+def master_transaction(database: Database, server: str, epoch: int) -> Iterator[tuple[Connection, Environment]]:
     """Run a transaction as the master of `epoch`. No other server can become the master before it ends. Raises StaleEpoch."""
     with database.transaction() as connection:
         environment = read_environment(connection, lock=True)
-        refuse_stale(environment, server, epoch)
+        check_epoch(environment, server, epoch)
         holder = environment.holder.id
         if database.instance is not None and holder is not None and holder not in database.instance.ids:
             raise NotMaster(f"another running ssod is the master as {server}", next_step="see `ssoctl status` there")
         yield connection, environment
-        announce(connection, ENVIRONMENT)
+        announce(connection, ENVIRONMENT_CHANGE)
 
 
-def refuse_stale(environment: Environment, server: str, epoch: int) -> None:
+def check_epoch(environment: Environment, server: str, epoch: int) -> None:
     if environment.epoch != epoch or environment.master != server:
         raise StaleEpoch(epoch, environment.epoch, environment.master)
 
 
-def _server(row: Any) -> ServerRecord:
+def _server_from_row(row: Any) -> ServerRecord:
     return ServerRecord(
         row.name,
         row.address,
@@ -159,22 +170,22 @@ def _server(row: Any) -> ServerRecord:
         row.sealed_key_id,
         row.epoch,
         row.version,
-        aware(row.last_seen) if row.last_seen else None,
+        as_utc(row.last_seen) if row.last_seen else None,
         row.audit_sequence,
         row.audit_head,
-        aware(row.enrolled_at),
+        as_utc(row.enrolled_at),
     )
 
 
 def read_servers(connection: Connection) -> tuple[ServerRecord, ...]:
-    return tuple(_server(row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
+    return tuple(_server_from_row(row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
 
 
-def _held(connection: Connection, instance: Instance, epoch: int, at: float | None) -> dict[str, Any]:
-    return {"holder": instance.id, "holder_epoch": epoch, "held_at": at, "held_from": _ADDRESSES[connection.dialect.name]}
+def _holder_values(connection: Connection, instance: Instance, epoch: int, at: float | None) -> dict[str, Any]:
+    return {"holder": instance.id, "holder_epoch": epoch, "held_at": at, "held_from": _CLIENT_ADDRESS[connection.dialect.name]}
 
 
-def _last_held(epoch: int) -> ColumnElement[float | None]:
+def _last_confirmed_at(epoch: int) -> ColumnElement[float | None]:
     """When the master of this epoch last confirmed its mastership, or became the master if it has not confirmed yet."""
     e = t.environment.c
     return case((e.confirmed_epoch == epoch, e.confirmed_at), (e.holder_epoch == epoch, e.held_at), else_=None)
@@ -182,9 +193,9 @@ def _last_held(epoch: int) -> ColumnElement[float | None]:
 
 def make_master(connection: Connection, instance: Instance | None, server: str, epoch: int) -> int:
     """Make `server` the master, and return the epoch. Before this call, lock and check the environment in the same transaction."""
-    held = _held(connection, instance or Instance(server), epoch, clock(connection))
+    held = _holder_values(connection, instance or Instance(server), epoch, read_clock(connection))
     connection.execute(update(t.environment).values(master=server, epoch=epoch, **held))
-    announce(connection, ENVIRONMENT)
+    announce(connection, ENVIRONMENT_CHANGE)
     return epoch
 
 
@@ -197,37 +208,37 @@ class EnvironmentRepository:
         return self._database.instance
 
     def read(self) -> Environment:
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return read_environment(connection)
 
-    def look(self, roster: str | None = None) -> Look:
+    def read_snapshot(self, roster: str | None = None) -> EnvironmentSnapshot:
         """Read the environment and its servers. Each server does this every few seconds. The roster is a text that changes whenever
         the list of servers changes. If the database's roster is still equal to `roster`, or if the table of the servers is locked,
         do not read the servers.
         """
         # Read the environment before the servers. If the list changes in between, the next read sees a new roster. In the other
         # order, the list could stay outdated.
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             environment = read_environment(connection)
             if any(key.key_id == environment.current_key_id and key.retired_at for key in environment.keys):
                 environment = read_environment(connection)  # a rotation was committed between two statements
             stored = read_ledger(connection, environment)
         if environment.roster == roster:
-            return Look(environment, stored, None)
+            return EnvironmentSnapshot(environment, stored, None)
         try:
-            with self._database.reads() as connection:
-                its_clock = CLOCKS[connection.dialect.name].label("clock")
-                rows = connection.execute(select(t.server, its_clock).order_by(t.server.c.name)).all()
-                return Look(environment, stored, tuple(map(_server, rows)), rows[0].clock if rows else None)
+            with self._database.read_only_connection() as connection:
+                clock_column = NOW_SECONDS[connection.dialect.name].label("clock")
+                rows = connection.execute(select(t.server, clock_column).order_by(t.server.c.name)).all()
+                return EnvironmentSnapshot(environment, stored, tuple(map(_server_from_row, rows)), rows[0].clock if rows else None)
         except TableLocked:
-            return Look(environment, stored, None)
+            return EnvironmentSnapshot(environment, stored, None)
 
     def add_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
         with self._database.transaction() as connection:
             put_records(connection, tags)
-            announce(connection, ENVIRONMENT)
+            announce(connection, ENVIRONMENT_CHANGE)
 
-    def confirm(self, server: str, epoch: int, over: Holder | None = None) -> float | None:
+    def confirm(self, server: str, epoch: int, over: LeaseHolder | None = None) -> float | None:
         """Confirm that this running ssod is the master of `epoch`. Returns the time of the confirmation, by the database's clock.
         Returns None if it is not the master.
 
@@ -241,27 +252,27 @@ class EnvironmentRepository:
         if self._database.instance is None:
             is_free: ColumnElement[bool] = true()
         else:
-            is_free = _last_held(epoch).is_not_distinct_from(over.at) if over is not None else false()
+            is_free = _last_confirmed_at(epoch).is_not_distinct_from(over.confirmed_at) if over is not None else false()
         with self._database.transaction() as connection:
-            now = clock(connection)
+            now = read_clock(connection)
             confirmed = {"confirmed_at": now, "confirmed_epoch": epoch, "held_at": None}
-            mine = update(t.environment).where(e.epoch == epoch, e.master == server)
-            if connection.execute(mine.where(is_ours, e.holder == instance.id).values(confirmed)).rowcount:
+            update_own = update(t.environment).where(e.epoch == epoch, e.master == server)
+            if connection.execute(update_own.where(is_ours, e.holder == instance.id).values(confirmed)).rowcount:
                 return now
-            taken = confirmed | _held(connection, instance, epoch, None)
-            return now if connection.execute(mine.where(or_(is_ours, is_free)).values(taken)).rowcount else None
+            taken = confirmed | _holder_values(connection, instance, epoch, None)
+            return now if connection.execute(update_own.where(or_(is_ours, is_free)).values(taken)).rowcount else None
 
-    def rival(self, server: str, epoch: int) -> None:
+    def record_rival(self, server: str, epoch: int) -> None:
         """Record that this running ssod has the same server name as the master. The master then warns people."""
         instance = self._database.instance or Instance(server)
         with self._database.transaction() as connection:
             connection.execute(
                 update(t.environment)
                 .where(t.environment.c.epoch == epoch, t.environment.c.master == server)
-                .values(rival=instance.id, rival_at=clock(connection), rival_from=_ADDRESSES[connection.dialect.name])
+                .values(rival=instance.id, rival_at=read_clock(connection), rival_from=_CLIENT_ADDRESS[connection.dialect.name])
             )
 
-    def stepped_down(self, epoch: int, confirmation: float | None) -> None:
+    def record_step_down(self, epoch: int, confirmation: float | None) -> None:
         """Record that the master of `epoch` has stopped acting, so that the next master need not wait."""
         with self._database.transaction() as connection:
             # Withdraw only this confirmation. This request may be late, and there may already be a newer one.
@@ -301,7 +312,7 @@ class EnvironmentRepository:
 
         The next master must wait while the database has a recent confirmation of this mastership. If the server has already stopped
         acting as the master (`acts` is False), this method deletes the confirmation. If it still acts, the caller must stop it, and
-        then call `stepped_down`, which deletes the confirmation.
+        then call `record_step_down`, which deletes the confirmation.
         """
         with self._database.transaction() as connection:
             changed = connection.execute(
@@ -318,12 +329,12 @@ class EnvironmentRepository:
                     .where(t.environment.c.confirmed_epoch == epoch)
                     .values(confirmed_at=None, confirmed_epoch=None)
                 )
-            announce(connection, ENVIRONMENT)
+            announce(connection, ENVIRONMENT_CHANGE)
             return epoch + 1
 
     def add_first_secret(self, server: str, epoch: int, key: KeyRecord) -> None:
         """Make `key` the current secret of an environment that has none yet. Raises SecretExists, StaleEpoch."""
-        with acting_as_master(self._database, server, epoch) as (connection, environment):
+        with master_transaction(self._database, server, epoch) as (connection, environment):
             if environment.current_key_id is not None:
                 raise SecretExists(f"the environment has the master secret {environment.current_key_id.hex()}")
             connection.execute(insert(t.master_key).values(key._asdict()))
@@ -335,14 +346,14 @@ class EnvironmentRepository:
 
         Raises StaleEpoch.
         """
-        with acting_as_master(self._database, server, epoch) as (connection, environment):
-            keep_backup(connection, record)
+        with master_transaction(self._database, server, epoch) as (connection, environment):
+            save_backup(connection, record)
             if environment.next_key is not None and environment.next_key.key_id in held:
                 values = record._asdict() | {"key_id": environment.next_key.key_id}
                 connection.execute(update(t.next_key).values(values))
 
 
-def keep_backup(connection: Connection, record: BackupRecord) -> None:
+def save_backup(connection: Connection, record: BackupRecord) -> None:
     connection.execute(delete(t.backup).where(t.backup.c.sha256 == record.sha256))
     connection.execute(insert(t.backup).values(record._asdict()))
 
@@ -352,7 +363,7 @@ class ServerRepository:
         self._database = database
 
     def all(self) -> tuple[ServerRecord, ...]:
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return read_servers(connection)
 
     def enrol(self, name: str, address: str, may_become_master: bool, now: datetime) -> ServerRecord:
@@ -365,8 +376,8 @@ class ServerRepository:
             changed = connection.execute(update(t.server).where(t.server.c.name == name).values(values)).rowcount
             if changed == 0:
                 connection.execute(insert(t.server).values(name=name, enrolled_at=now, **values))
-            announce(connection, ENVIRONMENT)
-            return _server(connection.execute(select(t.server).where(t.server.c.name == name)).one())
+            announce(connection, ENVIRONMENT_CHANGE)
+            return _server_from_row(connection.execute(select(t.server).where(t.server.c.name == name)).one())
 
     def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
         """Remove a server, revoke its certificates, and store the signed records. Raises ServerIsMaster, ServerNotFound."""
@@ -375,9 +386,9 @@ class ServerRepository:
                 raise ServerIsMaster(f"{name} is the master", next_step="make another server the master first")
             if connection.execute(delete(t.server).where(t.server.c.name == name)).rowcount == 0:
                 raise ServerNotFound(f"server {name} is not enrolled")
-            revoke_all_of(connection, name, now)
+            revoke_certificates(connection, name, now)
             put_records(connection, records or {})
-            announce(connection, ENVIRONMENT)
+            announce(connection, ENVIRONMENT_CHANGE)
 
     def report(self, name: str, report: ServerReport, now: datetime | None = None) -> None:
         """Store what an enrolled server reports about itself. If the server is not enrolled, ignore the report.
@@ -386,5 +397,5 @@ class ServerRepository:
         """
         values = {key: value for key, value in report._asdict().items() if value is not None or not key.startswith("audit_")}
         with self._database.transaction() as connection:
-            seen = now if now is not None else TIMES[connection.dialect.name]
+            seen = now if now is not None else NOW_TIMESTAMP[connection.dialect.name]
             connection.execute(update(t.server).where(t.server.c.name == name).values(last_seen=seen, **values))

@@ -14,7 +14,7 @@ from ssod.db.records import Environment, StoredLedger
 
 # One statement reads both tables, because one transaction ends a revocation and records that.
 _NO_TIME = cast(null(), DateTime(timezone=True))
-_ROWS = union_all(
+_SELECT_LEDGER = union_all(
     select(
         t.certificate.c.name,
         t.certificate.c.key,
@@ -34,16 +34,18 @@ def utc(moment: datetime) -> datetime:
 def read_ledger(connection: Connection, environment: Environment) -> StoredLedger:
     """Read `environment` before this. In the other order, a prune between the two reads would look like a rollback."""
     revocations, tags = [], {}
-    for first, second, third, expires_at, revoked_at, tag in connection.execute(_ROWS):
+    for first, second, third, expires_at, revoked_at, tag in connection.execute(_SELECT_LEDGER):
         if tag is None:
             revocations.append(LedgerRevocation(first, second, third, utc(expires_at), utc(revoked_at)))
         else:
             tags[LedgerRecord(first, second, third)] = tag
-    ledger = Ledger(environment.id, environment.epoch, environment.master, _secrets(environment), tuple(revocations), tuple(tags))
+    ledger = Ledger(
+        environment.id, environment.epoch, environment.master, _ledger_secrets(environment), tuple(revocations), tuple(tags)
+    )
     return StoredLedger(ledger, tags)
 
 
-def _secrets(environment: Environment) -> tuple[LedgerSecret, ...]:
+def _ledger_secrets(environment: Environment) -> tuple[LedgerSecret, ...]:
     secrets = []
     for key in environment.keys:
         newest = environment.backup if environment.backup is not None and environment.backup.key_id == key.key_id else None

@@ -13,10 +13,10 @@ from ssod.db.database import Database
 
 # The primary key of a row. The next part begins after it.
 Key = tuple[str, ...]
-Keyed = tuple[Key, Any]
+KeyedRow = tuple[Key, Any]
 
 # Read this many rows of values at a time, because a value may be large.
-VALUES_AT_ONCE = 50
+VALUES_BATCH_SIZE = 50
 
 # Make PostgreSQL use the index. Until it has analysed a table, it only guesses the number of rows, and could read and sort all data
 # of an application to return a few rows. JIT is also switched off: with these settings, PostgreSQL would compile each statement,
@@ -29,7 +29,7 @@ _BY_INDEX = text(
 
 
 @contextmanager
-def by_index(database: Database) -> Iterator[Connection]:
+def index_scan_transaction(database: Database) -> Iterator[Connection]:
     """A transaction in which PostgreSQL uses an index to find and sort rows."""
     with database.transaction() as connection:
         if connection.dialect.name == "postgresql":
@@ -41,7 +41,7 @@ def _columns(table: Table, names: Sequence[str]) -> list[ColumnElement[Any]]:
     return [table.c[name] for name in names]
 
 
-def rows_after(connection: Connection, table: Table, names: Sequence[str], after: Key | None, limit: int) -> list[Keyed]:
+def rows_after(connection: Connection, table: Table, names: Sequence[str], after: Key | None, limit: int) -> list[KeyedRow]:
     """Up to `limit` rows after the key `after`, with their keys. `names` are the columns of the primary key."""
     columns = _columns(table, names)
     statement = select(table).order_by(*columns).limit(limit)
@@ -51,22 +51,24 @@ def rows_after(connection: Connection, table: Table, names: Sequence[str], after
 
 
 def with_values(
-    connection: Connection, rows: Sequence[Keyed], values: Table, names: Sequence[str]
+    connection: Connection, rows: Sequence[KeyedRow], values: Table, names: Sequence[str]
 ) -> Iterator[tuple[Key, Any, dict[str, Any]]]:
     """Yield each of these rows with its values, by field. Values are read only when the caller needs them."""
     if not rows:
         return
     columns = _columns(values, names)
-    place = tuple_(*columns)
-    statement = select(values).where(place >= tuple_(*rows[0][0]), place <= tuple_(*rows[-1][0])).order_by(*columns, values.c.field)
+    row_key = tuple_(*columns)
+    statement = (
+        select(values).where(row_key >= tuple_(*rows[0][0]), row_key <= tuple_(*rows[-1][0])).order_by(*columns, values.c.field)
+    )
     numbers = {key: number for number, (key, _) in enumerate(rows)}
-    given = 0
-    with connection.execute(statement, execution_options={"yield_per": VALUES_AT_ONCE}) as found:
-        for key, group in groupby(found, lambda value: tuple(getattr(value, name) for name in names)):
+    yielded = 0
+    with connection.execute(statement, execution_options={"yield_per": VALUES_BATCH_SIZE}) as result:
+        for key, group in groupby(result, lambda value: tuple(getattr(value, name) for name in names)):
             number = numbers.get(key)
             if number is None:
                 continue  # the row of this value was created or deleted in the meantime
-            yield from ((*row, {}) for row in rows[given:number])
+            yield from ((*row, {}) for row in rows[yielded:number])
             yield *rows[number], {value.field: value for value in group}
-            given = number + 1
-    yield from ((*row, {}) for row in rows[given:])
+            yielded = number + 1
+    yield from ((*row, {}) for row in rows[yielded:])

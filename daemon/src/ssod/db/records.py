@@ -8,7 +8,7 @@ from typing import Annotated, NamedTuple, TypeVar
 
 import msgspec
 
-from ssod.core.ha.lease import Holder, Rival
+from ssod.core.ha.lease import LeaseHolder, Rival
 from ssod.core.ha.ledger import Ledger, LedgerRecord
 from ssod.core.limits import LABEL_CHARACTERS, TICKET_SECONDS
 
@@ -16,8 +16,8 @@ T = TypeVar("T")
 
 # On a copy of the master's machine, ssod reports every RIVAL_PAUSE seconds that it is running. This ssod counts as gone if it has
 # not reported for RIVAL_SECONDS.
-RIVAL_PAUSE = 10.0
-RIVAL_SECONDS = 30.0
+RIVAL_REPORT_INTERVAL = 10.0
+RIVAL_TIMEOUT = 30.0
 
 
 class KeyRecord(NamedTuple):
@@ -74,7 +74,7 @@ class Environment(NamedTuple):
     next_key: NextKey | None = None
     roster: str = ""
     epoch_since: datetime | None = None
-    holder: Holder = Holder(None, None, 0.0)
+    holder: LeaseHolder = LeaseHolder(None, None, 0.0)
     rival: Rival | None = None
 
     @property
@@ -137,7 +137,7 @@ class StoredLedger(NamedTuple):
     tags: dict[LedgerRecord, bytes]
 
 
-class Look(NamedTuple):
+class EnvironmentSnapshot(NamedTuple):
     """The result of a read of the database. `servers` is None if the list has not changed, or if it could not be read.
 
     `read_at` is when the servers were read, by the database's clock (seconds since 1970).
@@ -182,7 +182,7 @@ class Flags(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 # If `Application.leaving` contains this, all data of the application is being deleted.
-EVERYTHING = ""
+ALL_FIELDS = ""
 
 
 class Application(NamedTuple):
@@ -201,11 +201,11 @@ class Application(NamedTuple):
     leaving: tuple[str, ...] = ()
 
     @property
-    def served(self) -> Application | None:
+    def visible(self) -> Application | None:
         """The application as callers see it, without fields that are being deleted. None if all its data is being deleted."""
         if not self.leaving:
             return self
-        if EVERYTHING in self.leaving:
+        if ALL_FIELDS in self.leaving:
             return None
         return self._replace(fields=tuple(field for field in self.fields if field.name not in self.leaving))
 
@@ -213,7 +213,7 @@ class Application(NamedTuple):
         return {field: value for field, value in by_field.items() if field not in self.leaving}
 
 
-class Uses(NamedTuple):
+class UsageCounts(NamedTuple):
     """How many configurations, mappings, and grants to systemd units an application has."""
 
     configs: int
@@ -221,14 +221,14 @@ class Uses(NamedTuple):
     unit_credentials: int
 
 
-class Stored(NamedTuple):
+class ApplicationUsage(NamedTuple):
     """How much data an application has: in total, and for each requested field."""
 
-    all: Uses
-    by_field: dict[str, Uses]
+    all: UsageCounts
+    by_field: dict[str, UsageCounts]
 
 
-class Standing(NamedTuple):
+class AccessPolicy(NamedTuple):
     """The data for decisions about access. `members` has the principals of each environment-wide role, by the name of the role.
 
     `disabled_at` is when SSO was disabled, or None if it is enabled.

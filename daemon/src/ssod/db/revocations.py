@@ -8,18 +8,18 @@ from sqlalchemy import Connection, delete, select, update
 
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.clock import earlier
+from ssod.db.clock import cap_at_database_time
 
 _COLUMNS = t.certificate.c
 
 
-def revoke_all_of(connection: Connection, name: str, now: datetime) -> None:
+def revoke_certificates(connection: Connection, name: str, now: datetime) -> None:
     """Revoke all known certificates with this name, and all other certificates with the same keys."""
-    forget_expired(connection, now)
+    delete_expired(connection, now)
     keys = select(_COLUMNS.key).where(_COLUMNS.name == name)
     connection.execute(update(t.certificate).where(_COLUMNS.key.in_(keys), _COLUMNS.revoked_at.is_(None)).values(revoked_at=now))
     announce(connection, Change("certificate", name=name))
 
 
-def forget_expired(connection: Connection, now: datetime) -> None:
-    connection.execute(delete(t.certificate).where(_COLUMNS.expires_at < earlier(connection, now)))
+def delete_expired(connection: Connection, now: datetime) -> None:
+    connection.execute(delete(t.certificate).where(_COLUMNS.expires_at < cap_at_database_time(connection, now)))

@@ -13,7 +13,7 @@ from ssod.db.schema import REVISION, tolerance
 from ssod.errors import SchemaRefused
 
 
-class Found(NamedTuple):
+class SchemaVersion(NamedTuple):
     """What a database says about its schema. `revision` is None if the database is empty. `oldest` is the schema revision of the
     oldest ssod that can use the database. `version` is the version of the ssod that last updated the schema. `oldest` and
     `version` are None before revision 0005.
@@ -31,29 +31,29 @@ class Found(NamedTuple):
         return self.revision is None or self.revision < REVISION
 
 
-def look(connection: Connection) -> Found:
+def read_version(connection: Connection) -> SchemaVersion:
     inspector = inspect(connection)
     revision = None
     if inspector.has_table("alembic_version"):
         revision = connection.execute(text("SELECT version_num FROM alembic_version")).scalar()
     if not inspector.has_table(tolerance.name):
-        return Found(revision)
+        return SchemaVersion(revision)
     row = connection.execute(select(tolerance)).one_or_none()
-    return Found(revision) if row is None else Found(revision, row.oldest, row.version)
+    return SchemaVersion(revision) if row is None else SchemaVersion(revision, row.oldest, row.version)
 
 
-def refusal(found: Found, *, version: str = __version__, revision: str = REVISION) -> SchemaRefused | None:
+def find_incompatibility(stored: SchemaVersion, *, version: str = __version__, revision: str = REVISION) -> SchemaRefused | None:
     """Why ssod with this `version` and schema `revision` cannot use this database, or None."""
-    if found.revision is None or found.revision < revision:
+    if stored.revision is None or stored.revision < revision:
         return SchemaRefused(
-            f"the SSO database has schema {found.revision or 'none'}, and ssod {version} needs {revision}",
+            f"the SSO database has schema {stored.revision or 'none'}, and ssod {version} needs {revision}",
             next_step="run `ssoctl database migrate` of this version, or site.yml of its release",
         )
-    if found.revision == revision or (found.oldest is not None and found.oldest <= revision):
+    if stored.revision == revision or (stored.oldest is not None and stored.oldest <= revision):
         return None
-    by = f"ssod {found.version}" if found.version else "a newer ssod"
+    by = f"ssod {stored.version}" if stored.version else "a newer ssod"
     return SchemaRefused(
-        f"the SSO database has schema {found.revision}, by {by}; no ssod works on it that is older than schema"
-        f" {found.oldest or found.revision}, and this is ssod {version}, of schema {revision}",
-        next_step=f"install {by} again, by site.yml of its release; docs/upgrade.md says what else there is",
+        f"the SSO database has schema {stored.revision}, by {by}; no ssod works on it that is older than schema"
+        f" {stored.oldest or stored.revision}, and this is ssod {version}, of schema {revision}",
+        next_step=f"install {by} again, by site.yml of its release; docs/operations/upgrade.md says what else there is",
     )

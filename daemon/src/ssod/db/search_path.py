@@ -6,10 +6,10 @@ import re
 from typing import Any, NamedTuple
 
 # The key in a connection's `info` for the name of its schema.
-SCHEMA = "holdfast schema"
+SCHEMA_KEY = "holdfast schema"
 
 # The function `ssod_note_roster` stores the search_path with which the tables were created.
-_QUESTION = """
+_SESSION_QUERY = """
 SELECT setting, source, current_user::text, current_schemas(false)::text[], (
   SELECT coalesce(json_agg(json_build_array(schema.nspname, pg_get_userbyid(keys.relowner), (
       SELECT substr(proconfig[1], length('search_path=') + 1) FROM pg_proc
@@ -26,7 +26,7 @@ _FOR_ROLE = ("user", "database user")
 _FOR_SERVER = ("default", "configuration file", "command line")
 
 
-class SchemaUnclear(Exception):
+class AmbiguousSchema(Exception):
     """Why the search_path does not say where the tables are. The message always contains the word search_path."""
 
 
@@ -66,26 +66,26 @@ def select_schema(connection: Any, options: str, *, restored: bool) -> str:
 
     `options` is the parameter of the URL. A `restored` copy needs no search_path if it has only one environment.
     """
-    path, source, role, usable, found = connection.execute(_QUESTION).fetchone()
-    session = _Session(path, source, role, usable, [_Tables(*each) for each in found])
-    asked = [re.sub(r"\\(.)", r"\1", each) for each in _OPTION.findall(options)]
-    if asked and session.names(asked[-1]) != session.names(path):
-        raise SchemaUnclear("a connection pooler ignores the search_path in the URL: set it for the role instead")
-    schema = _named_by_url(session) if asked or source == "client" else _named_by_settings(session, restored)
+    path, source, role, usable, environments = connection.execute(_SESSION_QUERY).fetchone()
+    session = _Session(path, source, role, usable, [_Tables(*each) for each in environments])
+    requested = [re.sub(r"\\(.)", r"\1", each) for each in _OPTION.findall(options)]
+    if requested and session.names(requested[-1]) != session.names(path):
+        raise AmbiguousSchema("a connection pooler ignores the search_path in the URL: set it for the role instead")
+    schema = _schema_from_url(session) if requested or source == "client" else _schema_from_settings(session, restored)
     connection.execute("SELECT set_config('search_path', quote_ident(%s), false)", [schema])
     return schema
 
 
-def _named_by_url(session: _Session) -> str:
+def _schema_from_url(session: _Session) -> str:
     """Use a later schema of the path only if its tables were created with this very path. Others belong to another environment."""
     ours = [each for each in session.environments if each.created_with == session.path]
-    return _in_path(session, ours) or _first(session)
+    return _find_in_path(session, ours) or _first_usable(session)
 
 
-def _named_by_settings(session: _Session, restored: bool) -> str:
+def _schema_from_settings(session: _Session, restored: bool) -> str:
     """The path comes from the role, the database or the server. An administrator may have changed it since the installation."""
     own = [each for each in session.environments if each.owner == session.role]
-    if schema := _in_path(session, own):
+    if schema := _find_in_path(session, own):
         return schema
     first = session.first(session.path)
     if restored and session.is_default(first) and len(session.environments) == 1:
@@ -100,24 +100,24 @@ def _named_by_settings(session: _Session, restored: bool) -> str:
     if is_general and len(unnamed) == 1:
         return unnamed[0].schema
     if doubtful := own if session.is_default(first) else unnamed:
-        raise SchemaUnclear(
+        raise AmbiguousSchema(
             f"this role has an SSO database in the schema {', '.join(each.schema for each in doubtful)}, which is not in the "
             f"search_path ({session.path}): name the schema of this environment in the URL, with options=-csearch_path%3DSCHEMA"
         )
-    return _first(session)
+    return _first_usable(session)
 
 
-def _in_path(session: _Session, ours: list[_Tables]) -> str | None:
+def _find_in_path(session: _Session, ours: list[_Tables]) -> str | None:
     """The first schema of the path if it has tables. Otherwise, a later one that has `ours`."""
     first = session.first(session.path)
     allowed = {each.schema for each in session.environments if each.schema == first or each in ours}
     return next((schema for schema in session.usable if schema in allowed), None)
 
 
-def _first(session: _Session) -> str:
+def _first_usable(session: _Session) -> str:
     first = session.first(session.path)
     if not first:
-        raise SchemaUnclear("the search_path names no schema")
+        raise AmbiguousSchema("the search_path names no schema")
     if first not in session.usable:
-        raise SchemaUnclear(f"the search_path names the schema {first}, which does not exist, or which this role may not use")
+        raise AmbiguousSchema(f"the search_path names the schema {first}, which does not exist, or which this role may not use")
     return first

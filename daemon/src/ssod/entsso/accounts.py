@@ -5,20 +5,20 @@ from __future__ import annotations
 import re
 
 # Names of Windows accounts never contain one of these characters.
-_BETWEEN = re.compile(r"[;,|\n\r\t]+")
+_SEPARATORS = re.compile(r"[;,|\n\r\t]+")
 _PLACEHOLDER = re.compile(r"\$[({]|%\w+%|\A(domain|computer|machine|server|your)_?-?(name|domain)\\", re.IGNORECASE)
 
 
-def accounts_in(text: str) -> tuple[str, ...]:
-    found = (re.sub(r"\s*\\\s*", r"\\", " ".join(each.split())) for each in _BETWEEN.split(text))
-    spelled: dict[str, str] = {}
-    for each in found:
+def split_accounts(text: str) -> tuple[str, ...]:
+    accounts = (re.sub(r"\s*\\\s*", r"\\", " ".join(each.split())) for each in _SEPARATORS.split(text))
+    spellings: dict[str, str] = {}
+    for each in accounts:
         if each:
-            spelled.setdefault(folded(each), each)
-    return tuple(spelled.values())
+            spellings.setdefault(normalize_account(each), each)
+    return tuple(spellings.values())
 
 
-def folded(account: str) -> str:
+def normalize_account(account: str) -> str:
     """The account in a form for comparison, because Windows ignores case."""
     return account.strip().casefold()
 

@@ -6,30 +6,30 @@ from collections.abc import Iterable
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
-from ssod.entsso.accounts import accounts_in
-from ssod.entsso.lenient_xml import attributes_of, children_of, value_in
-from ssod.entsso.model import Application, BadFile, Found, Setting
-from ssod.entsso.ssomanage_xml import truth_of
+from ssod.entsso.accounts import split_accounts
+from ssod.entsso.lenient_xml import element_value, find_children, get_attributes
+from ssod.entsso.model import Application, InvalidFile, ParsedFile, Setting
+from ssod.entsso.ssomanage_xml import parse_bool
 
 KIND = "settings of BTDF"
-KIND_OF_APP_CONFIG = "export of GT.BizTalk.SSO.AdminMMC"
+APP_CONFIG_KIND = "export of GT.BizTalk.SSO.AdminMMC"
 # The settings that contain the users and the administrators of an application, and BTDF's defaults for them.
 _USERS, _DEFAULT_USERS = "ssoappusergroup", "BizTalk Application Users"
 _ADMINISTRATORS, _DEFAULT_ADMINISTRATORS = "ssoappadmingroup", "BizTalk Server Administrators"
 
 
-def read(root: Element) -> Found:
+def read(root: Element) -> ParsedFile:
     """Read the settings of BTDF. Raises BadFile."""
     properties = []
-    for number, each in enumerate(children_of(root, "property"), 1):
-        name = attributes_of(each).get("name", "").strip()
+    for number, each in enumerate(find_children(root, "property"), 1):
+        name = get_attributes(each).get("name", "").strip()
         if not name:
-            raise BadFile(f"property {number} has no name")
-        properties.append((name, value_in(each, f"property {name}")))
-    return Found(KIND, (application_of(properties),))
+            raise InvalidFile(f"property {number} has no name")
+        properties.append((name, element_value(each, f"property {name}")))
+    return ParsedFile(KIND, (build_application(properties),))
 
 
-def application_of(properties: Iterable[tuple[str, str | None]]) -> Application:
+def build_application(properties: Iterable[tuple[str, str | None]]) -> Application:
     """The application that BTDF (BizTalk Deployment Framework) would create from these settings: it is enabled, and two of the
     settings name its users and administrators.
     """
@@ -43,27 +43,29 @@ def application_of(properties: Iterable[tuple[str, str | None]]) -> Application:
     return Application(
         "",
         tuple(settings),
-        users=accounts_in(accounts[_USERS]),
-        administrators=accounts_in(accounts[_ADMINISTRATORS]),
+        users=split_accounts(accounts[_USERS]),
+        administrators=split_accounts(accounts[_ADMINISTRATORS]),
         flags={"configstoreapp": True, "enableapp": True},
     )
 
 
-def read_app_config(root: Element) -> Found:
+def read_app_config(root: Element) -> ParsedFile:
     """Read the settings of GT.BizTalk.SSO.AdminMMC. Raises BadFile."""
-    about: dict[str, str] = {}
-    for each in children_of(root, "appinfo"):
-        about |= attributes_of(each)
-    name = about.get("name", "").strip()
+    info: dict[str, str] = {}
+    for each in find_children(root, "appinfo"):
+        info |= get_attributes(each)
+    name = info.get("name", "").strip()
     settings = []
     for number, each in enumerate(
-        (field for fields in children_of(root, "appfields") for field in children_of(fields, "field")), 1
+        (field for fields in find_children(root, "appfields") for field in find_children(fields, "field")), 1
     ):
-        field = attributes_of(each)
+        field = get_attributes(each)
         label = field.get("name", "").strip()
         if not label:
-            raise BadFile(f"field {number} has no name")
-        settings.append(Setting(label, number, truth_of(field.get("masked", ""), f"masked of {label}"), field.get("value") or None))
+            raise InvalidFile(f"field {number} has no name")
+        settings.append(
+            Setting(label, number, parse_bool(field.get("masked", ""), f"masked of {label}"), field.get("value") or None)
+        )
     if not any(each.masked for each in settings):
         # Ignore `masked`: the tool always writes "false", even for masked fields.
         settings = [replace(each, masked=None) for each in settings]
@@ -74,15 +76,15 @@ def read_app_config(root: Element) -> Found:
             ("adminaccountsame", "usessoaffiliateadmins"),
             ("enableapp", "enabled"),
         )
-        if (value := truth_of(about.get(attribute, ""), attribute)) is not None
+        if (value := parse_bool(info.get(attribute, ""), attribute)) is not None
     }
     application = Application(
         name,
         tuple(settings),
-        about.get("description"),
-        about.get("contact"),
-        accounts_in(about["useraccounts"]) if "useraccounts" in about else None,
-        accounts_in(about["adminaccounts"]) if "adminaccounts" in about else None,
+        info.get("description"),
+        info.get("contact"),
+        split_accounts(info["useraccounts"]) if "useraccounts" in info else None,
+        split_accounts(info["adminaccounts"]) if "adminaccounts" in info else None,
         flags=flags | {"configstoreapp": True},
     )
-    return Found(KIND_OF_APP_CONFIG, (application,))
+    return ParsedFile(APP_CONFIG_KIND, (application,))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-FLAGS = frozenset(
+KNOWN_FLAGS = frozenset(
     {
         "adminaccountsame",
         "allowlocalaccounts",
@@ -29,12 +29,12 @@ FLAGS = frozenset(
 )
 
 
-class BadFile(Exception):
+class InvalidFile(Exception):
     """A file cannot be used. The message says why, and never quotes a value."""
 
-    def __init__(self, what: str, next_step: str = "") -> None:
-        super().__init__(what)
-        self.what = what
+    def __init__(self, message: str, next_step: str = "") -> None:
+        super().__init__(message)
+        self.message = message
         self.next_step = next_step
 
 
@@ -78,7 +78,7 @@ class UserMapping:
 
 
 @dataclass(frozen=True)
-class Found:
+class ParsedFile:
     """The content of one file. `system` has the settings of the whole ENTSSO system, by their names in lower case. `notes` are
     warnings about the way the file was read.
     """

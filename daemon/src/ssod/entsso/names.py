@@ -9,29 +9,29 @@ from collections.abc import Iterable
 from ssod.core.limits import NAME_CHARACTERS
 
 _NOT_ALLOWED = re.compile(r"[^A-Za-z0-9._-]+")
-_LETTERS = str.maketrans({"ß": "ss", "æ": "ae", "Æ": "AE", "ø": "o", "Ø": "O", "ł": "l", "Ł": "L", "đ": "d", "Đ": "D"})
+_TRANSLITERATIONS = str.maketrans({"ß": "ss", "æ": "ae", "Æ": "AE", "ø": "o", "Ø": "O", "ł": "l", "Ł": "L", "đ": "d", "Đ": "D"})
 
 
-def name_of(text: str) -> str:
+def sanitize_name(text: str) -> str:
     """The nearest allowed name: `Client No.` becomes `Client_No`. "" if no character is allowed."""
-    letters = unicodedata.normalize("NFKD", text.translate(_LETTERS))
+    letters = unicodedata.normalize("NFKD", text.translate(_TRANSLITERATIONS))
     plain = "".join(each for each in letters if not unicodedata.combining(each))
     return _NOT_ALLOWED.sub("_", plain).strip("._-")[:NAME_CHARACTERS].rstrip("._-")
 
 
-def quoted(name: str) -> str:
-    return f"'{name}'" if name_of(name) != name else name
+def quote_name(name: str) -> str:
+    return f"'{name}'" if sanitize_name(name) != name else name
 
 
-def names_of(labels: Iterable[str]) -> dict[str, str]:
+def unique_names(labels: Iterable[str]) -> dict[str, str]:
     """Return a unique, allowed name for each label. If a label is already an allowed name, keep it."""
     labels = list(dict.fromkeys(labels))
-    names = {label: label for label in labels if name_of(label) == label}
+    names = {label: label for label in labels if sanitize_name(label) == label}
     taken = set(names)
     for number, label in enumerate(labels):
         if label in names:
             continue
-        base = name = name_of(label) or f"field_{number}"
+        base = name = sanitize_name(label) or f"field_{number}"
         count = 1
         while name in taken:
             count += 1

@@ -10,13 +10,13 @@ _NAME = r"[^\W\d][\w .:-]{0,127}"
 _PLACEHOLDER = re.compile(rf"\$\({_NAME}\)|[$#]\{{{_NAME}\}}|\A__{_NAME}__\Z|\A\{{\{{ *{_NAME}\}}\}}\Z")
 
 
-def placeholder_problem(what: str, value: str) -> str | None:
+def placeholder_problem(subject: str, value: str) -> str | None:
     """Why the value needs a decision, or None. A match in the middle of a word is not quoted: it may be a part of a password."""
-    found = list(_PLACEHOLDER.finditer(value))
-    if not found:
+    matches = list(_PLACEHOLDER.finditer(value))
+    if not matches:
         return None
     named = dict.fromkeys(
-        each[0] for each in found if not (value[: each.start()][-1:].isalnum() or value[each.end() :][:1].isalnum())
+        each[0] for each in matches if not (value[: each.start()][-1:].isalnum() or value[each.end() :][:1].isalnum())
     )
-    has = f"the placeholder {', '.join(named)}" if named else "what looks like a placeholder"
-    return f"{what} has {has}: write the real value into the file, or add --accept-placeholders to store it as it is"
+    description = f"the placeholder {', '.join(named)}" if named else "what looks like a placeholder"
+    return f"{subject} has {description}: write the real value into the file, or add --accept-placeholders to store it as it is"

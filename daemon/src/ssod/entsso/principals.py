@@ -11,15 +11,15 @@ from typing import Final, NamedTuple
 
 from ssod.core.limits import ACCOUNT_CHARACTERS
 from ssod.core.mappings import mapping_problem
-from ssod.entsso.accounts import accounts_in, is_placeholder
-from ssod.entsso.merge import Prepared
-from ssod.entsso.names import quoted
-from ssod.entsso.translate import Who, administrators_of, is_host_initiated, principals_of
+from ssod.entsso.accounts import is_placeholder, split_accounts
+from ssod.entsso.merge import MergedFiles
+from ssod.entsso.names import quote_name
+from ssod.entsso.translate import AccountResolver, effective_administrators, is_host_initiated, resolve_accounts
 
 # ENTSSO also stores configurations as mappings. The accounts in these mappings begin with this text.
-_CONFIGURATION: Final = "$configstore$\\"
-ROLES = {"ssoadminaccount": "sso_administrator", "ssoaffiliateadminaccount": "sso_affiliate_administrator"}
-_SYSTEM = {
+_CONFIG_STORE_PREFIX: Final = "$configstore$\\"
+ROLE_BY_TAG = {"ssoadminaccount": "sso_administrator", "ssoaffiliateadminaccount": "sso_affiliate_administrator"}
+_SYSTEM_NOTES = {
     "tickettimeout": "ticketTimeout: each application has its own here; those in this import that allow tickets get this one",
     "secretserver": "secretServer: site.yml and promote_master.yml say which server is the master",
     "credcachetimeout": "credCacheTimeout: servers notice each change within seconds, so nothing times out",
@@ -29,7 +29,7 @@ _SYSTEM = {
 }
 
 
-class PersonMapping(NamedTuple):
+class MappingSpec(NamedTuple):
     application: str
     principal: str
     external_id: str
@@ -37,71 +37,80 @@ class PersonMapping(NamedTuple):
 
 
 @dataclass
-class People:
-    mappings: list[PersonMapping] = field(default_factory=list)
+class PrincipalImport:
+    mappings: list[MappingSpec] = field(default_factory=list)
     roles: dict[str, tuple[str, ...]] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
 
-def uses_in(prepared: Prepared) -> Iterator[tuple[str, str]]:
+def find_account_uses(merged: MergedFiles) -> Iterator[tuple[str, str]]:
     """Each use of a Windows account, for example as a user of an application: the account, and a text about the use."""
-    for name, application in prepared.applications.items():
+    for name, application in merged.applications.items():
         if is_host_initiated(application):
             continue
         yield from ((account, f"users of {name}") for account in application.users or ())
-        yield from ((account, f"administrators of {name}") for account in administrators_of(application) or ())
-    for mapping in prepared.mappings:
-        if _is_person(mapping.account) and prepared.places.get(mapping.application.casefold(), "") is not None:
+        yield from ((account, f"administrators of {name}") for account in effective_administrators(application) or ())
+    for mapping in merged.mappings:
+        if _is_person(mapping.account) and merged.target_names.get(mapping.application.casefold(), "") is not None:
             yield mapping.account, f"mapping in {mapping.application}"
-    for element, role in ROLES.items():
-        yield from ((account, role) for account in accounts_in(prepared.system.get(element, "")))
+    for element, role in ROLE_BY_TAG.items():
+        yield from ((account, role) for account in split_accounts(merged.system.get(element, "")))
 
 
 def _is_person(account: str) -> bool:
-    return not account.casefold().startswith(_CONFIGURATION)
+    return not account.casefold().startswith(_CONFIG_STORE_PREFIX)
 
 
-def people_in(prepared: Prepared, types: Mapping[str, str], who: Who, users: Mapping[str, Sequence[str]] | None = None) -> People:
+def translate_principals(
+    merged: MergedFiles, types: Mapping[str, str], resolve: AccountResolver, users: Mapping[str, Sequence[str]] | None = None
+) -> PrincipalImport:
     """`types` has the type of each application in Holdfast, including those that the import creates. `users` has the users of the
     existing applications.
     """
-    people = People()
-    people.notes += [text for element, text in _SYSTEM.items() if prepared.system.get(element)]
-    people.notes += [f"{each} is not known, and is left out" for each in sorted(set(prepared.system) - set(_SYSTEM) - set(ROLES))]
-    for element, role in ROLES.items():
-        accounts = accounts_in(prepared.system.get(element, ""))
-        people.problems += [f"{role}: {each} is a placeholder: write the real account" for each in accounts if is_placeholder(each)]
-        if members := principals_of(accounts, who):
-            people.roles[role] = members
-    _Mappings(prepared, types, who, people, users or {}).translate()
-    return people
+    result = PrincipalImport()
+    result.notes += [text for element, text in _SYSTEM_NOTES.items() if merged.system.get(element)]
+    result.notes += [
+        f"{each} is not known, and is left out" for each in sorted(set(merged.system) - set(_SYSTEM_NOTES) - set(ROLE_BY_TAG))
+    ]
+    for element, role in ROLE_BY_TAG.items():
+        accounts = split_accounts(merged.system.get(element, ""))
+        result.problems += [f"{role}: {each} is a placeholder: write the real account" for each in accounts if is_placeholder(each)]
+        if members := resolve_accounts(accounts, resolve):
+            result.roles[role] = members
+    _MappingTranslator(merged, types, resolve, result, users or {}).translate()
+    return result
 
 
-class _Mappings:
+class _MappingTranslator:
     def __init__(
-        self, prepared: Prepared, types: Mapping[str, str], who: Who, people: People, present: Mapping[str, Sequence[str]]
+        self,
+        merged: MergedFiles,
+        types: Mapping[str, str],
+        resolve: AccountResolver,
+        result: PrincipalImport,
+        existing_users: Mapping[str, Sequence[str]],
     ) -> None:
-        self._prepared = prepared
+        self._merged = merged
         self._types = types
-        self._who = who
-        self._people = people
+        self._resolve = resolve
+        self._result = result
         # For each application: the account of each principal, and the principal of each account.
         self._accounts: dict[tuple[str, str], str] = {}
         self._owners: dict[tuple[str, str], str] = {}
         # Begin with the users that exist in Holdfast, because an earlier import may have created the application.
-        users = dict(present)
-        for name, each in prepared.applications.items():
+        users = dict(existing_users)
+        for name, each in merged.applications.items():
             if types.get(name) == "group" and each.users is not None:
-                users[name] = principals_of(each.users, who) or ()
+                users[name] = resolve_accounts(each.users, resolve) or ()
         self._order = {name: {principal: place for place, principal in enumerate(each)} for name, each in users.items()}
         self._counts: Counter[str] = Counter()
 
     def translate(self) -> None:
         configurations: Counter[str] = Counter()
         missing: Counter[str] = Counter()
-        for mapping in self._prepared.mappings:
-            name = self._prepared.places.get(mapping.application.casefold(), "")
+        for mapping in self._merged.mappings:
+            name = self._merged.target_names.get(mapping.application.casefold(), "")
             if name is None:
                 continue
             if not _is_person(mapping.account):
@@ -110,41 +119,42 @@ class _Mappings:
                 missing[mapping.application] += 1
             else:
                 self._add(name, mapping.account, mapping.external_id)
-        self._people.notes += [
+        self._result.notes += [
             f"{name}: {count} of the mappings {'is a configuration' if count == 1 else 'are configurations'} and no person"
             for name, count in configurations.items()
         ]
-        self._people.problems += [
-            f"{name} has {count} of the mappings, and is in no file and not here: name its file, or add --without {quoted(name)}"
+        self._result.problems += [
+            f"{name} has {count} of the mappings, and is in no file and not here: name its file, "
+            f"or add --without {quote_name(name)}"
             for name, count in missing.items()
         ]
 
     def _add(self, name: str, account: str, external_id: str) -> None:
-        what, problems = f"{name}: {account}", self._people.problems
+        subject, problems = f"{name}: {account}", self._result.problems
         if is_placeholder(account):
-            problems.append(f"{what} is a placeholder: write the real account into the file")
+            problems.append(f"{subject} is a placeholder: write the real account into the file")
             return
-        principals = self._who(account)
+        principals = self._resolve(account)
         if not principals:
             return
         principal, kind = principals[0], self._types.get(name, "")
-        wrong = "it is more than one principal here" if len(principals) > 1 else mapping_problem(kind, (), principal, ())
+        problem = "it is more than one principal here" if len(principals) > 1 else mapping_problem(kind, (), principal, ())
         if not external_id:
-            wrong = "it has no externalUserId"
+            problem = "it has no externalUserId"
         if len(external_id) > ACCOUNT_CHARACTERS:
-            wrong = f"its externalUserId has more than {ACCOUNT_CHARACTERS} characters"
-        if wrong:
-            problems.append(f"{what}: {wrong}")
+            problem = f"its externalUserId has more than {ACCOUNT_CHARACTERS} characters"
+        if problem:
+            problems.append(f"{subject}: {problem}")
             return
         before = self._accounts.get((name, principal))
         self._accounts.setdefault((name, principal), external_id)
         owner = self._owners.setdefault((name, external_id), principal) if kind == "individual" else principal
         if before not in {None, external_id}:
-            problems.append(f"{what}: {principal} has two accounts outside: remove one of the mappings")
+            problems.append(f"{subject}: {principal} has two accounts outside: remove one of the mappings")
         elif owner != principal:
-            problems.append(f"{what}: its account outside is also that of {owner}: remove one of the mappings")
+            problems.append(f"{subject}: its account outside is also that of {owner}: remove one of the mappings")
         elif before is None:
-            self._people.mappings.append(PersonMapping(name, principal, external_id, self._position(name, kind, principal)))
+            self._result.mappings.append(MappingSpec(name, principal, external_id, self._position(name, kind, principal)))
 
     def _position(self, name: str, kind: str, principal: str) -> int:
         """The position of a mapping. In a group application, a caller gets the first mapping that matches. So the positions follow

@@ -11,13 +11,13 @@ from typing import Annotated, Final, Literal
 import msgspec
 
 from ssod.entsso import btdf_settings
-from ssod.entsso.lenient_xml import document_in
-from ssod.entsso.model import Application, BadFile, Found, Setting
-from ssod.errors import UNREADABLE
+from ssod.entsso.lenient_xml import parse_xml
+from ssod.entsso.model import Application, InvalidFile, ParsedFile, Setting
+from ssod.errors import DECODE_ERRORS
 
 KIND = "export of a running server"
 # The tool BTDF stores all settings of an application in this one property, as the text of its settings file.
-_BTDF: Final = ("{56d74464-67ea-464d-a9d4-3ebba4090010}", "AppConfig")
+_BTDF_PROPERTY: Final = ("{56d74464-67ea-464d-a9d4-3ebba4090010}", "AppConfig")
 
 
 class _Field(msgspec.Struct, frozen=True):
@@ -36,37 +36,37 @@ class _Export(msgspec.Struct, frozen=True):
     applications: list[_Application]
 
 
-def read(text: str) -> Found:
+def read(text: str) -> ParsedFile:
     """Read the output of the script. Raises BadFile."""
     try:
         export = msgspec.json.decode(text, type=_Export)
-    except UNREADABLE:
+    except DECODE_ERRORS:
         # Drop the original error, because it may quote the content.
-        raise BadFile("it is not as export_entsso.ps1 writes it", "run the script of this version again") from None
-    return Found(KIND, tuple(map(_application, export.applications)))
+        raise InvalidFile("it is not as export_entsso.ps1 writes it", "run the script of this version again") from None
+    return ParsedFile(KIND, tuple(map(_parse_application, export.applications)))
 
 
-def _application(each: _Application) -> Application:
+def _parse_application(each: _Application) -> Application:
     for identifier, values in each.configurations.items():
-        if identifier.lower() == _BTDF[0] and _BTDF[1] in values:
+        if identifier.lower() == _BTDF_PROPERTY[0] and _BTDF_PROPERTY[1] in values:
             try:
-                (application,) = btdf_settings.read(document_in(values[_BTDF[1]])).applications
-            except BadFile as refusal:
-                raise BadFile(f"{each.name}: {refusal.what}", refusal.next_step) from None
+                (application,) = btdf_settings.read(parse_xml(values[_BTDF_PROPERTY[1]])).applications
+            except InvalidFile as refusal:
+                raise InvalidFile(f"{each.name}: {refusal.message}", refusal.next_step) from None
             others = {name: values for name, values in each.configurations.items() if name != identifier}
-            more = _undeclared({setting.label for setting in application.settings}, others.values())
+            more = _undeclared_settings({setting.label for setting in application.settings}, others.values())
             return replace(application, name=each.name, settings=(*application.settings, *more), configurations=others)
     fields = [Setting(field.label, ordinal, field.masked) for ordinal, field in enumerate(each.fields)]
     declared = {field.label for field in each.fields}
     return Application(
         each.name,
-        (*fields, *_undeclared(declared, each.configurations.values())),
+        (*fields, *_undeclared_settings(declared, each.configurations.values())),
         flags={"configstoreapp": True},
         configurations=each.configurations,
     )
 
 
-def _undeclared(declared: set[str], configurations: Iterable[dict[str, str]]) -> list[Setting]:
+def _undeclared_settings(declared: set[str], configurations: Iterable[dict[str, str]]) -> list[Setting]:
     return [
         Setting(label) for label in dict.fromkeys(label for values in configurations for label in values if label not in declared)
     ]

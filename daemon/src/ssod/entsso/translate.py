@@ -8,17 +8,17 @@ from typing import Final, Protocol
 
 from ssod.core.limits import FIELD_CHARACTERS, FIELDS, LABEL_CHARACTERS, TEXT_CHARACTERS, TICKET_SECONDS
 from ssod.entsso.accounts import is_placeholder
-from ssod.entsso.model import FLAGS, Application, Setting
-from ssod.entsso.names import name_of, names_of
+from ssod.entsso.model import KNOWN_FLAGS, Application, Setting
+from ssod.entsso.names import sanitize_name, unique_names
 
 # The identifier that the Windows snap-in of ENTSSO gives to an application's usual configuration.
-USUAL: Final = "ConfigProperties"
+DEFAULT_CONFIG: Final = "ConfigProperties"
 # A function that returns the principals in Holdfast for a Windows account. The result is empty if the import leaves out the
 # account, and None if nobody has chosen the principals yet.
-Who = Callable[[str], tuple[str, ...] | None]
+AccountResolver = Callable[[str], tuple[str, ...] | None]
 
 # Flags that Holdfast does not have: the flag, its value, and the explanation for the user.
-_NO_COUNTERPART = {
+_UNSUPPORTED_FLAGS = {
     ("hostinitiatedsso", True): "hostInitiatedSSO: external users get no Windows log-on here; only the other direction is imported",
     ("timeouttickets", False): "timeoutTickets=no: tickets always expire here; ticket_timeout can be a day at most",
     ("allowlocalaccounts", True): "allowLocalAccounts: nothing to set, users and groups of each host always count",
@@ -28,12 +28,12 @@ _NO_COUNTERPART = {
     ("restrictmappingcreate", True): "restrictMappingCreate: users may always create their own mapping here",
     ("showfilteronly", True): "showFilterOnly: there are no password filters here",
 }
-_FLAG_OF = {"config_store": "configstoreapp", "group": "groupapp"}
+_FLAG_BY_TYPE = {"config_store": "configstoreapp", "group": "groupapp"}
 # Names of placeholder fields. In ENTSSO, the first field must not be masked, so tools add a placeholder as the first field.
-_MEANINGLESS = {"dummy", "unused", "(unused)"}
+_DUMMY_LABELS = {"dummy", "unused", "(unused)"}
 
 
-class Present(Protocol):
+class ExistingApplication(Protocol):
     @property
     def type(self) -> str: ...
     @property
@@ -50,7 +50,7 @@ class Field:
 
 
 @dataclass(frozen=True)
-class Wanted:
+class ApplicationSpec:
     """The wanted state of an application in Holdfast. What is None or missing keeps its present value, or gets the default."""
 
     name: str
@@ -63,7 +63,7 @@ class Wanted:
     enabled: bool | None = None
     flags: Mapping[str, bool | int] = field(default_factory=dict)
     configs: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
-    empty: tuple[str, ...] = ()
+    empty_fields: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
 
 
@@ -74,15 +74,15 @@ def is_host_initiated(application: Application) -> bool:
     return application.windows_account is not None or application.flags.get("windowsinitiatedsso") is False
 
 
-def type_of(application: Application, present: Present | None = None) -> str:
+def application_type(application: Application, existing: ExistingApplication | None = None) -> str:
     flags = application.flags
     if flags.get("configstoreapp"):
         return "config_store"
     if flags.get("groupapp"):
         return "group"
     # Files for `ssomanage -updateapps` do not contain the type.
-    if present and _FLAG_OF.get(present.type) not in flags:
-        return present.type
+    if existing and _FLAG_BY_TYPE.get(existing.type) not in flags:
+        return existing.type
     # Without a type, an application with values is a configuration store.
     return "config_store" if "configstoreapp" not in flags and _has_values(application) else "individual"
 
@@ -91,74 +91,78 @@ def _has_values(application: Application) -> bool:
     return any(each.value is not None for each in application.settings) or bool(application.configurations)
 
 
-def administrators_of(application: Application) -> tuple[str, ...] | None:
+def effective_administrators(application: Application) -> tuple[str, ...] | None:
     """The administrators of an application. With the flag adminAccountSame, it has none of its own. Then only the
     administrators of all applications administer it.
     """
     return () if application.flags.get("adminaccountsame") else application.administrators
 
 
-def translated(
+def translate_application(
     name: str,
     application: Application,
-    who: Who,
-    opened: frozenset[str],
-    minutes: int | None,
-    present: Present | None = None,
-) -> tuple[Wanted, list[str]]:
-    """Return the application, and the problems that prevent its import. `minutes` is how long tickets are valid in ENTSSO."""
-    kind = type_of(application, present)
+    resolve: AccountResolver,
+    unmasked: frozenset[str],
+    ticket_minutes: int | None,
+    existing: ExistingApplication | None = None,
+) -> tuple[ApplicationSpec, list[str]]:
+    """Return the application, and the problems that prevent its import. `ticket_minutes` is how long tickets are valid in
+    ENTSSO.
+    """
+    kind = application_type(application, existing)
     if is_host_initiated(application):
         refusal = f"{name} gives external users a Windows log-on, which Holdfast does not do: add --without {name}"
-        return Wanted(name, kind, ()), [refusal]
-    settings = _settings_of(application, kind)
-    names = names_of(each.label for each in settings)
-    problems = _problems(name, application, settings)
-    users = principals_of(application.users, who)
-    administrators = principals_of(administrators_of(application), who)
-    notes = [text for (flag, value), text in _NO_COUNTERPART.items() if application.flags.get(flag) is value]
-    notes += [f"{flag} is not known, and is left out" for flag in sorted(set(application.flags) - FLAGS)]
+        return ApplicationSpec(name, kind, ()), [refusal]
+    settings = _select_settings(application, kind)
+    names = unique_names(each.label for each in settings)
+    problems = _validate(name, application, settings)
+    users = resolve_accounts(application.users, resolve)
+    administrators = resolve_accounts(effective_administrators(application), resolve)
+    notes = [text for (flag, value), text in _UNSUPPORTED_FLAGS.items() if application.flags.get(flag) is value]
+    notes += [f"{flag} is not known, and is left out" for flag in sorted(set(application.flags) - KNOWN_FLAGS)]
     notes += [f"{each.label} is not synchronised with other passwords" for each in settings if each.synchronized]
     notes += [f"field {each.label} is named {names[each.label]} here" for each in settings if names[each.label] != each.label]
     configs: dict[str, dict[str, str]] = {}
     if kind == "config_store":
         values = {names[each.label]: each.value for each in settings if each.value is not None}
-        configs = {USUAL: values} if values else {}
-        named = names_of(application.configurations)
+        configs = {DEFAULT_CONFIG: values} if values else {}
+        named = unique_names(application.configurations)
         for identifier, given in application.configurations.items():
-            config = configs.setdefault(named[identifier] if name_of(identifier) else USUAL, {})
+            config = configs.setdefault(named[identifier] if sanitize_name(identifier) else DEFAULT_CONFIG, {})
             for label, value in given.items():
                 if config.setdefault(names[label], value) != value:
                     problems.append(f"{name}: {label} has two different values: remove one of them")
     elif _has_values(application):
         notes.append("its values are left out: credentials belong to a person, so give them with `ssoctl mapping put`")
-    may_use = present.users if present and users is None else users
-    may_manage = present.administrators if present and administrators is None else administrators
+    may_use = existing.users if existing and users is None else users
+    may_manage = existing.administrators if existing and administrators is None else administrators
     if may_use is None and may_manage is None:
         notes.append(f"its file names no users: ssoctl application users {name} --add PRINCIPAL, then application enable {name}")
     enabled = application.flags.get("enableapp")
     if enabled and not may_use and not (kind == "config_store" and may_manage):
         enabled = None
         notes.append("it stays disabled until somebody may use it")
-    return Wanted(
+    return ApplicationSpec(
         name=name,
         type=kind,
-        fields=tuple(Field(names[each.label], each.label, _masked(each, names[each.label], opened)) for each in settings),
+        fields=tuple(Field(names[each.label], each.label, _is_masked(each, names[each.label], unmasked)) for each in settings),
         description=application.description,
         contact=application.contact,
         users=users,
         administrators=administrators,
         enabled=None if enabled is None else bool(enabled),
-        flags=_flags(application, minutes, notes),
+        flags=_translate_flags(application, ticket_minutes, notes),
         configs=configs,
-        empty=tuple(names[each.label] for each in settings if configs and each.value is None and not application.configurations),
+        empty_fields=tuple(
+            names[each.label] for each in settings if configs and each.value is None and not application.configurations
+        ),
         notes=tuple(notes),
     ), problems
 
 
-def _problems(name: str, application: Application, settings: list[Setting]) -> list[str]:
+def _validate(name: str, application: Application, settings: list[Setting]) -> list[str]:
     problems = []
-    accounts = (*(application.users or ()), *(administrators_of(application) or ()))
+    accounts = (*(application.users or ()), *(effective_administrators(application) or ()))
     problems += [
         f"{name}: {each} is a placeholder: write the real account into the file, or add --without {name}"
         for each in accounts
@@ -167,13 +171,13 @@ def _problems(name: str, application: Application, settings: list[Setting]) -> l
     if len(settings) > FIELDS:
         problems.append(f"{name} has {len(settings)} fields, and an application has {FIELDS} at most: divide the file")
     return problems + [
-        f"{name}: {what} has {len(text):,} characters, and {most:,} is the most: shorten it in the file"
-        for what, text, most in _texts_of(application, settings)
-        if text and len(text) > most
+        f"{name}: {what} has {len(text):,} characters, and {limit:,} is the most: shorten it in the file"
+        for what, text, limit in _length_limits(application, settings)
+        if text and len(text) > limit
     ]
 
 
-def _texts_of(application: Application, settings: list[Setting]) -> Iterator[tuple[str, str | None, int]]:
+def _length_limits(application: Application, settings: list[Setting]) -> Iterator[tuple[str, str | None, int]]:
     """Each text that ssod would store, with a name for messages and its greatest length."""
     yield "its description", application.description, TEXT_CHARACTERS
     yield "its contact", application.contact, TEXT_CHARACTERS
@@ -183,7 +187,7 @@ def _texts_of(application: Application, settings: list[Setting]) -> Iterator[tup
         yield from ((f"the value of {label}", value, FIELD_CHARACTERS) for label, value in values.items())
 
 
-def _settings_of(application: Application, kind: str) -> list[Setting]:
+def _select_settings(application: Application, kind: str) -> list[Setting]:
     """The fields to import. In ENTSSO, the first field usually is the name of the external account, or has no meaning. Then leave
     it out, unless the file has a value for it.
     """
@@ -193,12 +197,12 @@ def _settings_of(application: Application, kind: str) -> list[Setting]:
     def is_kept(each: Setting) -> bool:
         if each.ordinal != 0 or each.label in valued:
             return True
-        return kind == "config_store" and not valued and each.label.lower() not in _MEANINGLESS and "@" not in each.label
+        return kind == "config_store" and not valued and each.label.lower() not in _DUMMY_LABELS and "@" not in each.label
 
-    return _told_apart([each for each in application.settings if is_kept(each)])
+    return _deduplicate_labels([each for each in application.settings if is_kept(each)])
 
 
-def _told_apart(settings: list[Setting]) -> list[Setting]:
+def _deduplicate_labels(settings: list[Setting]) -> list[Setting]:
     """If several credentials have the same label, add numbers to the labels, because people must tell them apart."""
     given = {each.label for each in settings}
     found: dict[str, Setting] = {}
@@ -211,13 +215,13 @@ def _told_apart(settings: list[Setting]) -> list[Setting]:
     return list(found.values())
 
 
-def _masked(setting: Setting, name: str, opened: frozenset[str]) -> bool | None:
-    if opened & {setting.label.lower(), name.lower()}:
+def _is_masked(setting: Setting, name: str, unmasked: frozenset[str]) -> bool | None:
+    if unmasked & {setting.label.lower(), name.lower()}:
         return False
     return setting.masked
 
 
-def principals_of(accounts: Iterable[str] | None, who: Who) -> tuple[str, ...] | None:
+def resolve_accounts(accounts: Iterable[str] | None, resolve: AccountResolver) -> tuple[str, ...] | None:
     """The principals of these Windows accounts. If nobody has chosen principals for an account yet, the result has the name of the
     account instead, for the plan of the import.
     """
@@ -226,12 +230,12 @@ def principals_of(accounts: Iterable[str] | None, who: Who) -> tuple[str, ...] |
     found: dict[str, None] = {}
     for account in accounts:
         if not is_placeholder(account):
-            principals = who(account)
+            principals = resolve(account)
             found.update(dict.fromkeys([f"{account} (not filled in)"] if principals is None else principals))
     return tuple(found)
 
 
-def _flags(application: Application, minutes: int | None, notes: list[str]) -> dict[str, bool | int]:
+def _translate_flags(application: Application, ticket_minutes: int | None, notes: list[str]) -> dict[str, bool | int]:
     given = application.flags
     flags: dict[str, bool | int] = {}
     if "allowtickets" in given:
@@ -240,7 +244,7 @@ def _flags(application: Application, minutes: int | None, notes: list[str]) -> d
         flags["tickets_validated"] = given["validatetickets"]
     if "disablecredcache" in given:
         flags["credential_cache"] = not given["disablecredcache"]
-    lifetime = given.get("apptickettimeout", minutes if given.get("allowtickets") else None)
+    lifetime = given.get("apptickettimeout", ticket_minutes if given.get("allowtickets") else None)
     if lifetime is not None:
         flags["ticket_timeout"] = min(lifetime * 60, TICKET_SECONDS)
         if lifetime * 60 > TICKET_SECONDS:

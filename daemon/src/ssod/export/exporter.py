@@ -4,28 +4,28 @@ from __future__ import annotations
 
 import msgspec
 
-from ssod.access.authorizer import Authority
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.db.environment import EnvironmentRepository
 from ssod.errors import InvalidValue
 from ssod.export.document import StorePage
-from ssod.export.export_repository import SECTIONS, Cursor, StorePages
-from ssod.export.rows import document_of
+from ssod.export.export_repository import SECTION_COUNT, Cursor, ExportRepository
+from ssod.export.rows import to_document
 
-PAGE = 500
+PAGE_ENTRIES = 500
 
-_cursors = msgspec.json.Decoder(Cursor)
+_cursor_decoder = msgspec.json.Decoder(Cursor)
 
 
-class StoreExport:
+class Exporter:
     def __init__(
         self,
-        pages: StorePages,
+        pages: ExportRepository,
         environment: EnvironmentRepository,
-        authority: Authority,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
+        offload: BlockingExecutor,
     ) -> None:
         self._pages = pages
         self._environment = environment
@@ -33,22 +33,22 @@ class StoreExport:
         self._audit = audit
         self._offload = offload
 
-    async def page(self, call: Call, after: str | None) -> StorePage:
+    async def export_page(self, call: Call, after: str | None) -> StorePage:
         """The next page. `after` is the `next` of the page before it, or None for the first page. Raises InvalidValue."""
         self._authority.everywhere(call.caller, "export store")
-        cursor = None if after is None else _cursor(after)
+        cursor = None if after is None else _parse_cursor(after)
         self._audit.record(call, "export store", after or "")
         environment = await self._offload(self._environment.read)
-        rows, last = await self._offload(self._pages.page, cursor, PAGE)
-        return document_of(environment.id, rows, None if last is None else msgspec.json.encode(last).decode())
+        rows, last = await self._offload(self._pages.read_page, cursor, PAGE_ENTRIES)
+        return to_document(environment.id, rows, None if last is None else msgspec.json.encode(last).decode())
 
 
-def _cursor(text: str) -> Cursor:
+def _parse_cursor(text: str) -> Cursor:
     try:
-        cursor = _cursors.decode(text.encode())
+        cursor = _cursor_decoder.decode(text.encode())
     except (msgspec.DecodeError, UnicodeError):
         cursor = None
     # In the first two sections, a key has one part. In the others, it has two (export/export_repository.py).
-    if cursor is None or not 0 <= cursor.section < SECTIONS or len(cursor.key) != (1 if cursor.section < 2 else 2):
+    if cursor is None or not 0 <= cursor.section < SECTION_COUNT or len(cursor.key) != (1 if cursor.section < 2 else 2):
         raise InvalidValue("`after` is no place in an export", next_step="give the `next` of the page before")
     return cursor

@@ -11,15 +11,16 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, Table, insert, select
 
 from ssod.access.repository import read_members
-from ssod.applications.repository import StaleKey, read_applications, values_of
-from ssod.core.mappings import is_exclusive
+from ssod.applications.repository import application_to_row
+from ssod.core.mappings import has_unique_accounts
 from ssod.db import schema as t
+from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, aware, read_environment
-from ssod.db.pagination import Key, by_index
+from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.pagination import Key, index_scan_transaction
 from ssod.db.records import Application, ApplicationType, ConfigRecord, SealedMapping, UnitCredential
-from ssod.errors import VersionConflict
-from ssod.mappings.repository import mapping_of, row_of
+from ssod.errors import StaleKey, VersionConflict
+from ssod.mappings.repository import mapping_from_row, mapping_to_row
 
 
 class OwnedMapping(NamedTuple):
@@ -39,10 +40,10 @@ class Rows(NamedTuple):
     unit_credentials: list[UnitCredential]
 
     @classmethod
-    def none(cls) -> Rows:
+    def empty(cls) -> Rows:
         return cls([], {}, [], [], [])
 
-    def owners(self) -> set[str]:
+    def application_names(self) -> set[str]:
         """The names of all applications in these rows, and of the applications to which other rows belong."""
         names = {each.name for each in self.applications}
         for owned in (self.configs, self.mappings, self.unit_credentials):
@@ -50,21 +51,21 @@ class Rows(NamedTuple):
         return names
 
 
-def _of(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> Iterator[Any]:
+def _rows_by_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> Iterator[Any]:
     """The rows with these keys, which have two parts. SQLite cannot use an index to search for pairs, so use one query for each
     first part.
     """
     first, second = (table.c[name] for name in names)
-    seconds: dict[str, list[str]] = {}
+    groups: dict[str, list[str]] = {}
     for key in keys:
-        seconds.setdefault(key[0], []).append(key[1])
-    for value, others in seconds.items():
+        groups.setdefault(key[0], []).append(key[1])
+    for value, others in groups.items():
         yield from connection.execute(select(table).where(first == value, second.in_(others)))
 
 
-def _envelopes(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> dict[Key, dict[str, Any]]:
+def _values_by_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> dict[Key, dict[str, Any]]:
     found: dict[Key, dict[str, Any]] = {}
-    for row in _of(connection, table, names, keys):
+    for row in _rows_by_keys(connection, table, names, keys):
         found.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row
     return found
 
@@ -72,45 +73,45 @@ def _envelopes(connection: Connection, table: Table, names: Sequence[str], keys:
 _CONFIG, _MAPPING, _UNIT = ("application", "name"), ("application", "principal"), ("unit", "credential")
 
 
-def config_of(row: Any, values: dict[str, Any]) -> ConfigRecord:
+def config_from_row(row: Any, values: dict[str, Any]) -> ConfigRecord:
     envelopes = {field: value.envelope for field, value in values.items()}
-    return ConfigRecord(row.application, row.name, row.version, aware(row.updated_at), envelopes)
+    return ConfigRecord(row.application, row.name, row.version, as_utc(row.updated_at), envelopes)
 
 
-def owned_mapping_of(row: Any, values: dict[str, Any]) -> OwnedMapping:
-    mapping = mapping_of(row, {field: value.key_id for field, value in values.items()})
+def owned_mapping_from_row(row: Any, values: dict[str, Any]) -> OwnedMapping:
+    mapping = mapping_from_row(row, {field: value.key_id for field, value in values.items()})
     return OwnedMapping(row.application, SealedMapping(mapping, {field: value.envelope for field, value in values.items()}))
 
 
-class StoreRepository:
+class ImportRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def existing(self, wanted: Rows) -> Rows:
-        """The existing rows that have the same names as those in `wanted`, and their applications."""
-        configs = [(config.application, config.name) for config in wanted.configs]
-        mappings = [(mapping.application, mapping.sealed.mapping.principal) for mapping in wanted.mappings]
-        units = [(unit.unit, unit.credential) for unit in wanted.unit_credentials]
-        with by_index(self._database) as connection:
-            config_values = _envelopes(connection, t.config_value, _CONFIG, configs)
-            mapping_values = _envelopes(connection, t.mapping_value, _MAPPING, mappings)
+    def find_existing(self, imported: Rows) -> Rows:
+        """The existing rows that have the same names as those in `imported`, and their applications."""
+        configs = [(config.application, config.name) for config in imported.configs]
+        mappings = [(mapping.application, mapping.sealed.mapping.principal) for mapping in imported.mappings]
+        units = [(unit.unit, unit.credential) for unit in imported.unit_credentials]
+        with index_scan_transaction(self._database) as connection:
+            config_values = _values_by_keys(connection, t.config_value, _CONFIG, configs)
+            mapping_values = _values_by_keys(connection, t.mapping_value, _MAPPING, mappings)
             return Rows(
-                read_applications(connection, wanted.owners()),
+                read_applications(connection, imported.application_names()),
                 read_members(connection),
                 [
-                    config_of(row, config_values.get((row.application, row.name), {}))
-                    for row in _of(connection, t.config, _CONFIG, configs)
+                    config_from_row(row, config_values.get((row.application, row.name), {}))
+                    for row in _rows_by_keys(connection, t.config, _CONFIG, configs)
                 ],
                 [
-                    owned_mapping_of(row, mapping_values.get((row.application, row.principal), {}))
-                    for row in _of(connection, t.mapping, _MAPPING, mappings)
+                    owned_mapping_from_row(row, mapping_values.get((row.application, row.principal), {}))
+                    for row in _rows_by_keys(connection, t.mapping, _MAPPING, mappings)
                 ],
-                [UnitCredential(*row) for row in _of(connection, t.unit_credential, _UNIT, units)],
+                [UnitCredential(*row) for row in _rows_by_keys(connection, t.unit_credential, _UNIT, units)],
             )
 
-    def accounts(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
+    def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
         """The principal to which each of these accounts belongs. Use this only if an account may belong to only one principal."""
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return {
                 row.exclusive_id: row.principal
                 for row in connection.execute(
@@ -120,21 +121,21 @@ class StoreRepository:
                 )
             }
 
-    def add(self, rows: Rows, key_id: bytes | None, now: datetime, judged_by: Sequence[Application]) -> None:
+    def add(self, rows: Rows, key_id: bytes | None, now: datetime, checked_applications: Sequence[Application]) -> None:
         """Add all rows, or none. `key_id` is the secret that has encrypted all values, or None if there are no values.
 
-        `judged_by` are the applications as they were when the caller checked the rows. The same transaction checks that the secret
-        is the current one (promise 6 in docs/architecture.md). Raises StaleKey. Raises VersionConflict if a row with the same name
-        exists now, or if an application has changed.
+        `checked_applications` are the applications as they were when the caller checked the rows. The same transaction checks that
+        the secret is the current one (promise 6 in docs/internals/architecture.md). Raises StaleKey. Raises VersionConflict if a
+        row with the same name exists now, or if an application has changed.
         """
         with self._database.transaction() as connection:
             current = read_environment(connection, lock=True).current_key_id
             if key_id is not None and current != key_id:
                 raise StaleKey("the master secret was changed while these values were being encrypted", next_step="repeat it")
-            applications = read_applications(connection, rows.owners())
-            _refuse_changed(rows, applications, judged_by)
+            applications = read_applications(connection, rows.application_names())
+            _require_unchanged(rows, applications, checked_applications)
             types = {application.name: application.type for application in (*applications, *rows.applications)}
-            _insert(connection, t.application, [values_of(application, 1) for application in rows.applications])
+            _insert(connection, t.application, [application_to_row(application, 1) for application in rows.applications])
             members = [{"role": role, "principal": each} for role, names in rows.roles.items() for each in sorted(names)]
             _insert(connection, t.role_member, members)
             _insert_configs(connection, rows.configs, key_id, now)
@@ -143,13 +144,15 @@ class StoreRepository:
             announce(connection, *_changes(rows))
 
 
-def _refuse_changed(rows: Rows, applications: Sequence[Application], judged_by: Sequence[Application]) -> None:
-    """Raises VersionConflict if the applications of these rows now differ from `judged_by`, or if one is being deleted."""
-    owners = rows.owners()
-    if applications != [each for each in judged_by if each.name in owners]:
+def _require_unchanged(rows: Rows, applications: Sequence[Application], checked_applications: Sequence[Application]) -> None:
+    """Raises VersionConflict if the applications of these rows now differ from `checked_applications`, or if one is being
+    deleted.
+    """
+    owners = rows.application_names()
+    if applications != [each for each in checked_applications if each.name in owners]:
         raise VersionConflict("an application was changed meanwhile", next_step="run it again")
     filled = {config.application for config in rows.configs} | {mapping.application for mapping in rows.mappings}
-    deleted = [each.name for each in applications if each.served is None and each.name in filled]
+    deleted = [each.name for each in applications if each.visible is None and each.name in filled]
     if deleted:
         raise VersionConflict(
             f"application {deleted[0]} is being deleted",
@@ -177,7 +180,8 @@ def _insert_mappings(
     connection: Connection, mappings: Sequence[OwnedMapping], key_id: bytes | None, now: datetime, types: dict[str, ApplicationType]
 ) -> None:
     rows = [
-        row_of(application, sealed.mapping, 1, now, exclusive=is_exclusive(types[application])) for application, sealed in mappings
+        mapping_to_row(application, sealed.mapping, 1, now, exclusive=has_unique_accounts(types[application]))
+        for application, sealed in mappings
     ]
     values = [
         {"application": application, "principal": sealed.mapping.principal, "field": field, "key_id": key_id, "envelope": envelope}

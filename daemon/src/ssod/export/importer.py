@@ -11,42 +11,42 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial
 
-from ssod.access.authorizer import Authority
-from ssod.applications.configs import place_of as config_place
-from ssod.applications.encryption import Encryption
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.applications.configs import config_place
+from ssod.applications.encryption import EncryptionService
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, Random
-from ssod.core.mappings import is_exclusive
+from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.mappings import has_unique_accounts
 from ssod.db.records import Application
 from ssod.db.records import Mapping as MappingRecord
 from ssod.errors import ImportRefused, Rejected
 from ssod.export.document import Counts, Imported, Store
-from ssod.export.import_repository import Rows, StoreRepository
-from ssod.export.rows import config_name, counts, faults, mapping_name, names, rows_of, unit_name
-from ssod.mappings.service import place_of as mapping_place
+from ssod.export.import_repository import ImportRepository, Rows
+from ssod.export.rows import config_label, count_rows, find_errors, mapping_label, row_labels, to_rows, unit_label
+from ssod.mappings.service import credential_place as mapping_place
 from ssod.node.state import Node
 
 # Other requests wait while values are decrypted. So let them run after this many entries.
-TURN = 50
+YIELD_EVERY = 50
 # An error lists at most this many conditions, and says how many more there are.
-MOST_CONDITIONS = 100
+MAX_CONDITIONS = 100
 
-_Placed = Callable[[str], Place]
+_PlaceOfField = Callable[[str], Place]
 
 
-class StoreImport:
+class Importer:
     def __init__(
         self,
         node: Node,
-        repository: StoreRepository,
-        authority: Authority,
-        encryption: Encryption,
+        repository: ImportRepository,
+        authority: Authorizer,
+        encryption: EncryptionService,
         audit: Audit,
-        offload: Offload,
-        random: Random,
+        offload: BlockingExecutor,
+        random: RandomBytes,
     ) -> None:
         self._node = node
         self._repository = repository
@@ -56,70 +56,70 @@ class StoreImport:
         self._offload = offload
         self._random = random
 
-    async def take(self, call: Call, store: Store, *, dry_run: bool) -> Imported:
+    async def import_store(self, call: Call, store: Store, *, dry_run: bool) -> Imported:
         """Import the whole document, or nothing. Raises ImportRefused, which lists every condition that prevents the import."""
         self._authority.everywhere(call.caller, "import store")
         conditions: list[str] = []
-        wanted = rows_of(store, conditions)
-        there = await self._offload(self._repository.existing, wanted)
-        applications = {each.name: each for each in (*wanted.applications, *there.applications)}
-        conditions += faults(store, wanted, applications)
-        conditions += await self._taken_accounts(wanted, applications)
-        keyring = self._node.for_decryption() if _holds_values(wanted) else None
-        new, unchanged = await _Comparison(keyring, conditions).of(wanted, there)
-        _refuse(conditions)
-        if not dry_run and new != Rows.none():
-            await self._add(call, new, there.applications)
-        return Imported(created=counts(new), unchanged=unchanged)
+        imported = to_rows(store, conditions)
+        existing = await self._offload(self._repository.find_existing, imported)
+        applications = {each.name: each for each in (*imported.applications, *existing.applications)}
+        conditions += find_errors(store, imported, applications)
+        conditions += await self._account_conflicts(imported, applications)
+        keyring = self._node.keyring_for_decryption() if _has_values(imported) else None
+        new, unchanged = await _Comparison(keyring, conditions).compare(imported, existing)
+        _raise_conditions(conditions)
+        if not dry_run and new != Rows.empty():
+            await self._add(call, new, existing.applications)
+        return Imported(created=count_rows(new), unchanged=unchanged)
 
-    async def _taken_accounts(self, wanted: Rows, applications: Mapping[str, Application]) -> list[str]:
+    async def _account_conflicts(self, imported: Rows, applications: Mapping[str, Application]) -> list[str]:
         """In some applications, an account may belong to only one principal. Return a sentence for each mapping whose account
         already belongs to another principal.
         """
         owners: dict[str, dict[str, str]] = {}
-        for application, (mapping, _) in wanted.mappings:
-            if application in applications and is_exclusive(applications[application].type):
+        for application, (mapping, _) in imported.mappings:
+            if application in applications and has_unique_accounts(applications[application].type):
                 owners.setdefault(application, {})[mapping.external_id] = mapping.principal
         return [
-            f"{mapping_name(application, wanted_by[account])}: {account} is the account of {owner}"
-            for application, wanted_by in owners.items()
-            for account, owner in (await self._offload(self._repository.accounts, application, list(wanted_by))).items()
-            if owner != wanted_by[account]
+            f"{mapping_label(application, new_owners[account])}: {account} is the account of {owner}"
+            for application, new_owners in owners.items()
+            for account, owner in (await self._offload(self._repository.account_owners, application, list(new_owners))).items()
+            if owner != new_owners[account]
         ]
 
-    async def _add(self, call: Call, new: Rows, judged_by: list[Application]) -> None:
-        if _holds_values(new):
-            await self._encryption.under_current(partial(self._store, call, new, judged_by))
+    async def _add(self, call: Call, new: Rows, checked_applications: list[Application]) -> None:
+        if _has_values(new):
+            await self._encryption.with_current_keyring(partial(self._store, call, new, checked_applications))
         else:
-            await self._store(call, new, judged_by, None)
+            await self._store(call, new, checked_applications, None)
         # Read only the new applications. A large import has many parts, and would get slower if each part reads all applications.
         await self._authority.reload([each.name for each in new.applications])
 
-    async def _store(self, call: Call, new: Rows, judged_by: list[Application], keyring: Keyring | None) -> None:
+    async def _store(self, call: Call, new: Rows, checked_applications: list[Application], keyring: Keyring | None) -> None:
         key_id = keyring.current.id if keyring else None
         if keyring is not None:
-            new = await self._under_current(keyring, new)
-        for what in names(new):
-            self._audit.record(call, "import store", what, key_id.hex() if key_id else "")
-        await self._offload(self._repository.add, new, key_id, self._node.clock.now().utc, judged_by)
+            new = await self._re_encrypt(keyring, new)
+        for label in row_labels(new):
+            self._audit.record(call, "import store", label, key_id.hex() if key_id else "")
+        await self._offload(self._repository.add, new, key_id, self._node.clock.now().utc, checked_applications)
 
-    async def _under_current(self, keyring: Keyring, new: Rows) -> Rows:
+    async def _re_encrypt(self, keyring: Keyring, new: Rows) -> Rows:
         """Return the same rows, with all values encrypted with the current secret."""
 
-        def re_encrypted(place: _Placed, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
+        def re_encrypted(place: _PlaceOfField, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
             return {
                 field: each
-                if envelope.key_id_of(each) == keyring.current.id
+                if envelope.read_key_id(each) == keyring.current.id
                 else keyring.seal(place(field), keyring.open(place(field), each), self._random)
                 for field, each in envelopes.items()
             }
 
         configs, mappings = [], []
         for number, config in enumerate(new.configs):
-            await _turn(number)
+            await _yield_periodically(number)
             configs.append(config._replace(envelopes=re_encrypted(_in_config(config.application, config.name), config.envelopes)))
         for number, owned in enumerate(new.mappings):
-            await _turn(number)
+            await _yield_periodically(number)
             place = _in_mapping(owned.application, owned.sealed.mapping.principal)
             mappings.append(owned._replace(sealed=owned.sealed._replace(envelopes=re_encrypted(place, owned.sealed.envelopes))))
         return new._replace(configs=configs, mappings=mappings)
@@ -135,74 +135,78 @@ class _Comparison:
         self._conditions = conditions
         self._unchanged: Counter[str] = Counter()
 
-    async def of(self, wanted: Rows, there: Rows) -> tuple[Rows, Counts]:
-        applications = {each.name: each._replace(version=0) for each in there.applications}
-        units = {(each.unit, each.credential): each for each in there.unit_credentials}
+    async def compare(self, imported: Rows, existing: Rows) -> tuple[Rows, Counts]:
+        applications = {each.name: each._replace(version=0) for each in existing.applications}
+        units = {(each.unit, each.credential): each for each in existing.unit_credentials}
         new = Rows(
-            [a for a in wanted.applications if self._is_new("applications", f"application {a.name}", applications.get(a.name), a)],
+            [
+                a
+                for a in imported.applications
+                if self._is_new("applications", f"application {a.name}", applications.get(a.name), a)
+            ],
             {
                 role: members
-                for role, members in wanted.roles.items()
-                if self._is_new("roles", f"role {role}", there.roles.get(role), members)
+                for role, members in imported.roles.items()
+                if self._is_new("roles", f"role {role}", existing.roles.get(role), members)
             },
             [],
             [],
             [
                 u
-                for u in wanted.unit_credentials
-                if self._is_new("unit_credentials", unit_name(u.unit, u.credential), units.get((u.unit, u.credential)), u)
+                for u in imported.unit_credentials
+                if self._is_new("unit_credentials", unit_label(u.unit, u.credential), units.get((u.unit, u.credential)), u)
             ],
         )
-        configs = {(each.application, each.name): each for each in there.configs}
-        for number, config in enumerate(wanted.configs):
-            await _turn(number)
-            what, place = config_name(config.application, config.name), _in_config(config.application, config.name)
-            opened, stored = self._opened(what, place, config.envelopes), configs.get((config.application, config.name))
-            if self._is_new("configs", what, stored and self._opened(what, place, stored.envelopes), opened):
+        configs = {(each.application, each.name): each for each in existing.configs}
+        for number, config in enumerate(imported.configs):
+            await _yield_periodically(number)
+            label, place = config_label(config.application, config.name), _in_config(config.application, config.name)
+            opened, stored = self._decrypt(label, place, config.envelopes), configs.get((config.application, config.name))
+            if self._is_new("configs", label, stored and self._decrypt(label, place, stored.envelopes), opened):
                 new.configs.append(config)
-        mappings = {(owned.application, owned.sealed.mapping.principal): owned.sealed for owned in there.mappings}
-        for number, owned in enumerate(wanted.mappings):
-            await _turn(number)
+        mappings = {(owned.application, owned.sealed.mapping.principal): owned.sealed for owned in existing.mappings}
+        for number, owned in enumerate(imported.mappings):
+            await _yield_periodically(number)
             (mapping, envelopes), key = owned.sealed, (owned.application, owned.sealed.mapping.principal)
-            what, place, found = mapping_name(*key), _in_mapping(*key), mappings.get(key)
-            entry = (_attributes(mapping), self._opened(what, place, envelopes))
-            present = found and (_attributes(found.mapping), self._opened(what, place, found.envelopes))
-            if self._is_new("mappings", what, present, entry):
+            label, place, found = mapping_label(*key), _in_mapping(*key), mappings.get(key)
+            entry = (_attributes(mapping), self._decrypt(label, place, envelopes))
+            present = found and (_attributes(found.mapping), self._decrypt(label, place, found.envelopes))
+            if self._is_new("mappings", label, present, entry):
                 new.mappings.append(owned)
         return new, Counts(**self._unchanged)
 
-    def _is_new(self, kind: str, what: str, found: object, wanted: object) -> bool:
+    def _is_new(self, kind: str, label: str, found: object, imported: object) -> bool:
         if found is None:
             return True
         self._unchanged[kind] += 1
-        if found != wanted:
-            self._conditions.append(f"{what} already exists and is different")
+        if found != imported:
+            self._conditions.append(f"{label} already exists and is different")
         return False
 
-    def _opened(self, what: str, place: _Placed, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
+    def _decrypt(self, label: str, place: _PlaceOfField, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
         """Return the decrypted values. A value that cannot be decrypted prevents the import."""
         values = {}
         for field, each in envelopes.items():
             assert self._keyring is not None  # noqa: S101  for the type checker: if there are values, there is a keyring
             try:
                 values[field] = self._keyring.open(place(field), each)
-            except Rejected as refusal:
-                self._conditions.append(f"{what}, field {field}: {refusal.detail}")
+            except Rejected as error:
+                self._conditions.append(f"{label}, field {field}: {error.detail}")
         return values
 
 
-def _refuse(conditions: list[str]) -> None:
+def _raise_conditions(conditions: list[str]) -> None:
     if not conditions:
         return
-    rest = len(conditions) - MOST_CONDITIONS
+    rest = len(conditions) - MAX_CONDITIONS
     raise ImportRefused(
         f"nothing of this was imported: {conditions[0]}",
         next_step="import into an environment that has none of these names, and whose keyring opens these values",
-        conditions=[*conditions[:MOST_CONDITIONS], *([f"and {rest} more"] if rest > 0 else [])],
+        conditions=[*conditions[:MAX_CONDITIONS], *([f"and {rest} more"] if rest > 0 else [])],
     )
 
 
-def _holds_values(rows: Rows) -> bool:
+def _has_values(rows: Rows) -> bool:
     return any(config.envelopes for config in rows.configs) or any(owned.sealed.envelopes for owned in rows.mappings)
 
 
@@ -210,14 +214,14 @@ def _attributes(mapping: MappingRecord) -> tuple[object, ...]:
     return (mapping.external_id, mapping.position, mapping.disabled_by_user, mapping.disabled_by_administrator)
 
 
-def _in_config(application: str, name: str) -> _Placed:
+def _in_config(application: str, name: str) -> _PlaceOfField:
     return lambda field: config_place(application, name, field)
 
 
-def _in_mapping(application: str, principal: str) -> _Placed:
+def _in_mapping(application: str, principal: str) -> _PlaceOfField:
     return lambda field: mapping_place(application, principal, field)
 
 
-async def _turn(number: int) -> None:
-    if number % TURN == TURN - 1:
+async def _yield_periodically(number: int) -> None:
+    if number % YIELD_EVERY == YIELD_EVERY - 1:
         await asyncio.sleep(0)  # let other requests run

@@ -9,22 +9,22 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import UTC, datetime
 from functools import partial
 
-from ssod.applications.plan import missing
-from ssod.applications.service import check_name
+from ssod.applications.plan import incomplete_reasons
 from ssod.core.access import ENVIRONMENT_ROLES, check_principal
 from ssod.core.crypto import envelope
-from ssod.core.mappings import is_exclusive, mapping_problem
+from ssod.core.mappings import has_unique_accounts, mapping_problem
+from ssod.core.names import check_name
 from ssod.db import records as r
 from ssod.errors import Rejected
 from ssod.export import document as d
 from ssod.export.import_repository import OwnedMapping, Rows
-from ssod.unit_credentials.service import check_names
+from ssod.unit_credentials.service import check_unit_names
 
 # A placeholder for the time of the last change. A row gets its real time when it is stored.
-_NEVER = datetime.min.replace(tzinfo=UTC)
+_PLACEHOLDER_TIME = datetime.min.replace(tzinfo=UTC)
 
 
-def document_of(environment_id: str, rows: Rows, next_page: str | None) -> d.StorePage:
+def to_document(environment_id: str, rows: Rows, next_page: str | None) -> d.StorePage:
     return d.StorePage(
         format=d.FORMAT,
         environment_id=environment_id,
@@ -69,16 +69,18 @@ def _to_texts(envelopes: Mapping[str, bytes]) -> dict[str, str]:
     return {field: envelope.to_text(each) for field, each in sorted(envelopes.items())}
 
 
-def rows_of(store: d.Store, conditions: list[str]) -> Rows:
+def to_rows(store: d.Store, conditions: list[str]) -> Rows:
     """Convert a document to rows. If a value is not a ciphertext, add that to `conditions`."""
     disabled = {(each.application, each.principal) for each in store.disabled_by_user}
     configs = [
-        r.ConfigRecord(c.application, c.name, 0, _NEVER, from_texts(config_name(c.application, c.name), c.ciphertexts, conditions))
+        r.ConfigRecord(
+            c.application, c.name, 0, _PLACEHOLDER_TIME, from_texts(config_label(c.application, c.name), c.ciphertexts, conditions)
+        )
         for c in store.configs
     ]
     mappings = []
     for m in store.mappings:
-        envelopes = from_texts(mapping_name(m.application, m.principal), m.ciphertexts, conditions)
+        envelopes = from_texts(mapping_label(m.application, m.principal), m.ciphertexts, conditions)
         by_user = (m.application, m.principal) in disabled
         mapping = r.Mapping(m.principal, m.external_id, m.position, by_user, m.disabled_by_administrator, 0, None, {})
         mappings.append(OwnedMapping(m.application, r.SealedMapping(mapping, envelopes)))
@@ -105,118 +107,118 @@ def rows_of(store: d.Store, conditions: list[str]) -> Rows:
     )
 
 
-def from_texts(what: str, texts: Mapping[str, str], conditions: list[str]) -> dict[str, bytes]:
+def from_texts(label: str, texts: Mapping[str, str], conditions: list[str]) -> dict[str, bytes]:
     """Convert ciphertexts from text to bytes. If a text is not a ciphertext, add that to `conditions`."""
     envelopes = {}
     for field, text in texts.items():
         try:
             envelopes[field] = envelope.from_text(text)
-        except Rejected as refusal:
-            conditions.append(f"{what}, field {field}: {refusal.detail}")
+        except Rejected as error:
+            conditions.append(f"{label}, field {field}: {error.detail}")
     return envelopes
 
 
-def config_name(application: str, name: str) -> str:
+def config_label(application: str, name: str) -> str:
     return f"configuration {application}/{name}"
 
 
-def mapping_name(application: str, principal: str) -> str:
+def mapping_label(application: str, principal: str) -> str:
     return f"mapping {application}/{principal}"
 
 
-def unit_name(unit: str, credential: str) -> str:
+def unit_label(unit: str, credential: str) -> str:
     return f"credential {credential} of unit {unit}"
 
 
-def names(rows: Rows) -> Iterator[str]:
+def row_labels(rows: Rows) -> Iterator[str]:
     """A name for each row, for messages."""
     yield from (f"application {each.name}" for each in rows.applications)
     yield from (f"role {role}" for role in rows.roles)
-    yield from (config_name(each.application, each.name) for each in rows.configs)
-    yield from (mapping_name(application, mapping.principal) for application, (mapping, _) in rows.mappings)
-    yield from (unit_name(each.unit, each.credential) for each in rows.unit_credentials)
+    yield from (config_label(each.application, each.name) for each in rows.configs)
+    yield from (mapping_label(application, mapping.principal) for application, (mapping, _) in rows.mappings)
+    yield from (unit_label(each.unit, each.credential) for each in rows.unit_credentials)
 
 
-def counts(rows: Rows) -> d.Counts:
+def count_rows(rows: Rows) -> d.Counts:
     return d.Counts(len(rows.applications), len(rows.roles), len(rows.configs), len(rows.mappings), len(rows.unit_credentials))
 
 
-def faults(store: d.Store, wanted: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:
-    """A sentence for each mistake in the exported store, or in `wanted`, the database rows made from it. `applications` are all
+def find_errors(store: d.Store, imported: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:
+    """A sentence for each mistake in the exported store, or in `imported`, the database rows made from it. `applications` are all
     applications that would exist after the import.
     """
     roles = Counter(f"role {each.role}" for each in store.roles)  # `Rows` has only one entry for each role
-    yield from (f"{what} is there {times} times" for what, times in (Counter(names(wanted)) | roles).items() if times > 1)
+    yield from (f"{label} is there {times} times" for label, times in (Counter(row_labels(imported)) | roles).items() if times > 1)
     mapped = {(each.application, each.principal) for each in store.mappings}
     for each in store.disabled_by_user:
         if (each.application, each.principal) not in mapped:
-            yield f"{mapping_name(each.application, each.principal)} is disabled by its user, and is not among the mappings"
-    for application in wanted.applications:
-        yield from _application_faults(application)
-    for role, members in wanted.roles.items():
+            yield f"{mapping_label(each.application, each.principal)} is disabled by its user, and is not among the mappings"
+    for application in imported.applications:
+        yield from _application_errors(application)
+    for role, members in imported.roles.items():
         if role not in ENVIRONMENT_ROLES:
             yield f"there is no role {role}"
-        yield from _refusals(f"role {role}", map(_principal, sorted(members)))
-    yield from _data_faults(wanted, applications)
+        yield from _run_checks(f"role {role}", map(_principal_check, sorted(members)))
+    yield from _data_errors(imported, applications)
 
 
-def _application_faults(application: r.Application) -> Iterator[str]:
-    what = f"application {application.name}"
+def _application_errors(application: r.Application) -> Iterator[str]:
+    label = f"application {application.name}"
     fields = [field.name for field in application.fields]
-    yield from _refusals(
-        what,
+    yield from _run_checks(
+        label,
         [
             partial(check_name, "application", application.name),
             *(partial(check_name, "field", name) for name in fields),
-            *map(_principal, (*application.administrators, *application.users)),
+            *map(_principal_check, (*application.administrators, *application.users)),
         ],
     )
     if len(fields) != len(set(fields)):
-        yield f"{what} declares a field twice"
+        yield f"{label} declares a field twice"
     if application.enabled:
-        yield from (f"{what}: {condition}" for condition in missing(application))
+        yield from (f"{label}: {condition}" for condition in incomplete_reasons(application))
 
 
-def _data_faults(wanted: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:
-    for config in wanted.configs:
-        what = config_name(config.application, config.name)
-        yield from _refusals(what, [partial(check_name, "configuration", config.name)])
-        yield from _undeclared(what, applications.get(config.application), config.envelopes)
+def _data_errors(imported: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:
+    for config in imported.configs:
+        label = config_label(config.application, config.name)
+        yield from _run_checks(label, [partial(check_name, "configuration", config.name)])
+        yield from _undeclared_field_errors(label, applications.get(config.application), config.envelopes)
     owners: dict[tuple[str, str], str] = {}
-    for name, (mapping, envelopes) in wanted.mappings:
-        what, application = mapping_name(name, mapping.principal), applications.get(name)
+    for name, (mapping, envelopes) in imported.mappings:
+        label, application = mapping_label(name, mapping.principal), applications.get(name)
         if application is None:
-            yield f"{what}: there is no such application"
+            yield f"{label}: there is no such application"
             continue
         fields = {field.name for field in application.fields}
         problem = mapping_problem(application.type, fields, mapping.principal, envelopes)
         if problem:
-            yield f"{what}: {problem}"
+            yield f"{label}: {problem}"
         owner = owners.setdefault((name, mapping.external_id), mapping.principal)
-        if is_exclusive(application.type) and owner != mapping.principal:
-            yield f"{what}: {mapping.external_id} is the account of {owner}"
-    for unit in wanted.unit_credentials:
-        what = unit_name(unit.unit, unit.credential)
-        yield from _refusals(what, [partial(check_names, unit.unit, unit.credential)])
-        yield from _undeclared(what, applications.get(unit.application), [unit.field])
+        if has_unique_accounts(application.type) and owner != mapping.principal:
+            yield f"{label}: {mapping.external_id} is the account of {owner}"
+    for unit in imported.unit_credentials:
+        label = unit_label(unit.unit, unit.credential)
+        yield from _run_checks(label, [partial(check_unit_names, unit.unit, unit.credential)])
+        yield from _undeclared_field_errors(label, applications.get(unit.application), [unit.field])
 
 
-def _undeclared(what: str, application: r.Application | None, fields: Iterable[str]) -> Iterator[str]:
+def _undeclared_field_errors(label: str, application: r.Application | None, fields: Iterable[str]) -> Iterator[str]:
     if application is None:
-        yield f"{what}: there is no such application"
+        yield f"{label}: there is no such application"
         return
     unknown = sorted(set(fields) - {field.name for field in application.fields})
     if unknown:
-        yield f"{what}: the application has no field {', '.join(unknown)}"
+        yield f"{label}: the application has no field {', '.join(unknown)}"
 
 
-def _principal(principal: str) -> Callable[[], object]:
+def _principal_check(principal: str) -> Callable[[], object]:
     return partial(check_principal, principal)
 
 
-def _refusals(what: str, checks: Iterable[Callable[[], object]]) -> Iterator[str]:
+def _run_checks(label: str, checks: Iterable[Callable[[], object]]) -> Iterator[str]:
     for check in checks:
         try:
             check()
-        except Rejected as refusal:
-            yield f"{what}: {refusal.detail}"
+        except Rejected as error:
+            yield f"{label}: {error.detail}"

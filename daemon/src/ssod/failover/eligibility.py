@@ -9,41 +9,39 @@ import asyncio
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from ssod.common.executor import Offload
-from ssod.common.ports import Audit
-from ssod.core.ha.eligibility import Copy, Facts, copy_problem, problems
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import CHECK_TIMEOUT, Audit
+from ssod.core.ha.eligibility import EligibilityFacts, SealedCopyFacts, eligibility_problems, sealed_copy_problem
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
 from ssod.errors import SsodError
 from ssod.node.keyring_store import NO_KEYRING, keyring_problems
 from ssod.node.state import Node
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
-COULD_BE_MASTER = 100
-NOT_CONFIRMED = 10  # the server could be the master, but cannot reach the database
-UNFIT = 0
+SCORE_ELIGIBLE = 100
+SCORE_NO_DATABASE = 10  # the server could be the master, but cannot reach the database
+SCORE_INELIGIBLE = 0
 
-# How long to wait here for the database or for the disk (seconds).
-LOOK_LIMIT = 0.8
 # If the database does not answer at the moment, its last answer still counts for this long (seconds).
-FRESH = 3.0
-SILENT_DISK = f"this host's disk has not answered for {LOOK_LIMIT:g} s"
+MAX_READ_AGE = 3.0
+DISK_TIMED_OUT = f"this host's disk has not answered for {CHECK_TIMEOUT:g} s"
 
 
-class Verdict(NamedTuple):
+class ClusterScore(NamedTuple):
     mastership: Mastership
     mandate: bool
     score: int
     reason: str
 
 
-class Fitness:
+class EligibilityChecker:
     def __init__(
         self,
         node: Node,
-        membership: Membership,
+        membership: NodeSync,
         audit: Audit,
-        disk: Offload,
+        disk: BlockingExecutor,
         host_checks: Sequence[Callable[[], str | None]],
         read_only: Callable[[], bool],
     ) -> None:
@@ -53,37 +51,37 @@ class Fitness:
         self._audit = audit
         self._disk = disk
         self._host_checks = host_checks
-        self._read_only = read_only
-        self._probing: asyncio.Task[list[str]] | None = None
+        self._is_read_only = read_only
+        self._disk_check: asyncio.Task[list[str]] | None = None
 
-    async def verdict(self) -> Verdict:
+    async def cluster_score(self) -> ClusterScore:
         """The answer to the cluster: a score for this server, and what prevents the best score."""
-        database, on_host = await asyncio.gather(self._database_problem(), self._disk_in_time())
-        failed = self._unfit(on_host)
-        score = UNFIT if failed else NOT_CONFIRMED if database else COULD_BE_MASTER
+        database, host_problems = await asyncio.gather(self._database_problem(), self._check_disk_with_timeout())
+        failed = self._problems(host_problems)
+        score = SCORE_INELIGIBLE if failed else SCORE_NO_DATABASE if database else SCORE_ELIGIBLE
         reason = "; ".join([*failed, database] if database else failed)
-        return Verdict(self._node.mastership, self._node.mandate.given(), score, reason)
+        return ClusterScore(self._node.mastership, self._node.mandate.is_granted(), score, reason)
 
     async def takeover_problems(self) -> list[str]:
         """Why this server cannot take over automatically. Empty if it can, or if only the database is lost."""
-        return self._unfit(await self._disk_in_time())
+        return self._problems(await self._check_disk_with_timeout())
 
     def serving_problems(self) -> list[str]:
         """What prevents this server from handing out the keyring. A damaged file does not, because ssod has read it already."""
         node, found = self._node, []
         if node.certificate_expires is not None and node.certificate_expires < node.clock.now().utc:
             found.append("the certificate that it uses has expired")
-        if node.trouble is not None and node.is_unaudited:
-            found.append(node.trouble.what)
-        return problems(self._facts(self._membership.last_known, found))
+        if node.audit_problem is not None and node.is_audit_down:
+            found.append(node.audit_problem.message)
+        return eligibility_problems(self._facts(self._membership.last_known, found))
 
-    def _unfit(self, on_host: list[str]) -> list[str]:
+    def _problems(self, host_problems: list[str]) -> list[str]:
         node, environment = self._node, self._membership.last_known
-        failed = problems(self._facts(environment, on_host))
+        failed = eligibility_problems(self._facts(environment, host_problems))
         if node.may_become_master:
             current = environment.current_key_id if environment and not node.rollback.undoes_rotation else None
             needed = current.hex() if current else node.key_id
-            missing = copy_problem(Copy(needed, node.sealed_key_id, node.seal_problem))
+            missing = sealed_copy_problem(SealedCopyFacts(needed, node.sealed_key_id, node.seal_problem))
             failed.extend([missing] if missing is not None else [])
         return failed
 
@@ -91,10 +89,10 @@ class Fitness:
         """What prevents a promotion of this server. With `after_restore`, do not check its keyring, because somebody will restore a
         backup on this server before the promotion.
         """
-        return problems(self._facts(environment, await self._look_at_disk(), after_restore=after_restore))
+        return eligibility_problems(self._facts(environment, await self._host_problems(), after_restore=after_restore))
 
-    def _facts(self, environment: Environment | None, on_host: list[str], *, after_restore: bool = False) -> Facts:
-        """`environment` is from the last read of the database. `on_host` are the problems of this host and its audit log."""
+    def _facts(self, environment: Environment | None, host_problems: list[str], *, after_restore: bool = False) -> EligibilityFacts:
+        """`environment` is from the last read of the database. `host_problems` are the problems of this host and its audit log."""
         node = self._node
         keyring = [] if node.keyring is not None else [NO_KEYRING]
         is_enrolled = True
@@ -102,43 +100,43 @@ class Fitness:
             is_enrolled = node.state.server in self._membership.enrolled and node.removed is None
             keyring = keyring_problems(node.keyring, environment, node.ledger.pruned)
         keyring = [] if after_restore else keyring
-        return Facts(node.state.server, node.may_become_master, is_enrolled, tuple(keyring), tuple(on_host))
+        return EligibilityFacts(node.state.server, node.may_become_master, is_enrolled, tuple(keyring), tuple(host_problems))
 
-    async def _disk_in_time(self) -> list[str]:
+    async def _check_disk_with_timeout(self) -> list[str]:
         # Only one check of the disk runs at a time. If the disk hangs, later callers share that check and do not queue.
-        if self._probing is None or self._probing.done():
-            self._probing = asyncio.create_task(self._check_disk())
-        probing = self._probing  # `self._probing` may be replaced during the wait
-        done, _ = await asyncio.wait({probing}, timeout=LOOK_LIMIT)
-        return probing.result() if done else [SILENT_DISK]
+        if self._disk_check is None or self._disk_check.done():
+            self._disk_check = asyncio.create_task(self._check_disk())
+        check = self._disk_check  # `self._probing` may be replaced during the wait
+        done, _ = await asyncio.wait({check}, timeout=CHECK_TIMEOUT)
+        return check.result() if done else [DISK_TIMED_OUT]
 
     async def _check_disk(self) -> list[str]:
-        await self._membership.sealing.check()
-        return await self._look_at_disk()
+        await self._membership.sealing.check_sealed_copy()
+        return await self._host_problems()
 
-    async def _look_at_disk(self) -> list[str]:
-        found = [await self._checked(check) for check in self._host_checks]
+    async def _host_problems(self) -> list[str]:
+        found = [await self._run_check(check) for check in self._host_checks]
         return [each for each in (*found, await self._audit_problem()) if each is not None]
 
-    async def _checked(self, check: Callable[[], str | None]) -> str | None:
+    async def _run_check(self, check: Callable[[], str | None]) -> str | None:
         try:
             return await self._disk(check)
         except (SsodError, OSError) as error:
             return f"this host's disk cannot be read: {getattr(error, 'strerror', None) or error}"
 
     async def _audit_problem(self) -> str | None:
-        is_known, trouble = await self._audit.look(), self._audit.trouble
-        if trouble is not None:
-            return trouble.what
-        return None if is_known else SILENT_DISK
+        is_known, problem = await self._audit.check(), self._audit.problem
+        if problem is not None:
+            return problem.message
+        return None if is_known else DISK_TIMED_OUT
 
     async def _database_problem(self) -> str | None:
-        look = asyncio.ensure_future(self._membership.look())
-        self._membership.keep([look])
-        await asyncio.wait({look}, timeout=LOOK_LIMIT)
+        task = asyncio.ensure_future(self._membership.sync_if_stale())
+        self._membership.track_tasks([task])
+        await asyncio.wait({task}, timeout=CHECK_TIMEOUT)
         node = self._node
-        if node.state.database_lost is not None:
-            return node.state.database_lost
-        if not look.done() and node.clock.monotonic() - self._membership.looked > FRESH:
-            return f"the SSO database has not answered for {LOOK_LIMIT:g} s"
-        return "the SSO database is read-only" if self._read_only() else None
+        if node.state.database_error is not None:
+            return node.state.database_error
+        if not task.done() and node.clock.monotonic() - self._membership.synced_at > MAX_READ_AGE:
+            return f"the SSO database has not answered for {CHECK_TIMEOUT:g} s"
+        return "the SSO database is read-only" if self._is_read_only() else None

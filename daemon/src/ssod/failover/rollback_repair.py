@@ -5,22 +5,22 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authority
-from ssod.common.executor import Offload
-from ssod.common.ports import Audit, Call, Noticed
-from ssod.core.crypto.keyring import Keyring, Random
-from ssod.core.ha.ledger import Ledger, sign
+from ssod.access.authorizer import Authorizer
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import Audit, Call, NoticeResult
+from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.ha.ledger import Ledger, sign_records
 from ssod.db.records import BackupRecord, Environment, KeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
 from ssod.failover.rollback_repository import RepairPlan, RepairRepository
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
 # How long to wait until the other servers have read the repaired database (seconds).
-NOTIFY_SECONDS = 2.0
+NOTIFY_TIMEOUT = 2.0
 
 
-class Repaired(NamedTuple):
+class RepairResult(NamedTuple):
     """`repaired` is what the database has again, and `lost` what it still lacks. `missing_key_ids` are the secrets that no
     reachable server has.
     """
@@ -31,29 +31,31 @@ class Repaired(NamedTuple):
     missing_key_ids: list[str]
 
 
-def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, random: Random, now: datetime) -> RepairPlan:
+def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytes, now: datetime) -> RepairPlan:
     """The database gets only secrets that the keyring has, because servers refuse a keyring that lacks one of them."""
     held = {key: each for each in ledger.secrets if (key := bytes.fromhex(each.key_id)) in keyring.keys}
-    keys = [KeyRecord(key, keyring.keys[key].canary(random), each.created_at, each.retired_at) for key, each in held.items()]
+    keys = [KeyRecord(key, keyring.keys[key].make_canary(random), each.created_at, each.retired_at) for key, each in held.items()]
     current = keyring.current.id if keyring.current.id in held.keys() - ledger.retired else None
     backup = None
-    if current is not None and current != environment.current_key_id and (seen := held[current].backup) is not None:
-        backup = BackupRecord(seen.sha256, current, seen.verified_at, seen.place, seen.protection)
+    if current is not None and current != environment.current_key_id and (ledger_backup := held[current].backup) is not None:
+        backup = BackupRecord(
+            ledger_backup.sha256, current, ledger_backup.verified_at, ledger_backup.place, ledger_backup.protection
+        )
     # If the master has a pruned secret again, it may have encrypted with it since the rollback. So leave that to the next prune.
     pruned = ledger.pruned.difference(keyring.keys)
-    return RepairPlan(keys, current, backup, pruned, ledger.revoked(now), sign(ledger.records, keyring, random))
+    return RepairPlan(keys, current, backup, pruned, ledger.active_revocations(now), sign_records(ledger.records, keyring, random))
 
 
-class Repair:
+class RepairService:
     def __init__(
         self,
-        membership: Membership,
+        membership: NodeSync,
         mastership: MastershipService,
         repository: RepairRepository,
-        authority: Authority,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
-        random: Random,
+        offload: BlockingExecutor,
+        random: RandomBytes,
     ) -> None:
         self._node = membership.node
         self._membership = membership
@@ -64,58 +66,58 @@ class Repair:
         self._offload = offload
         self._random = random
 
-    async def repair(self, call: Call, *, dry_run: bool) -> Repaired:
+    async def repair(self, call: Call, *, dry_run: bool) -> RepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
 
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
         """
         node = self._node
         self._authority.everywhere(call.caller, "manage master")
-        await self._read()
-        await self._membership.sync.ask_all()
-        await self._read()
-        repairable = node.rollback.repairable(node.keyring)
+        await self._read_environment()
+        await self._membership.ledger_sync.pull_from_all()
+        await self._read_environment()
+        repairable = node.rollback.repairable_losses(node.keyring)
         if node.state.older_epoch is not None or node.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable:
             node.require_master()
         if not dry_run:
-            await self._write(call)
-        lost = [each for each in node.rollback.lost if not (dry_run and each in repairable)]
+            await self._write_back(call)
+        lost = [each for each in node.rollback.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [each for each in repairable if each not in lost]
-        return Repaired(bool(repaired), repaired, lost, node.rollback.missing(node.keyring))
+        return RepairResult(bool(repaired), repaired, lost, node.rollback.missing_key_ids(node.keyring))
 
     async def activate(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
-    ) -> tuple[bool, list[Noticed]]:
+    ) -> tuple[bool, list[NoticeResult]]:
         """Like MastershipService.activate, and then repair the database: whoever promotes a server expects it to work."""
-        changed, noticed = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
+        changed, replies = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
         if changed and self._node.mandate.managed_by == "cluster":
-            return changed, noticed  # the cluster has asked, and a person must learn of the rollback first
-        repairable = self._node.rollback.repairable(self._node.keyring)
+            return changed, replies  # the cluster has asked, and a person must learn of the rollback first
+        repairable = self._node.rollback.repairable_losses(self._node.keyring)
         if not dry_run:
-            await self._write(call)
-        return changed or bool(repairable), noticed
+            await self._write_back(call)
+        return changed or bool(repairable), replies
 
-    async def _write(self, call: Call) -> None:
+    async def _write_back(self, call: Call) -> None:
         """Write back what can be repaired, if anything."""
         node = self._node
-        if not node.rollback.repairable(node.keyring):
+        if not node.rollback.repairable_losses(node.keyring):
             return
-        environment = await self._read()
-        keyring, now = node.for_decryption(), node.clock.now().utc
+        environment = await self._read_environment()
+        keyring, now = node.keyring_for_decryption(), node.clock.now().utc
         plan = plan_repair(node.ledger, keyring, environment, self._random, now)
-        self._audit.record(call, "repair database", ", ".join(node.rollback.repairable(keyring)), keyring.current.id.hex())
+        self._audit.record(call, "repair database", ", ".join(node.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
-        await self._read()
+        await self._read_environment()
         await self._authority.reload([])
-        await self._membership.notices.ask(sorted(self._membership.enrolled), NOTIFY_SECONDS)
+        await self._membership.notifier.notify_and_wait(sorted(self._membership.enrolled), NOTIFY_TIMEOUT)
 
-    async def _read(self) -> Environment:
-        environment = await self._membership.observe_whole()
+    async def _read_environment(self) -> Environment:
+        environment = await self._membership.sync_and_wait()
         if environment is None:
             raise DatabaseUnavailable(
-                f"the SSO database cannot be repaired, because it cannot be reached: {self._node.state.database_lost}",
-                next_step=self._node.detached_step,
+                f"the SSO database cannot be repaired, because it cannot be reached: {self._node.state.database_error}",
+                next_step=self._node.detached_hint,
             )
         return environment

@@ -9,14 +9,14 @@ from typing import NamedTuple
 import msgspec
 from sqlalchemy import Connection, delete, exists, insert, select, update
 
-from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancellation, removal
+from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancellation_record, removal_record
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, acting_as_master, keep_backup, read_servers
+from ssod.db.environment import Database, master_transaction, read_servers, save_backup
 from ssod.db.ledger import put_records, read_ledger
 from ssod.db.records import BackupRecord, Environment, KeyRecord
-from ssod.db.revocations import revoke_all_of
-from ssod.rotation.repository import TABLES, delete_secrets
+from ssod.db.revocations import revoke_certificates
+from ssod.rotation.repository import VALUE_TABLES, delete_secrets
 
 _CERTIFICATE = t.certificate.c
 
@@ -40,10 +40,10 @@ class RepairRepository:
 
     def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
-        with acting_as_master(self._database, server, epoch) as (connection, environment):
+        with master_transaction(self._database, server, epoch) as (connection, environment):
             _put_secrets(connection, environment, plan.keys, plan.current, now)
             if plan.backup is not None:
-                keep_backup(connection, plan.backup)
+                save_backup(connection, plan.backup)
             unlisted = plan.pruned - {plan.current or environment.current_key_id}
             delete_secrets(connection, [key for key in unlisted if not _has_values(connection, key)])
             put_records(connection, plan.records)
@@ -69,12 +69,12 @@ def _put_secrets(
 
 
 def _has_values(connection: Connection, key_id: bytes) -> bool:
-    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in TABLES.values())
+    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in VALUE_TABLES.values())
 
 
 def _put_revocations(connection: Connection, environment: Environment, plan: RepairPlan) -> None:
     for each in read_ledger(connection, environment).ledger.revocations:
-        if cancellation(each) in plan.records:
+        if cancellation_record(each) in plan.records:
             connection.execute(update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None))
     for each in plan.revocations:
         if not connection.scalar(select(exists().where(_CERTIFICATE.key == each.key, _CERTIFICATE.serial == each.serial))):
@@ -84,6 +84,6 @@ def _put_revocations(connection: Connection, environment: Environment, plan: Rep
 
 def _remove_servers(connection: Connection, environment: Environment, plan: RepairPlan, now: datetime) -> None:
     for each in read_servers(connection):
-        if each.enrolled_at and removal(each.name, each.enrolled_at) in plan.records and each.name != environment.master:
+        if each.enrolled_at and removal_record(each.name, each.enrolled_at) in plan.records and each.name != environment.master:
             connection.execute(delete(t.server).filter_by(name=each.name))
-            revoke_all_of(connection, each.name, now)
+            revoke_certificates(connection, each.name, now)

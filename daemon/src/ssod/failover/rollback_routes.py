@@ -4,28 +4,28 @@ from __future__ import annotations
 
 import msgspec
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ENROLLED, Description
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ENROLLED, RouteSpec
 from ssod.common.ports import LedgerRequest
 from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirmed, NoKeyring, NotMaster, StaleEpoch
-from ssod.failover.rollback_repair import Repair
-from ssod.node.peer_auth import Enrolled
-from ssod.node.sync import Membership
+from ssod.failover.rollback_repair import RepairService
+from ssod.node.peer_auth import PeerAuthenticator
+from ssod.node.sync import NodeSync
 from ssod.schemas.rollback import Repaired
 
 
 class RollbackRoutes:
-    def __init__(self, repair: Repair, membership: Membership, authority: Authority) -> None:
+    def __init__(self, repair: RepairService, membership: NodeSync, authority: Authorizer) -> None:
         self._repair = repair
         self._membership = membership
-        self._enrolled = Enrolled(membership, authority)
-        self._repair_body = body_as(d.RepairBody)
-        self._ledger_body = body_as(d.LedgerBody)
+        self._enrolled = PeerAuthenticator(membership, authority)
+        self._repair_body = body_decoder(d.RepairBody)
+        self._ledger_body = body_decoder(d.LedgerBody)
 
     def routes(self) -> list[Route]:
         return [
@@ -33,7 +33,7 @@ class RollbackRoutes:
                 "POST",
                 "/v1/master/repair",
                 self.repair,
-                Description(
+                RouteSpec(
                     "Write back what the database has lost in a rollback",
                     "manage master",
                     Repaired,
@@ -45,7 +45,7 @@ class RollbackRoutes:
                 "POST",
                 "/v1/peer/ledger",
                 self.ledger,
-                Description(
+                RouteSpec(
                     "Get the ledger of this server, and secrets that the caller lacks",
                     ENROLLED,
                     a.PeerLedger,
@@ -56,10 +56,10 @@ class RollbackRoutes:
         ]
 
     async def repair(self, request: Request) -> Response:
-        return answer((await self._repair.repair(request.call, dry_run=self._repair_body(request.body).dry_run))._asdict())
+        return json_response((await self._repair.repair(request.call, dry_run=self._repair_body(request.body).dry_run))._asdict())
 
     async def ledger(self, request: Request) -> Response:
-        name = await self._enrolled.name_of(request)
+        name = await self._enrolled.authenticate(request)
         asked = LedgerRequest(**msgspec.structs.asdict(self._ledger_body(request.body)))
-        ledger, keyring = self._membership.sync.answer(request.call, name, asked)
-        return answer({"ledger": ledger, "keyring": msgspec.Raw(keyring.document()) if keyring is not None else None})
+        ledger, keyring = self._membership.ledger_sync.handle_pull(request.call, name, asked)
+        return json_response({"ledger": ledger, "keyring": msgspec.Raw(keyring.to_document()) if keyring is not None else None})

@@ -6,19 +6,19 @@ import os
 from typing import Any
 
 from ssod import __version__
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ENROLLED, WAIT, Description
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ENROLLED, WAIT, RouteSpec
 from ssod.api.shapes import entity_tags, noticed_documents, revocation_document, server_document
-from ssod.applications.service import check_name
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit
 from ssod.core.ha.state import Mastership
 from ssod.core.limits import WAIT_SECONDS
+from ssod.core.names import check_name
 from ssod.db.environment import ServerRepository
 from ssod.db.records import ServerRecord
 from ssod.errors import (
@@ -34,27 +34,27 @@ from ssod.errors import (
     VersionConflict,
 )
 from ssod.failover.mastership import MastershipService
-from ssod.failover.rollback_repair import Repair
-from ssod.node.peer_auth import Enrolled
+from ssod.failover.rollback_repair import RepairService
+from ssod.node.peer_auth import PeerAuthenticator
 from ssod.node.state import Node
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 from ssod.schemas.master import Activated, Deactivated
 from ssod.schemas.servers import NoticeTaken, Server, ServerRemoved, Servers
 from ssod.servers.removal import remove_server
-from ssod.servers.states import Standings
+from ssod.servers.states import ServerStates
 
 
 class MasterRoutes:
     def __init__(
         self,
         node: Node,
-        membership: Membership,
+        membership: NodeSync,
         mastership: MastershipService,
-        repair: Repair,
+        repair: RepairService,
         servers: ServerRepository,
-        authority: Authority,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
+        offload: BlockingExecutor,
     ) -> None:
         self._node = node
         self._membership = membership
@@ -64,11 +64,11 @@ class MasterRoutes:
         self._authority = authority
         self._audit = audit
         self._offload = offload
-        self._enrolled = Enrolled(membership, authority)
-        self._activate_body = body_as(d.ActivateBody)
-        self._deactivate_body = body_as(d.DeactivateBody)
-        self._server_body = body_as(d.ServerBody)
-        self._notice_body = body_as(d.NoticeBody)
+        self._enrolled = PeerAuthenticator(membership, authority)
+        self._activate_body = body_decoder(d.ActivateBody)
+        self._deactivate_body = body_decoder(d.DeactivateBody)
+        self._server_body = body_decoder(d.ServerBody)
+        self._notice_body = body_decoder(d.NoticeBody)
 
     def routes(self) -> list[Route]:
         return [
@@ -76,7 +76,7 @@ class MasterRoutes:
                 "POST",
                 "/v1/master/activate",
                 self.activate,
-                Description(
+                RouteSpec(
                     "Make this server the master",
                     "manage master",
                     Activated,
@@ -88,16 +88,16 @@ class MasterRoutes:
                 "POST",
                 "/v1/master/deactivate",
                 self.deactivate,
-                Description(
+                RouteSpec(
                     "End the mastership of this server", "manage master", Deactivated, d.DeactivateBody, problems=(StaleEpoch,)
                 ),
             ),
-            Route("GET", "/v1/servers", self.list_servers, Description("List the enrolled servers", "manage servers", Servers)),
+            Route("GET", "/v1/servers", self.list_servers, RouteSpec("List the enrolled servers", "manage servers", Servers)),
             Route(
                 "PUT",
                 "/v1/servers/{server}",
                 self.enrol,
-                Description(
+                RouteSpec(
                     "Enrol a server. Only enrolled servers get the keyring",
                     "manage servers",
                     Server,
@@ -109,7 +109,7 @@ class MasterRoutes:
                 "DELETE",
                 "/v1/servers/{server}",
                 self.remove,
-                Description(
+                RouteSpec(
                     "Remove a server, and revoke its certificates",
                     "manage servers",
                     ServerRemoved,
@@ -120,7 +120,7 @@ class MasterRoutes:
                 "GET",
                 "/v1/peer/keyring",
                 self.keyring,
-                Description(
+                RouteSpec(
                     "Get the keyring, or wait for a new one",
                     ENROLLED,
                     a.Keyring,
@@ -128,13 +128,13 @@ class MasterRoutes:
                     problems=(NotMaster, MastershipUnconfirmed, AuditUnavailable),
                     conditional=True,
                 ),
-                alone=True,
+                cancel_on_disconnect=True,
             ),
             Route(
                 "POST",
                 "/v1/peer/notice",
                 self.notice,
-                Description("Make a server ask the master for the keyring", ENROLLED, NoticeTaken, d.NoticeBody),
+                RouteSpec("Make a server ask the master for the keyring", ENROLLED, NoticeTaken, d.NoticeBody),
             ),
         ]
 
@@ -143,7 +143,7 @@ class MasterRoutes:
         changed, noticed = await self._repair.activate(
             request.call, body.expected_epoch, dry_run=body.dry_run, after_restore=body.after_restore
         )
-        return answer(
+        return json_response(
             {
                 "changed": changed,
                 "master": self._node.state.master,
@@ -154,24 +154,24 @@ class MasterRoutes:
 
     async def deactivate(self, request: Request) -> Response:
         body = self._deactivate_body(request.body)
-        return answer((await self._mastership.deactivate(request.call, dry_run=body.dry_run))._asdict())
+        return json_response((await self._mastership.deactivate(request.call, dry_run=body.dry_run))._asdict())
 
     async def list_servers(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
         found = await self._offload(self._servers.all)
-        return answer({"servers": [self._server_document(each) for each in found]})
+        return json_response({"servers": [self._server_document(each) for each in found]})
 
     async def enrol(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
         body, name = self._server_body(request.body), check_name("server", request.path[0])
         self._audit.record(request.call, "enrol server", name)
         server = await self._offload(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
-        await self._membership.report_again()
+        await self._membership.force_report()
         await self._membership.refresh()
-        return answer(self._server_document(server))
+        return json_response(self._server_document(server))
 
     def _server_document(self, server: ServerRecord) -> dict[str, Any]:
-        return server_document(self._membership.in_own_time(server), Standings(self._membership), self._node.clock.now().utc)
+        return server_document(self._membership.to_local_time(server), ServerStates(self._membership), self._node.clock.now().utc)
 
     async def remove(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
@@ -179,29 +179,29 @@ class MasterRoutes:
         self._audit.record(request.call, "remove server", name)
         await remove_server(name, self._membership, self._servers, self._offload, os.urandom)
         await self._authority.reload()
-        revoked = [revocation_document(each) for each in self._authority.refused if each.name == name]
-        return answer({"revoked": revoked})
+        revoked = [revocation_document(each) for each in self._authority.revocations if each.name == name]
+        return json_response({"revoked": revoked})
 
     async def keyring(self, request: Request) -> Response:
-        name = await self._enrolled.name_of(request)
+        name = await self._enrolled.authenticate(request)
         wait = request.seconds("wait", WAIT_SECONDS)
         held = self._node.keyring
         etag = held.etag if held is not None and held.etag in entity_tags(request) else None
-        epoch, current, document = await self._mastership.keyring_for(request.call, name, etag, wait)
-        await request.identified_again()  # the certificate may have been revoked during the wait
+        epoch, current, document = await self._mastership.serve_keyring(request.call, name, etag, wait)
+        await request.reidentify()  # the certificate may have been revoked during the wait
         headers = [(b"holdfast-epoch", str(epoch).encode()), (b"holdfast-ledger", self._node.ledger.digest.encode())]
         if current is not None:
             headers.append((b"etag", current.encode()))
         return Response(document or b"", 200 if document else 304, headers=tuple(headers))
 
     async def notice(self, request: Request) -> Response:
-        await self._enrolled.name_of(request)
+        await self._enrolled.authenticate(request)
         self._notice_body(request.body)
         # Do not trust the notice: the database says which server is the master.
-        await self._membership.noticed()
+        await self._membership.handle_notification()
         node = self._node
-        followed = node.attached or node.mastership is Mastership.ACTIVE
-        return answer(
+        followed = node.is_attached or node.mastership is Mastership.ACTIVE
+        return json_response(
             {
                 "name": node.state.server,
                 "attached": followed,

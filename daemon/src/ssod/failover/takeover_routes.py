@@ -7,22 +7,22 @@ from typing import Any
 
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import Description
-from ssod.api.shapes import time_text
-from ssod.core.ha.takeover import Pause, Situation, Takeover, prevented
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import RouteSpec
+from ssod.api.shapes import format_optional_time
+from ssod.core.ha.takeover import Pause, Takeover, TakeoverState, global_blockers
 from ssod.errors import InvalidValue
-from ssod.failover.pauses import Pauses
+from ssod.failover.pauses import PauseService
 from ssod.node.state import Node
 from ssod.schemas import master as w
 
 
 class TakeoverRoutes:
-    def __init__(self, pauses: Pauses) -> None:
+    def __init__(self, pauses: PauseService) -> None:
         self._pauses = pauses
-        self._pause_body = body_as(d.PauseBody)
-        self._resume_body = body_as(d.ResumeBody)
+        self._pause_body = body_decoder(d.PauseBody)
+        self._resume_body = body_decoder(d.ResumeBody)
 
     def routes(self) -> list[Route]:
         return [
@@ -30,50 +30,50 @@ class TakeoverRoutes:
                 "GET",
                 "/v1/master/candidates",
                 self.candidates,
-                Description("The standbys, and which of them would take over first", "manage master", w.Candidates),
+                RouteSpec("The standbys, and which of them would take over first", "manage master", w.Candidates),
             ),
             Route(
                 "POST",
                 "/v1/master/pause",
                 self.pause,
-                Description("Prevent standbys from taking over", "manage master", w.Pause, d.PauseBody, problems=(InvalidValue,)),
+                RouteSpec("Prevent standbys from taking over", "manage master", w.Pause, d.PauseBody, problems=(InvalidValue,)),
             ),
             Route(
                 "POST",
                 "/v1/master/resume",
                 self.resume,
-                Description("Let standbys take over again", "manage master", w.Resumed, d.ResumeBody, problems=(InvalidValue,)),
+                RouteSpec("Let standbys take over again", "manage master", w.Resumed, d.ResumeBody, problems=(InvalidValue,)),
             ),
         ]
 
     async def candidates(self, request: Request) -> Response:
         situation, found = await self._pauses.candidates(request.call)
-        return answer(
+        return json_response(
             {
                 "master": situation.master,
                 "epoch": situation.epoch,
-                "prevented": prevented(situation),
+                "prevented": global_blockers(situation),
                 "candidates": [each._asdict() for each in found],
             }
         )
 
     async def pause(self, request: Request) -> Response:
         body = self._pause_body(request.body)
-        return answer(_pause_document(await self._pauses.begin(request.call, body.reason, body.seconds)))
+        return json_response(_pause_document(await self._pauses.pause(request.call, body.reason, body.seconds)))
 
     async def resume(self, request: Request) -> Response:
         body = self._resume_body(request.body)
-        return answer({"ended": [_pause_document(each) for each in await self._pauses.end(request.call, body.reason)]})
+        return json_response({"ended": [_pause_document(each) for each in await self._pauses.resume(request.call, body.reason)]})
 
 
 def takeovers_document(node: Node) -> dict[str, Any] | None:
     """The part of a status about takeovers. None if servers do not take over automatically, or if it is not known."""
-    situation: Situation | None = node.situation
+    situation: TakeoverState | None = node.situation
     if situation is None or not node.promotion.is_automatic:
         return None
     return {
         "after": node.promotion.after,
-        "prevented": prevented(situation),
+        "prevented": global_blockers(situation),
         "pauses": [_pause_document(each) for each in situation.pauses],
         "last": _takeover_document(situation.takeovers[0]) if situation.takeovers else None,
     }
@@ -90,4 +90,4 @@ def _takeover_document(takeover: Takeover) -> dict[str, Any]:
 
 
 def _text(seconds: float | None) -> str | None:
-    return time_text(datetime.fromtimestamp(seconds, UTC)) if seconds is not None else None
+    return format_optional_time(datetime.fromtimestamp(seconds, UTC)) if seconds is not None else None

@@ -5,24 +5,24 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.common.cache import Cache
-from ssod.common.change_feed import Feed
-from ssod.common.executor import Offload
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.core.access import Caller
-from ssod.core.mappings import keeps_mappings, looked_up
+from ssod.core.mappings import lookup_principals, supports_mappings
 from ssod.db.records import Application, Mapping, SealedMapping
 from ssod.errors import InvalidValue, MappingDisabled, MappingNotFound, NoCredentials
 from ssod.mappings.repository import MappingRepository
-from ssod.mappings.service import key_ids_text, place_of
+from ssod.mappings.service import credential_place, format_key_ids
 from ssod.node.state import Node
 
-CACHED_CREDENTIALS = 20_000
-CACHED_BYTES = 32 << 20
+CACHE_ENTRIES = 20_000
+CACHE_BYTES = 32 << 20
 
 
-class Disclosed(NamedTuple):
+class DecryptedCredentials(NamedTuple):
     """The credentials that a caller gets. If the database cannot be reached, `cached_at` is when they were last known to be
     current.
     """
@@ -35,9 +35,15 @@ class Disclosed(NamedTuple):
     cached_at: datetime | None
 
 
-class Credentials:
+class CredentialService:
     def __init__(
-        self, node: Node, repository: MappingRepository, authority: Authority, audit: Audit, offload: Offload, feed: Feed
+        self,
+        node: Node,
+        repository: MappingRepository,
+        authority: Authorizer,
+        audit: Audit,
+        offload: BlockingExecutor,
+        feed: ChangeFeed,
     ) -> None:
         self._node = node
         self._repository = repository
@@ -48,66 +54,68 @@ class Credentials:
             "mapping",
             feed,
             node.clock,
-            lambda: node.state.database_lost is not None,
-            lambda found: sum(map(len, found.envelopes.values())),
-            count=CACHED_CREDENTIALS,
-            room=CACHED_BYTES,
+            lambda: node.state.database_error is not None,
+            lambda sealed: sum(map(len, sealed.envelopes.values())),
+            max_entries=CACHE_ENTRIES,
+            max_bytes=CACHE_BYTES,
         )
 
-    async def look_up(self, call: Call, application_name: str) -> Disclosed:
+    async def lookup(self, call: Call, application_name: str) -> DecryptedCredentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         self.check(call.caller, application)
-        found, cached_at = await self.find(application, call.caller, self._node.state.server)
-        self.record(call, "look up credentials", application, found)
-        return self.open(application, found, cached_at)
+        sealed, cached_at = await self.find_mapping(application, call.caller, self._node.state.server)
+        self.record(call, "look up credentials", application, sealed)
+        return self.decrypt(application, sealed, cached_at)
 
     def check(self, caller: Caller, application: Application) -> None:
         """Raises an error if the caller has no right to use this application, or if the application has no credentials."""
         self._authority.within(caller, "look up own credentials", application)
-        self._authority.enabled(application)
-        if not keeps_mappings(application.type):
+        self._authority.require_enabled(application)
+        if not supports_mappings(application.type):
             raise InvalidValue(
                 f"application {application.name} is of type {application.type}, which keeps no credentials",
                 next_step=f"read a configuration: `ssoctl config get {application.name} NAME`",
             )
 
-    async def find(self, application: Application, caller: Caller, server: str) -> tuple[SealedMapping, datetime | None]:
+    async def find_mapping(self, application: Application, caller: Caller, server: str) -> tuple[SealedMapping, datetime | None]:
         """Return the caller's mapping. If the database cannot be reached, also return when the mapping was last known to be
         current. `server` is the server that identified the caller.
         """
-        principals = looked_up(application.type, caller, server)
+        principals = lookup_principals(application.type, caller, server)
 
         async def load() -> SealedMapping:
-            found = await self._offload(self._repository.first, application.name, principals)
-            if found is None:
+            sealed = await self._offload(self._repository.find_first, application.name, principals)
+            if sealed is None:
                 raise MappingNotFound(
                     f"application {application.name} has no mapping for {caller.name}",
                     next_step="ask an administrator of the application for one",
                 )
-            return found
+            return sealed
 
         if application.flags.credential_cache:
-            found, cached_at = await self._cache.read((application.name, tuple(sorted(principals))), load)
+            sealed, cached_at = await self._cache.read((application.name, tuple(sorted(principals))), load)
         else:
-            found, cached_at = await load(), None
+            sealed, cached_at = await load(), None
         if application.leaving:
-            mapping = found.mapping._replace(key_ids=application.without_leaving(found.mapping.key_ids))
-            found = SealedMapping(mapping, application.without_leaving(found.envelopes))
-        _check_usable(application, found.mapping)
-        return found, cached_at
+            mapping = sealed.mapping._replace(key_ids=application.without_leaving(sealed.mapping.key_ids))
+            sealed = SealedMapping(mapping, application.without_leaving(sealed.envelopes))
+        _check_usable(application, sealed.mapping)
+        return sealed, cached_at
 
-    def record(self, call: Call, act: str, application: Application, found: SealedMapping) -> None:
-        self._audit.record(call, act, f"{application.name}/{found.mapping.principal}", key_ids_text(found.mapping))
+    def record(self, call: Call, act: str, application: Application, sealed: SealedMapping) -> None:
+        self._audit.record(call, act, f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
 
-    def open(self, application: Application, found: SealedMapping, cached_at: datetime | None) -> Disclosed:
-        keyring = self._node.for_decryption()
-        mapping = found.mapping
+    def decrypt(self, application: Application, sealed: SealedMapping, cached_at: datetime | None) -> DecryptedCredentials:
+        keyring = self._node.keyring_for_decryption()
+        mapping = sealed.mapping
         credentials = {
-            field: keyring.open(place_of(application.name, mapping.principal, field), envelope).decode()
-            for field, envelope in sorted(found.envelopes.items())
+            field: keyring.open(credential_place(application.name, mapping.principal, field), envelope).decode()
+            for field, envelope in sorted(sealed.envelopes.items())
         }
-        return Disclosed(application.name, mapping.principal, mapping.external_id, credentials, key_ids_text(mapping), cached_at)
+        return DecryptedCredentials(
+            application.name, mapping.principal, mapping.external_id, credentials, format_key_ids(mapping), cached_at
+        )
 
 
 def _check_usable(application: Application, mapping: Mapping) -> None:

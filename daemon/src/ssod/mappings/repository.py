@@ -8,20 +8,20 @@ from typing import Any
 
 from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, insert, literal, select, true, update
 
-from ssod.applications.repository import StaleKey, served
-from ssod.core.mappings import is_exclusive, mapping_problem
+from ssod.applications.repository import read_live_application
+from ssod.core.mappings import has_unique_accounts, mapping_problem
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, aware, read_environment
-from ssod.db.pagination import by_index
+from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Mapping, MappingChange, SealedMapping
-from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
+from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, StaleKey, VersionConflict
 
 _m, _v = t.mapping.c, t.mapping_value.c
-_VALUES = (_v.application == _m.application) & (_v.principal == _m.principal)
+_VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
 
 
-def mapping_of(row: Any, key_ids: dict[str, bytes]) -> Mapping:
+def mapping_from_row(row: Any, key_ids: dict[str, bytes]) -> Mapping:
     return Mapping(
         row.principal,
         row.external_id,
@@ -29,12 +29,12 @@ def mapping_of(row: Any, key_ids: dict[str, bytes]) -> Mapping:
         row.disabled_by_user,
         row.disabled_by_administrator,
         row.version,
-        aware(row.updated_at),
+        as_utc(row.updated_at),
         key_ids,
     )
 
 
-def row_of(application: str, mapping: Mapping, version: int, now: datetime, *, exclusive: bool) -> dict[str, Any]:
+def mapping_to_row(application: str, mapping: Mapping, version: int, now: datetime, *, exclusive: bool) -> dict[str, Any]:
     """The values for the row of a mapping. With `exclusive`, no other principal can have the same account."""
     return {
         "application": application,
@@ -49,23 +49,23 @@ def row_of(application: str, mapping: Mapping, version: int, now: datetime, *, e
     }
 
 
-def _sealed(rows: Iterable[Any]) -> dict[str, SealedMapping]:
+def _sealed_mappings_from_rows(rows: Iterable[Any]) -> dict[str, SealedMapping]:
     """Convert rows to mappings, by principal. There is one row for each value of a mapping."""
     found: dict[str, SealedMapping] = {}
     for row in rows:
         sealed = found.get(row.principal)
         if sealed is None:
-            sealed = found[row.principal] = SealedMapping(mapping_of(row, {}), {})
+            sealed = found[row.principal] = SealedMapping(mapping_from_row(row, {}), {})
         if row.field is not None:
             sealed.mapping.key_ids[row.field] = row.key_id
             sealed.envelopes[row.field] = row.envelope
     return found
 
 
-_WITH_VALUES = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(t.mapping.outerjoin(t.mapping_value, _VALUES))
+_WITH_VALUES = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(t.mapping.outerjoin(t.mapping_value, _VALUE_JOIN))
 
 
-def _each(connection: Connection, application: str, column: Column[str], values: Collection[str]) -> Select[Any]:
+def _select_by(connection: Connection, application: str, column: Column[str], values: Collection[str]) -> Select[Any]:
     """Select the mappings that have one of these values in `column`. In one application, each value occurs only once in this
     column.
 
@@ -80,13 +80,13 @@ def _each(connection: Connection, application: str, column: Column[str], values:
     return select(found).select_from(wanted.join(found, true()))
 
 
-def _each_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
+def _select_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
     if connection.dialect.name != "postgresql":
         return _WITH_VALUES.where(_m.application == application, _m.principal.in_(list(principals)))
-    here = _each(connection, application, _m.principal, principals).subquery()
-    theirs = (_v.application == here.c.application) & (_v.principal == here.c.principal)
+    here = _select_by(connection, application, _m.principal, principals).subquery()
+    condition = (_v.application == here.c.application) & (_v.principal == here.c.principal)
     # `offset(0)` makes PostgreSQL search for each principal separately.
-    values = select(_v.field, _v.key_id, _v.envelope).where(theirs).offset(0).lateral()
+    values = select(_v.field, _v.key_id, _v.envelope).where(condition).offset(0).lateral()
     return select(here, values).select_from(here.outerjoin(values, true()))
 
 
@@ -94,7 +94,7 @@ class MappingRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def page(
+    def list_page(
         self, application: str, after: str, limit: int, external_id: str | None = None, *, exclusive: bool = False
     ) -> list[Mapping]:
         """Up to `limit` mappings, beginning after the principal `after`. With `external_id`, return only the mappings to this
@@ -105,18 +105,18 @@ class MappingRepository:
             # If an account may belong to only one principal, search in `exclusive_id`, because this column has an index.
             # `external_id` has none.
             wanted = wanted.where((_m.exclusive_id if exclusive else _m.external_id) == external_id)
-        with by_index(self._database) if external_id is None else self._database.reads() as connection:
-            found = {row.principal: mapping_of(row, {}) for row in connection.execute(wanted)}
-            theirs = (_v.application == application) & _v.principal.in_(list(found))
-            for principal, field, key_id in connection.execute(select(_v.principal, _v.field, _v.key_id).where(theirs)):
+        with index_scan_transaction(self._database) if external_id is None else self._database.read_only_connection() as connection:
+            found = {row.principal: mapping_from_row(row, {}) for row in connection.execute(wanted)}
+            condition = (_v.application == application) & _v.principal.in_(list(found))
+            for principal, field, key_id in connection.execute(select(_v.principal, _v.field, _v.key_id).where(condition)):
                 found[principal].key_ids[field] = key_id
         return list(found.values())
 
     def find(self, application: str, principals: Collection[str]) -> dict[str, SealedMapping]:
-        with self._database.reads() as connection:
-            return _sealed(connection.execute(_each_with_values(connection, application, principals)))
+        with self._database.read_only_connection() as connection:
+            return _sealed_mappings_from_rows(connection.execute(_select_with_values(connection, application, principals)))
 
-    def first(self, application: str, principals: Collection[str]) -> SealedMapping | None:
+    def find_first(self, application: str, principals: Collection[str]) -> SealedMapping | None:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
         are none. This sends a single request to the database.
         """
@@ -127,14 +127,16 @@ class MappingRepository:
             .limit(1)
             .scalar_subquery()
         )
-        found = _sealed(self._database.rows(_WITH_VALUES.where(_m.application == application, _m.principal == chosen)))
+        found = _sealed_mappings_from_rows(
+            self._database.fetch_all(_WITH_VALUES.where(_m.application == application, _m.principal == chosen))
+        )
         return next(iter(found.values()), None)
 
     def put(self, application: str, changes: Sequence[MappingChange], key_id: bytes | None, now: datetime) -> None:
         """Make all changes, or none. `key_id` is the secret that has encrypted the new values. It is None if there are no new
         values.
 
-        The same transaction checks that this secret is the current one (promise 6 in docs/architecture.md).
+        The same transaction checks that this secret is the current one (promise 6 in docs/internals/architecture.md).
 
         Raises StaleKey, VersionConflict, ExternalIdTaken, InvalidValue. Each text in the error's `conditions` begins with the
         principal of the mapping.
@@ -155,7 +157,7 @@ class MappingRepository:
 
     def check_accounts(self, application: str, mappings: Sequence[Mapping]) -> None:
         """Raises ExternalIdTaken if an account already belongs to another principal, and the application does not allow that."""
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             self._check_accounts(connection, application, [MappingChange(mapping, None) for mapping in mappings])
 
     @staticmethod
@@ -163,7 +165,7 @@ class MappingRepository:
         """Check that the application can have these mappings. Raises InvalidValue if it cannot. Returns whether an account may
         belong to only one principal.
         """
-        application = served(connection, name)
+        application = read_live_application(connection, name)
         fields = {field.name for field in application.fields}
         problems = [
             (c.mapping.principal, mapping_problem(application.type, fields, c.mapping.principal, c.envelopes or ()))
@@ -172,12 +174,12 @@ class MappingRepository:
         conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
         if conditions:
             raise InvalidValue(f"application {name} cannot keep this: {conditions[0]}", conditions=conditions)
-        return is_exclusive(application.type)
+        return has_unique_accounts(application.type)
 
     @staticmethod
     def _check_versions(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
         principals = [change.mapping.principal for change in changes]
-        rows = connection.execute(_each(connection, application, _m.principal, principals))
+        rows = connection.execute(_select_by(connection, application, _m.principal, principals))
         found = {row.principal: row.version for row in rows}
         conditions = [
             f"{c.mapping.principal}: it is at version {found.get(c.mapping.principal, 0)}, and {c.mapping.version} was expected"
@@ -195,7 +197,7 @@ class MappingRepository:
     def _check_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
         wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
         changing = {change.mapping.principal for change in changes}
-        rows = connection.execute(_each(connection, application, _m.exclusive_id, wanted))
+        rows = connection.execute(_select_by(connection, application, _m.exclusive_id, wanted))
         # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
         taken = {row.exclusive_id: row.principal for row in rows if row.principal not in changing}
         conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(taken.items())]
@@ -215,14 +217,14 @@ class MappingRepository:
     def _write(
         connection: Connection, application: str, changes: Sequence[MappingChange], now: datetime, *, exclusive: bool
     ) -> None:
-        rows = [row_of(application, mapping, mapping.version + 1, now, exclusive=exclusive) for mapping, _ in changes]
-        made = [row for row in rows if row["version"] == 1]
+        rows = [mapping_to_row(application, mapping, mapping.version + 1, now, exclusive=exclusive) for mapping, _ in changes]
+        created = [row for row in rows if row["version"] == 1]
         changed = [{f"new_{name}": value for name, value in row.items()} for row in rows if row["version"] != 1]
         if changed:
             here = [row["new_principal"] for row in changed]
             # First remove the old accounts. Otherwise, two principals could not exchange their accounts.
-            theirs = (_m.application == application) & _m.principal.in_(here)
-            connection.execute(update(t.mapping).where(theirs).values(exclusive_id=None))
+            condition = (_m.application == application) & _m.principal.in_(here)
+            connection.execute(update(t.mapping).where(condition).values(exclusive_id=None))
             columns = [name for name in rows[0] if name not in {"application", "principal"}]
             connection.execute(
                 update(t.mapping)
@@ -230,8 +232,8 @@ class MappingRepository:
                 .values({name: bindparam(f"new_{name}") for name in columns}),
                 changed,
             )
-        if made:
-            connection.execute(insert(t.mapping), made)
+        if created:
+            connection.execute(insert(t.mapping), created)
 
     @staticmethod
     def _write_values(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:

@@ -10,26 +10,26 @@ from collections.abc import Container, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.configs import Changes
-from ssod.applications.encryption import Encryption
-from ssod.common.executor import Offload
+from ssod.applications.encryption import EncryptionService
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
-from ssod.core.access import canonical
+from ssod.core.access import normalize_principal
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, Random
-from ssod.core.mappings import account_problem, is_exclusive, keeps_mappings, mapping_problem, tidy_account
+from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.mappings import account_problem, has_unique_accounts, mapping_problem, strip_account, supports_mappings
 from ssod.db.records import Application, Mapping, MappingChange, SealedMapping
 from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound, VersionConflict
 from ssod.mappings.repository import MappingRepository
 from ssod.node.state import Node
 
 # Other requests wait while mappings are encrypted or compared. So let them run after this many mappings.
-TURN = 50
+YIELD_EVERY = 50
 
 
-class Wanted(NamedTuple):
+class MappingSpec(NamedTuple):
     """The wanted state of a mapping. A property that is None keeps its value. `credentials` has the values of all fields."""
 
     principal: str
@@ -40,7 +40,7 @@ class Wanted(NamedTuple):
     credentials: dict[str, str] | None = None
 
 
-class Written(NamedTuple):
+class MappingResult(NamedTuple):
     """A changed mapping: the names of the changed credentials (`changes`) and of other properties (`attributes`)."""
 
     mapping: Mapping
@@ -52,41 +52,41 @@ class Written(NamedTuple):
         return bool(self.changes or self.attributes)
 
 
-class Loaded(NamedTuple):
+class BulkResult(NamedTuple):
     created: int
     changed: int
     unchanged: int
 
 
-def place_of(application: str, principal: str, field: str) -> Place:
+def credential_place(application: str, principal: str, field: str) -> Place:
     return Place(application, "credential", principal, field)
 
 
-def key_ids_text(mapping: Mapping) -> str:
+def format_key_ids(mapping: Mapping) -> str:
     return ",".join(sorted({key_id.hex() for key_id in mapping.key_ids.values()}))
 
 
 def _spellings(principals: Iterable[str]) -> list[str]:
     """Mappings of certificates may be stored as they were typed, or in lower case. Return both forms."""
-    return list({spelled for principal in principals for spelled in (principal, canonical(principal))})
+    return list({spelled for principal in principals for spelled in (principal, normalize_principal(principal))})
 
 
-def _tidied(wanted: Wanted, stored: Container[str]) -> Wanted:
+def _normalize(desired: MappingSpec, stored: Container[str]) -> MappingSpec:
     """Remove spaces and invisible characters around the account, and write the name of a certificate in lower case."""
-    principal = wanted.principal if wanted.principal in stored else canonical(wanted.principal)
-    return wanted._replace(principal=principal, external_id=wanted.external_id and tidy_account(wanted.external_id))
+    principal = desired.principal if desired.principal in stored else normalize_principal(desired.principal)
+    return desired._replace(principal=principal, external_id=desired.external_id and strip_account(desired.external_id))
 
 
-class Mappings:
+class MappingService:
     def __init__(
         self,
         node: Node,
         repository: MappingRepository,
-        authority: Authority,
-        encryption: Encryption,
+        authority: Authorizer,
+        encryption: EncryptionService,
         audit: Audit,
-        offload: Offload,
-        random: Random,
+        offload: BlockingExecutor,
+        random: RandomBytes,
     ) -> None:
         self._node = node
         self._repository = repository
@@ -97,107 +97,107 @@ class Mappings:
         self._random = random
 
     async def _application(self, call: Call, name: str, act: str) -> Application:
-        application = await self._authority.find(name)
+        application = await self._authority.get_application(name)
         self._authority.within(call.caller, act, application)
         return application
 
-    async def page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
+    async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
         application = await self._application(call, application_name, "list mappings")
         self._audit.record(call, "list mappings", application.name)
-        exclusive = is_exclusive(application.type)
-        return await self._offload(self._repository.page, application.name, after, limit, external_id, exclusive=exclusive)
+        exclusive = has_unique_accounts(application.type)
+        return await self._offload(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
 
     async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
         application = await self._application(call, application_name, "read mapping")
         self._audit.record(call, "read mapping", f"{application.name}/{principal}")
-        return (await self._stored(application, principal)).mapping
+        return (await self._get_stored(application, principal)).mapping
 
     async def put(
         self,
         call: Call,
         application_name: str,
-        wanted: Wanted,
+        desired: MappingSpec,
         if_version: int | None,
         *,
         dry_run: bool,
         ciphertexts: Ciphertexts | None = None,
-    ) -> Written:
+    ) -> MappingResult:
         """Create or replace a mapping. If the stored mapping is the same, nothing changes. A mapping that gets its first
         credentials is enabled.
 
-        If `ciphertexts` is given, the credentials come from there, not from `wanted`.
+        If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
         application = await self._application(call, application_name, "manage mappings")
         if ciphertexts is not None:
-            place = partial(place_of, application.name, wanted.principal)
-            wanted = wanted._replace(credentials=ciphertexts.opened(self._node.for_decryption(), place))
-        stored = await self._offload(self._repository.find, application.name, _spellings([wanted.principal]))
-        wanted = _tidied(wanted, stored)
-        before = stored.get(wanted.principal)
+            place = partial(credential_place, application.name, desired.principal)
+            desired = desired._replace(credentials=ciphertexts.decrypt(self._node.keyring_for_decryption(), place))
+        stored = await self._offload(self._repository.find, application.name, _spellings([desired.principal]))
+        desired = _normalize(desired, stored)
+        before = stored.get(desired.principal)
         found = before.mapping.version if before else 0
         if if_version is not None and if_version != found:
             raise VersionConflict(
-                f"the mapping of {wanted.principal} is at version {found}, and version {if_version} was expected",
+                f"the mapping of {desired.principal} is at version {found}, and version {if_version} was expected",
                 next_step="read it again and repeat the change",
             )
-        if wanted.disabled_by_administrator is None:
-            wanted = wanted._replace(disabled_by_administrator=_disabled_by_default(before, wanted))
-        return await self._put(call, application, before, wanted, dry_run=dry_run)
+        if desired.disabled_by_administrator is None:
+            desired = desired._replace(disabled_by_administrator=_disabled_by_default(before, desired))
+        return await self._put(call, application, before, desired, dry_run=dry_run)
 
-    async def load(self, call: Call, application_name: str, wanted: Sequence[Wanted], *, dry_run: bool) -> Loaded:
+    async def put_many(self, call: Call, application_name: str, desired: Sequence[MappingSpec], *, dry_run: bool) -> BulkResult:
         """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
         begins with the principal of the mapping.
         """
         application = await self._application(call, application_name, "manage mappings")
-        stored = await self._offload(self._repository.find, application.name, _spellings(each.principal for each in wanted))
-        wanted = [_tidied(each, stored) for each in wanted]
-        counted = Counter(each.principal for each in wanted)
-        twice = [f"{principal}: it is there {times} times" for principal, times in counted.items() if times > 1]
-        if twice:
-            raise InvalidValue(f"a principal is there more than once: {twice[0]}", conditions=twice)
-        self._check(application, wanted, stored)
+        stored = await self._offload(self._repository.find, application.name, _spellings(each.principal for each in desired))
+        desired = [_normalize(each, stored) for each in desired]
+        counts = Counter(each.principal for each in desired)
+        duplicates = [f"{principal}: it is there {times} times" for principal, times in counts.items() if times > 1]
+        if duplicates:
+            raise InvalidValue(f"a principal is there more than once: {duplicates[0]}", conditions=duplicates)
+        self._validate(application, desired, stored)
         outcomes = []
-        for number, each in enumerate(wanted):
-            if number % TURN == TURN - 1:
+        for number, each in enumerate(desired):
+            if number % YIELD_EVERY == YIELD_EVERY - 1:
                 await asyncio.sleep(0)  # let other requests run
             before = stored.get(each.principal)
             each = each._replace(disabled_by_administrator=_disabled_by_default(before, each))  # noqa: PLW2901
             outcomes.append((self._compare(call, application, before, each), each))
-        changed = [(written, each) for written, each in outcomes if written.changed]
+        changed = [(result, each) for result, each in outcomes if result.changed]
         if changed and not dry_run:
             await self._write(call, application, changed)
-        elif changed and is_exclusive(application.type):
-            await self._offload(self._repository.check_accounts, application.name, [written.mapping for written, _ in changed])
-        created = sum(1 for written, _ in changed if not written.mapping.version)
-        return Loaded(created, len(changed) - created, len(wanted) - len(changed))
+        elif changed and has_unique_accounts(application.type):
+            await self._offload(self._repository.check_accounts, application.name, [result.mapping for result, _ in changed])
+        created = sum(1 for result, _ in changed if not result.mapping.version)
+        return BulkResult(created, len(changed) - created, len(desired) - len(changed))
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
         application = await self._application(call, application_name, "manage mappings")
-        mapping = (await self._stored(application, principal)).mapping
+        mapping = (await self._get_stored(application, principal)).mapping
         if not dry_run:
             await self._delete(call, application, mapping)
         return mapping.version
 
     async def get_own(self, call: Call, application_name: str) -> Mapping:
         application = await self._own_application(call, application_name)
-        return (await self._stored(application, call.caller.name)).mapping
+        return (await self._get_stored(application, call.caller.name)).mapping
 
-    async def put_own(self, call: Call, application_name: str, wanted: Wanted, *, dry_run: bool) -> Written:
+    async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
         application = await self._own_application(call, application_name)
-        stored = await self._offload(self._repository.find, application.name, _spellings([wanted.principal]))
-        wanted = _tidied(wanted, stored)
-        before = stored.get(wanted.principal)
+        stored = await self._offload(self._repository.find, application.name, _spellings([desired.principal]))
+        desired = _normalize(desired, stored)
+        before = stored.get(desired.principal)
         account = before.mapping.external_id if before else None
-        if not application.fields and wanted.external_id not in {None, account}:
+        if not application.fields and desired.external_id not in {None, account}:
             # This application has no fields, so it has no password. Users could therefore enter the account of another person.
             raise Forbidden(
                 f"application {application.name} has no credentials, so users cannot choose their own external account",
                 next_step="ask an administrator of the application",
             )
         try:
-            return await self._put(call, application, before, wanted, dry_run=dry_run)
+            return await self._put(call, application, before, desired, dry_run=dry_run)
         except ExternalIdTaken:
             raise ExternalIdTaken(  # do not reveal which principal has this account
                 f"in application {application.name} this external account belongs to another principal",
@@ -206,7 +206,7 @@ class Mappings:
 
     async def delete_own(self, call: Call, application_name: str, *, dry_run: bool) -> int:
         application = await self._own_application(call, application_name)
-        mapping = (await self._stored(application, call.caller.name)).mapping
+        mapping = (await self._get_stored(application, call.caller.name)).mapping
         if mapping.disabled_by_administrator:
             # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
             raise MappingDisabled(
@@ -226,37 +226,37 @@ class Mappings:
             )
         return application
 
-    async def _stored(self, application: Application, principal: str) -> SealedMapping:
+    async def _get_stored(self, application: Application, principal: str) -> SealedMapping:
         found = await self._offload(self._repository.find, application.name, _spellings([principal]))
         if not found:
             raise MappingNotFound(
                 f"application {application.name} has no mapping of {principal}",
                 next_step=f"list them with `ssoctl mapping list {application.name}`",
             )
-        return found.get(principal) or found[canonical(principal)]
+        return found.get(principal) or found[normalize_principal(principal)]
 
     async def _delete(self, call: Call, application: Application, mapping: Mapping) -> None:
         self._audit.record(call, "delete mapping", f"{application.name}/{mapping.principal}")
         await self._offload(self._repository.delete, application.name, mapping.principal, mapping.version)
 
     async def _put(
-        self, call: Call, application: Application, before: SealedMapping | None, wanted: Wanted, *, dry_run: bool
-    ) -> Written:
-        self._check(application, [wanted], {wanted.principal: before} if before else {})
-        if before is None and wanted.external_id is None:
+        self, call: Call, application: Application, before: SealedMapping | None, desired: MappingSpec, *, dry_run: bool
+    ) -> MappingResult:
+        self._validate(application, [desired], {desired.principal: before} if before else {})
+        if before is None and desired.external_id is None:
             raise InvalidValue("a new mapping needs an external_id", next_step="say which account outside it is")
-        written = self._compare(call, application, before, wanted)
-        if dry_run or not written.changed:
-            return written
-        (mapping,) = await self._write(call, application, [(written, wanted)])
-        return written._replace(mapping=mapping)
+        result = self._compare(call, application, before, desired)
+        if dry_run or not result.changed:
+            return result
+        (mapping,) = await self._write(call, application, [(result, desired)])
+        return result._replace(mapping=mapping)
 
     @staticmethod
-    def _check(application: Application, wanted: Sequence[Wanted], stored: dict[str, SealedMapping]) -> None:
-        """Raises InvalidValue if a mapping in `wanted` is not allowed. The error lists all problems. `stored` has the mappings that
-        exist already.
+    def _validate(application: Application, desired: Sequence[MappingSpec], stored: dict[str, SealedMapping]) -> None:
+        """Raises InvalidValue if a mapping in `desired` is not allowed. The error lists all problems. `stored` has the mappings
+        that exist already.
         """
-        if not keeps_mappings(application.type):
+        if not supports_mappings(application.type):
             raise InvalidValue(
                 f"application {application.name} is of type {application.type}, which keeps no mappings",
                 next_step="make it individual, group or host_group",
@@ -272,20 +272,20 @@ class Mappings:
                     each.external_id, before.mapping.external_id if (before := stored.get(each.principal)) else None
                 ),
             )
-            for each in wanted
+            for each in desired
         ]
         conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
         if conditions:
             raise InvalidValue(f"application {application.name} cannot keep {conditions[0]}", conditions=conditions)
 
-    def _compare(self, call: Call, application: Application, before: SealedMapping | None, wanted: Wanted) -> Written:
+    def _compare(self, call: Call, application: Application, before: SealedMapping | None, desired: MappingSpec) -> MappingResult:
         """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
-        old = before.mapping if before else Mapping(wanted.principal, "", 0, False, False, 0, None, {})
+        old = before.mapping if before else Mapping(desired.principal, "", 0, False, False, 0, None, {})
         new = old._replace(
             **{
                 name: value
                 for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
-                if (value := getattr(wanted, name)) is not None
+                if (value := getattr(desired, name)) is not None
             }
         )
         attributes = [
@@ -293,68 +293,72 @@ class Mappings:
             for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
             if before is None or getattr(old, name) != getattr(new, name)
         ]
-        return Written(new, self._compare_values(call, application, before, wanted), attributes)
+        return MappingResult(new, self._compare_values(call, application, before, desired), attributes)
 
-    def _compare_values(self, call: Call, application: Application, before: SealedMapping | None, wanted: Wanted) -> Changes:
-        if wanted.credentials is None:
+    def _compare_values(self, call: Call, application: Application, before: SealedMapping | None, desired: MappingSpec) -> Changes:
+        if desired.credentials is None:
             return Changes([], [], [])
         stored = before.envelopes if before else {}
         changed = []
         if before is not None and stored:
-            keyring = self._node.for_decryption()
+            keyring = self._node.keyring_for_decryption()
             # Administrators can set credentials, but not read them. Here they learn whether a new value is the same as the stored
             # one, so they could test a guess. Audit this like a disclosure.
-            subject = f"{application.name}/{wanted.principal}"
-            self._audit.record(call, "compare credentials", subject, key_ids_text(before.mapping))
+            subject = f"{application.name}/{desired.principal}"
+            self._audit.record(call, "compare credentials", subject, format_key_ids(before.mapping))
             changed = [
                 field
-                for field in stored.keys() & wanted.credentials.keys()
-                if keyring.open(place_of(application.name, wanted.principal, field), stored[field])
-                != wanted.credentials[field].encode()
+                for field in stored.keys() & desired.credentials.keys()
+                if keyring.open(credential_place(application.name, desired.principal, field), stored[field])
+                != desired.credentials[field].encode()
             ]
         return Changes(
-            sorted(wanted.credentials.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - wanted.credentials.keys())
+            sorted(desired.credentials.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.credentials.keys())
         )
 
-    async def _write(self, call: Call, application: Application, wanted: Sequence[tuple[Written, Wanted]]) -> list[Mapping]:
+    async def _write(
+        self, call: Call, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]]
+    ) -> list[Mapping]:
         """Encrypt the new values, and store all changes or none. Returns the mappings as stored."""
         # Without new credentials, there is nothing to encrypt. So this also works while the master is lost.
-        if any(each.changes and each_wanted.credentials for each, each_wanted in wanted):
-            return await self._encryption.under_current(partial(self._store, call, application, wanted))
-        return await self._store(call, application, wanted, None)
+        if any(each.changes and each_wanted.credentials for each, each_wanted in desired):
+            return await self._encryption.with_current_keyring(partial(self._store, call, application, desired))
+        return await self._store(call, application, desired, None)
 
     async def _store(
-        self, call: Call, application: Application, wanted: Sequence[tuple[Written, Wanted]], keyring: Keyring | None
+        self, call: Call, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]], keyring: Keyring | None
     ) -> list[Mapping]:
         key_id = keyring.current.id if keyring else None
         changes = []
-        for number, (written, each) in enumerate(wanted):
-            if number % TURN == TURN - 1:
+        for number, (result, each) in enumerate(desired):
+            if number % YIELD_EVERY == YIELD_EVERY - 1:
                 await asyncio.sleep(0)  # let other requests run
             subject = f"{application.name}/{each.principal}"
-            self._audit.record(call, "change mapping", subject, key_id.hex() if key_id and written.changes else "")
-            changes.append(self._change(keyring, application, written, each))
+            self._audit.record(call, "change mapping", subject, key_id.hex() if key_id and result.changes else "")
+            changes.append(self._build_change(keyring, application, result, each))
         now = self._node.clock.now().utc
         await self._offload(self._repository.put, application.name, changes, key_id, now)
         return [mapping._replace(version=mapping.version + 1, updated_at=now) for mapping, _ in changes]
 
-    def _change(self, keyring: Keyring | None, application: Application, written: Written, wanted: Wanted) -> MappingChange:
-        if not written.changes or wanted.credentials is None:
-            return MappingChange(written.mapping, None)
+    def _build_change(
+        self, keyring: Keyring | None, application: Application, result: MappingResult, desired: MappingSpec
+    ) -> MappingChange:
+        if not result.changes or desired.credentials is None:
+            return MappingChange(result.mapping, None)
         envelopes = {}
         if keyring is not None:  # `_write` gives no keyring if there are no values to encrypt
             envelopes = {
-                field: keyring.seal(place_of(application.name, wanted.principal, field), value.encode(), self._random)
-                for field, value in wanted.credentials.items()
+                field: keyring.seal(credential_place(application.name, desired.principal, field), value.encode(), self._random)
+                for field, value in desired.credentials.items()
             }
         key_ids = dict.fromkeys(envelopes, keyring.current.id) if keyring is not None else {}
-        return MappingChange(written.mapping._replace(key_ids=key_ids), envelopes)
+        return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
 
 
-def _disabled_by_default(before: SealedMapping | None, wanted: Wanted) -> bool | None:
+def _disabled_by_default(before: SealedMapping | None, desired: MappingSpec) -> bool | None:
     """Whether to disable a mapping if the administrator has not chosen. A new mapping without credentials is disabled. A mapping
     that gets its first credentials is enabled. All others stay as they are (None).
     """
     if before is None:
-        return not wanted.credentials
-    return False if wanted.credentials and not before.envelopes else None
+        return not desired.credentials
+    return False if desired.credentials and not before.envelopes else None

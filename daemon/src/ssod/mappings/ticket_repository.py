@@ -7,11 +7,11 @@ from datetime import datetime, timedelta
 from sqlalchemy import delete, insert, select
 
 from ssod.db import schema as t
-from ssod.db.clock import earlier
+from ssod.db.clock import cap_at_database_time
 from ssod.db.environment import Database
 
 # Keep a row for this long after its ticket has expired. Otherwise, a server whose clock is behind could accept the ticket again.
-KEPT = timedelta(hours=1)
+RETENTION = timedelta(hours=1)
 
 
 class TicketRepository:
@@ -23,14 +23,14 @@ class TicketRepository:
         one gets VersionConflict.
         """
         with self._database.transaction() as connection:
-            over = earlier(connection, now) - KEPT
-            connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.expires_at < over))
+            cutoff = cap_at_database_time(connection, now) - RETENTION
+            connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.expires_at < cutoff))
             if connection.execute(select(t.redeemed_ticket.c.id).where(t.redeemed_ticket.c.id == identifier)).first():
                 return False
             connection.execute(insert(t.redeemed_ticket).values(id=identifier, expires_at=expires_at))
             return True
 
-    def take_back(self, identifier: bytes) -> None:
+    def undo_redeem(self, identifier: bytes) -> None:
         """Undo `redeem`, so that the ticket can be used again."""
         with self._database.transaction() as connection:
             connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.id == identifier))

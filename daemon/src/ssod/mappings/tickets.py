@@ -6,32 +6,32 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from ssod.access.authorizer import Authority
-from ssod.common.executor import Offload
+from ssod.access.authorizer import Authorizer
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.core import tickets
 from ssod.core.crypto import envelope
-from ssod.core.crypto.keyring import Random
-from ssod.core.ha.health_messages import not_backed_up
+from ssod.core.crypto.keyring import RandomBytes
+from ssod.core.ha.health_messages import not_backed_up_error
 from ssod.core.tickets import Ticket
 from ssod.db.records import Application
 from ssod.errors import AuditUnavailable, CiphertextRejected, TicketRejected, TicketsNotAllowed, UnknownKeyId, VersionConflict
-from ssod.mappings.credentials import Credentials, Disclosed
+from ssod.mappings.credentials import CredentialService, DecryptedCredentials
 from ssod.mappings.ticket_repository import TicketRepository
 from ssod.node.state import Node
 from ssod.system import audit_barrier
 
 
-class Tickets:
+class TicketService:
     def __init__(
         self,
         node: Node,
         repository: TicketRepository,
-        credentials: Credentials,
-        authority: Authority,
+        credentials: CredentialService,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
-        random: Random,
+        offload: BlockingExecutor,
+        random: RandomBytes,
     ) -> None:
         self._node = node
         self._repository = repository
@@ -43,15 +43,15 @@ class Tickets:
 
     async def issue(self, call: Call, application_name: str) -> tuple[str, datetime]:
         """Return a ticket for the caller, as text, and when it expires."""
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "issue ticket", application)
         self._credentials.check(call.caller, application)
-        self._check_allowed(application)
-        # `for_decryption` also returns the keyring while the master is lost, so this server can still issue tickets then.
-        keyring = self._node.for_decryption()
+        self._require_tickets_allowed(application)
+        # `keyring_for_decryption` also returns the keyring while the master is lost, so this server can still issue tickets then.
+        keyring = self._node.keyring_for_decryption()
         if not keyring.backed_up:
-            raise not_backed_up(keyring)
-        self._node.rollback.refuse_retired(keyring)
+            raise not_backed_up_error(keyring)
+        self._node.rollback.raise_if_retired(keyring)
         self._audit.record(call, "issue ticket", application.name, keyring.current.id.hex())
         now = int(self._node.clock.now().utc.timestamp())
         ticket = Ticket(
@@ -62,45 +62,45 @@ class Tickets:
             now,
             now + application.flags.ticket_timeout,
         )
-        sealed = keyring.seal(tickets.place_of(application.name), tickets.encode(ticket), self._random)
+        sealed = keyring.seal(tickets.ticket_place(application.name), tickets.encode(ticket), self._random)
         return envelope.to_text(sealed, tickets.TEXT_PREFIX), datetime.fromtimestamp(ticket.expires_at, UTC)
 
-    async def redeem(self, call: Call, application_name: str, text: str, sender: str | None) -> Disclosed:
+    async def redeem(self, call: Call, application_name: str, text: str, sender: str | None) -> DecryptedCredentials:
         """Return the credentials of the caller who requested the ticket. Raises TicketRejected with the reason."""
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "redeem ticket", application)
-        self._authority.enabled(application)
-        self._check_allowed(application)
+        self._authority.require_enabled(application)
+        self._require_tickets_allowed(application)
         try:
             return await self._redeem(call, application, text, sender)
         except TicketRejected as rejection:
             self._audit.record(call, "redeem ticket", application.name, outcome=rejection.problem)
             raise
 
-    async def _redeem(self, call: Call, application: Application, text: str, sender: str | None) -> Disclosed:
+    async def _redeem(self, call: Call, application: Application, text: str, sender: str | None) -> DecryptedCredentials:
         now = self._node.clock.now().utc
-        ticket = self._open(application, text)
-        tickets.check(ticket, now.timestamp(), sender, validated=application.flags.tickets_validated)
+        ticket = self._decrypt(application, text)
+        tickets.validate(ticket, now.timestamp(), sender, validated=application.flags.tickets_validated)
         # If the caller may no longer use the application, refuse a ticket that was issued earlier too.
         self._credentials.check(ticket.holder, application)
-        found, cached_at = await self._credentials.find(application, ticket.holder, ticket.server)
-        if application.flags.tickets_single_use and not await self._is_first_time(ticket, now):
+        mapping, cached_at = await self._credentials.find_mapping(application, ticket.holder, ticket.server)
+        if application.flags.tickets_single_use and not await self._mark_redeemed(ticket, now):
             raise TicketRejected("the ticket has been redeemed already", next_step="issue a new one: it counts once")
         # Write the audit line only after the check for a second use. Otherwise, the log would say that the second use was allowed.
         try:
-            self._credentials.record(call, "redeem ticket", application, found)
-            await audit_barrier.written()
+            self._credentials.record(call, "redeem ticket", application, mapping)
+            await audit_barrier.wait_written()
         except AuditUnavailable:
-            audit_barrier.forget()
+            audit_barrier.clear()
             # The caller gets no credentials, because the audit log cannot be written. So make the ticket valid again.
-            await self._offload(self._repository.take_back, ticket.id)
+            await self._offload(self._repository.undo_redeem, ticket.id)
             raise
-        return self._credentials.open(application, found, cached_at)
+        return self._credentials.decrypt(application, mapping, cached_at)
 
-    def _open(self, application: Application, text: str) -> Ticket:
+    def _decrypt(self, application: Application, text: str) -> Ticket:
         try:
             sealed = envelope.from_text(text, tickets.TEXT_PREFIX)
-            plaintext = self._node.for_decryption().open(tickets.place_of(application.name), sealed)
+            plaintext = self._node.keyring_for_decryption().open(tickets.ticket_place(application.name), sealed)
         except UnknownKeyId as error:
             raise TicketRejected(f"the ticket does not open here: {error.detail}", next_step="issue a new one") from None
         except CiphertextRejected:
@@ -110,7 +110,7 @@ class Tickets:
             ) from None
         return tickets.decode(plaintext)
 
-    async def _is_first_time(self, ticket: Ticket, now: datetime) -> bool:
+    async def _mark_redeemed(self, ticket: Ticket, now: datetime) -> bool:
         expires_at = datetime.fromtimestamp(ticket.expires_at, UTC)
         try:
             return await self._offload(self._repository.redeem, ticket.id, expires_at, now)
@@ -118,7 +118,7 @@ class Tickets:
             return False
 
     @staticmethod
-    def _check_allowed(application: Application) -> None:
+    def _require_tickets_allowed(application: Application) -> None:
         if not application.flags.tickets_allowed:
             raise TicketsNotAllowed(
                 f"application {application.name} has no tickets", next_step="allow them: its flag tickets_allowed"

@@ -15,14 +15,14 @@ from pathlib import Path
 import msgspec
 
 from ssod.core.ha.lease import Instance
-from ssod.errors import UNREADABLE
+from ssod.errors import DECODE_ERRORS
 
-BOOT = Path("/proc/sys/kernel/random/boot_id")
+BOOT_ID_FILE = Path("/proc/sys/kernel/random/boot_id")
 # The systemd unit does not let ssod read the file BOOT. It sets this environment variable instead, with the same boot id.
-BOOT_ID = "SSOD_BOOT_ID"
+BOOT_ID_VARIABLE = "SSOD_BOOT_ID"
 
 
-class Record(msgspec.Struct, frozen=True):
+class InstanceRecord(msgspec.Struct, frozen=True):
     """The content of the file: the id of a run of ssod, the device and inode of this file, and the boot id of the host."""
 
     id: str
@@ -31,7 +31,7 @@ class Record(msgspec.Struct, frozen=True):
     boot: str
 
 
-def begin(path: Path, own_id: str, boot: Path = BOOT) -> Instance:
+def register_instance(path: Path, own_id: str, boot: Path = BOOT_ID_FILE) -> Instance:
     """Write this instance to the file, and keep the file locked until this process ends."""
     try:
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
@@ -40,15 +40,17 @@ def begin(path: Path, own_id: str, boot: Path = BOOT) -> Instance:
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         file = os.fstat(descriptor)
-        here = Record(own_id, file.st_dev, file.st_ino, os.environ.get(BOOT_ID) or boot.read_text("ascii").strip())
-        before = None
-        with suppress(*UNREADABLE):
-            before = msgspec.json.decode(os.pread(descriptor, 4096, 0), type=Record)
-        written = msgspec.json.encode(here)
+        current = InstanceRecord(
+            own_id, file.st_dev, file.st_ino, os.environ.get(BOOT_ID_VARIABLE) or boot.read_text("ascii").strip()
+        )
+        previous = None
+        with suppress(*DECODE_ERRORS):
+            previous = msgspec.json.decode(os.pread(descriptor, 4096, 0), type=InstanceRecord)
+        written = msgspec.json.encode(current)
         os.ftruncate(descriptor, 0)
         os.pwrite(descriptor, written, 0)
     except OSError:  # another ssod uses this directory, or the disk is full
         return Instance(own_id)
-    if before is None or (before.device, before.inode, before.boot) != (here.device, here.inode, here.boot):
+    if previous is None or (previous.device, previous.inode, previous.boot) != (current.device, current.inode, current.boot):
         return Instance(own_id)
-    return Instance(own_id, before.id)
+    return Instance(own_id, previous.id)

@@ -6,21 +6,21 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
-from ssod.common.ports import Fetched, PeerFailed, PeerNotMaster, PeerRefused, PeerRenewed, Peers
+from ssod.common.ports import CertificateRenewed, KeyringResponse, PeerFailed, PeerNotMaster, PeerRefused, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import MasterAnswered, MasterLeft, MasterLost
 from ssod.db.records import Environment, ServerRecord
-from ssod.node.keyring_store import Sealing, as_the_database_says
+from ssod.node.keyring_store import KeyringStore, reconcile_keyring
 from ssod.node.ledger_sync import LedgerSync
 from ssod.node.state import Node
 
 
-class Following:
+class KeyringFetcher:
     def __init__(
         self,
         node: Node,
         peers: Peers,
-        sealing: Sealing,
+        sealing: KeyringStore,
         sync: LedgerSync,
         observe: Callable[[], Awaitable[Environment | None]],
         report: Callable[[], Awaitable[None]],
@@ -32,12 +32,12 @@ class Following:
         self._observe = observe
         self._report = report
         self._last_known = last_known
-        self._sync = sync
+        self._ledger_sync = sync
         # This server's keyring can differ from the master's, for example by a secret that the master lacks. So remember the etag of
         # the master's keyring, by the etag of the keyring that this server has made of it.
         self._master_etags: dict[str, str] = {}
 
-    async def follow(self, master: ServerRecord, wait: float, limit: float | None) -> bool:
+    async def fetch(self, master: ServerRecord, wait: float, limit: float | None) -> bool:
         """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. `limit` is the time limit
         for the answer. Returns whether this server is attached afterwards.
         """
@@ -46,15 +46,15 @@ class Following:
         failed: type[MasterLost | MasterLeft] = MasterLost
         try:
             async with asyncio.timeout(limit):
-                fetched = await self._peers.fetch(master, etag, wait)
+                fetched = await self._peers.fetch_keyring(master, etag, wait)
             await self._compare_ledgers(master, fetched)
-            problem = self._refuse(fetched.keyring)
+            problem = self._keyring_problem(fetched.keyring)
         except TimeoutError:
             problem = f"no answer from {master.name} ({master.address})"
-        except PeerRenewed:
+        except CertificateRenewed:
             # The connection was closed during the wait. Ask again, but let the master answer at once: after a second full wait,
             # this server would count as detached.
-            return await self.follow(master, 0.0, None) if wait else node.attached
+            return await self.fetch(master, 0.0, None) if wait else node.is_attached
         except PeerFailed as error:
             problem = str(error)
             failed = MasterLeft if isinstance(error, PeerNotMaster) else MasterLost
@@ -66,47 +66,47 @@ class Following:
             await self._report()
             return False
         if fetched.keyring is not None and fetched.epoch >= node.state.epoch:
-            await self._take(fetched.keyring)
+            await self._install(fetched.keyring)
             await self._offer_secrets(master, fetched.keyring)
         if node.state.master == master.name:  # check again, because the steps above take time
             node.apply(MasterAnswered(master.name, fetched.epoch, node.clock.now()))
         if self._sealing.cache is not None:
             await self._sealing.cache.confirm()
         await self._report()
-        return node.attached
+        return node.is_attached
 
-    async def _take(self, keyring: Keyring) -> None:
+    async def _install(self, keyring: Keyring) -> None:
         """Use the master's keyring, and keep the secrets that it lacks. The database decides which secret is current. If the
         master's keyring and this server's last read of the database disagree about that, read the database again first.
         """
-        known = self._node.environment
-        if known is not None and known.current_key_id not in {None, keyring.current.id}:
-            known = await self._observe()
+        environment = self._node.environment
+        if environment is not None and environment.current_key_id not in {None, keyring.current.id}:
+            environment = await self._observe()
 
         def merge(held: Keyring | None) -> Keyring:
-            whole = keyring.with_secrets_of(held)
-            return as_the_database_says(whole, known) if known is not None else whole
+            merged = keyring.with_secrets_of(held)
+            return reconcile_keyring(merged, environment) if environment is not None else merged
 
         await self._sealing.update(merge)
         self._master_etags = {self._node.keyring.etag: keyring.etag} if self._node.keyring is not None else {}
 
-    async def _compare_ledgers(self, master: ServerRecord, fetched: Fetched) -> None:
+    async def _compare_ledgers(self, master: ServerRecord, fetched: KeyringResponse) -> None:
         """If the master's ledger differs from this server's, exchange them. Usually, this server only has to read the database.
         Raises PeerFailed, because this server must not attach without knowing what the master knows.
         """
         if fetched.ledger_digest not in {None, self._node.ledger.digest}:
             await self._observe()
-        if fetched.ledger_digest not in {None, self._node.ledger.digest} and await self._sync.ask(master):
+        if fetched.ledger_digest not in {None, self._node.ledger.digest} and await self._ledger_sync.pull(master):
             await self._observe()
 
     async def _offer_secrets(self, master: ServerRecord, keyring: Keyring) -> None:
         """If this server has a secret that the master lacks, make the master ask for it."""
         held = self._node.keyring
         if held is not None and held.keys.keys() - keyring.keys.keys() - self._node.ledger.pruned:
-            with suppress(PeerFailed, PeerRenewed):  # an earlier version cannot take it
-                await self._sync.ask(master)
+            with suppress(PeerFailed, CertificateRenewed):  # an earlier version cannot take it
+                await self._ledger_sync.pull(master)
 
-    def _refuse(self, keyring: Keyring | None) -> str | None:
+    def _keyring_problem(self, keyring: Keyring | None) -> str | None:
         """Why this server does not use the master's keyring. None if the keyring fits what it last read from the database."""
         environment = self._last_known()
         if keyring is None or environment is None:

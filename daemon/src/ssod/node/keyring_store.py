@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.rollback import with_newest_current
 from ssod.db.records import Environment
@@ -17,10 +17,10 @@ from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node
 from ssod.seal.files import destroy
 from ssod.seal.keys import SealingKey, SealUnavailable
-from ssod.seal.sealed_file import Kept, SealBroken, SealedCopy, is_cache
+from ssod.seal.sealed_file import SealedContent, SealedCopy, UnsealError, is_cache
 
 
-def as_the_database_says(keyring: Keyring, environment: Environment) -> Keyring:
+def reconcile_keyring(keyring: Keyring, environment: Environment) -> Keyring:
     """The database decides which secret is current. Return the keyring with this secret as its current one. If the keyring does not
     have this secret, return it unchanged.
     """
@@ -41,7 +41,7 @@ def keyring_problems(keyring: Keyring | None, environment: Environment, pruned: 
         return []
     if keyring is None:
         return [NO_KEYRING]
-    keyring = as_the_database_says(keyring, environment)
+    keyring = reconcile_keyring(keyring, environment)
     failed = keyring.failed_canaries(environment.canaries, pruned)
     if keyring.environment != environment.id:
         failed.append("the keyring belongs to another environment")
@@ -50,42 +50,47 @@ def keyring_problems(keyring: Keyring | None, environment: Environment, pruned: 
     return failed
 
 
-def fitting(keyring: Keyring, environment: Environment | None) -> Keyring | None:
+def match_to_database(keyring: Keyring, environment: Environment | None) -> Keyring | None:
     """Check a keyring from this host's disk. Returns None if the keyring does not belong to this database. Otherwise, returns the
-    result of `as_the_database_says`.
+    result of `reconcile_keyring`.
     """
     if environment is None:
         return keyring
     keys = keyring.keys
-    opened = [name for name, canary in environment.canaries.items() if name in keys and keys[name].opens_canary(canary)]
+    opened = [name for name, canary in environment.canaries.items() if name in keys and keys[name].can_open_canary(canary)]
     if keyring.environment != environment.id or not opened:
         return None
-    return as_the_database_says(keyring, environment) if environment.current_key_id in opened else keyring
+    return reconcile_keyring(keyring, environment) if environment.current_key_id in opened else keyring
 
 
-def sealing_of(
+def create_sealing(
     node: Node,
-    disk: Offload,
+    disk: BlockingExecutor,
     warn: Callable[[str], None],
     path: Path,
     keys: Callable[[], Sequence[SealingKey]],
     cache_max_age: float,
-) -> Sealing:
+) -> KeyringStore:
     """Decide what this server keeps in the file `path`: the sealed copy if it may become the master, otherwise the sealed cache. If
     `cache_max_age` is 0, there is no cache, and an existing one is destroyed. `keys` returns the keys that encrypt the file.
     """
     if node.may_become_master:
-        return Sealing(node, SealedCopy(path, keys()), disk, warn)
+        return KeyringStore(node, SealedCopy(path, keys()), disk, warn)
     if cache_max_age:
-        return Sealing(node, None, disk, warn, SealedCache(node, SealedCopy(path, keys()), disk, warn, cache_max_age))
+        return KeyringStore(node, None, disk, warn, SealedCache(node, SealedCopy(path, keys()), disk, warn, cache_max_age))
     if is_cache(path):
         destroy(path)
-    return Sealing(node, None, disk, warn)
+    return KeyringStore(node, None, disk, warn)
 
 
-class Sealing:
+class KeyringStore:
     def __init__(
-        self, node: Node, copy: SealedCopy | None, disk: Offload, warn: Callable[[str], None], cache: SealedCache | None = None
+        self,
+        node: Node,
+        copy: SealedCopy | None,
+        disk: BlockingExecutor,
+        warn: Callable[[str], None],
+        cache: SealedCache | None = None,
     ) -> None:
         """A server has a `copy`, or a `cache`, or neither of them."""
         self._node = node
@@ -94,13 +99,13 @@ class Sealing:
         self._disk = disk
         self._warn = warn
         # Changes of the keyring run one after the other, so that none of them is lost.
-        self._changing = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     @property
-    def seals_with(self) -> str | None:
+    def sealing_key_name(self) -> str | None:
         """The name of the key that encrypts the sealed copy or the cache. None if this server has neither."""
         copy = self.cache.copy if self.cache is not None else self._copy
-        return copy.seals_with if copy is not None else None
+        return copy.sealing_key_name if copy is not None else None
 
     def _problem(self, reason: str | None) -> None:
         # in a cluster, this check runs every few seconds, so warn only once
@@ -108,33 +113,33 @@ class Sealing:
             self._warn(reason)
         self._node.seal_problem = reason
 
-    async def _look(self) -> tuple[Kept | None, bool]:
+    async def _read_copy(self) -> tuple[SealedContent | None, bool]:
         """Return the content of the sealed copy, and whether a new copy may replace it. If the copy cannot be read only because its
         key is unavailable at the moment, the copy must stay.
         """
         if self._copy is None:
             return None, False
         try:
-            kept = await self._disk(self._copy.read)
-        except (SealBroken, OSError) as error:
+            content = await self._disk(self._copy.read)
+        except (UnsealError, OSError) as error:
             self._problem(f"the sealed copy of the keyring is of no use: {error}")
             self._node.sealed_under = None
             return None, not isinstance(error, SealUnavailable)
-        self._node.sealed_under = kept.key if kept is not None else None
-        if kept is None or kept.key == self.seals_with:
+        self._node.sealed_under = content.key_name if content is not None else None
+        if content is None or content.key_name == self.sealing_key_name:
             self._problem(None)
-        return kept, True
+        return content, True
 
     async def destroy_cache_if_removed(self, *, is_revoked: bool = False) -> None:
         if self.cache is not None:
             await self.cache.destroy_if_removed(is_revoked=is_revoked)
 
-    async def read(self) -> Keyring | None:
+    async def read_sealed(self) -> Keyring | None:
         """The keyring from the sealed copy. None if there is no copy, or if it cannot be decrypted."""
-        kept, _ = await self._look()
-        return kept.keyring if kept is not None else None
+        content, _ = await self._read_copy()
+        return content.keyring if content is not None else None
 
-    async def open(self, environment: Environment | None = None) -> None:
+    async def load(self, environment: Environment | None = None) -> None:
         """Use the keyring on this host's disk, so that a standby can decrypt before it has reached another server.
 
         `environment` is what the database says, or None if that is unknown. The keyring must fit the database. If the copy was
@@ -144,48 +149,48 @@ class Sealing:
         if self._node.keyring is not None:
             return
         if self.cache is not None:
-            await self.cache.open(lambda keyring: fitting(keyring, environment))
+            await self.cache.load(lambda keyring: match_to_database(keyring, environment))
             return
-        kept, _ = await self._look()
-        keyring = fitting(kept.keyring, environment) if kept is not None else None
-        if kept is None or keyring is None or self._node.keyring is not None:
+        content, _ = await self._read_copy()
+        keyring = match_to_database(content.keyring, environment) if content is not None else None
+        if content is None or keyring is None or self._node.keyring is not None:
             return
         self._node.adopt(keyring)
         self._node.sealed_key_id = keyring.current.id.hex()
         self._node.state = replace(self._node.state, epoch=max(keyring.epoch, self._node.state.epoch))
-        if kept.key != self.seals_with:
-            await self._seal_anew(kept.keyring)
+        if content.key_name != self.sealing_key_name:
+            await self._reseal(content.keyring)
 
-    async def _seal_anew(self, keyring: Keyring) -> None:
+    async def _reseal(self, keyring: Keyring) -> None:
         try:
             await self.seal(keyring)
         except OSError as error:
             self._problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
 
-    async def check(self) -> None:
+    async def check_sealed_copy(self) -> None:
         """Check the sealed copy on the disk. Write a new one if it is missing or outdated, or if it is encrypted with another key
         than the configured one.
         """
         node = self._node
         if self._copy is None:
             return
-        kept, replaceable = await self._look()
+        content, replaceable = await self._read_copy()
         keyring = node.keyring
-        node.sealed_key_id = kept.keyring.current.id.hex() if kept is not None else None
+        node.sealed_key_id = content.keyring.current.id.hex() if content is not None else None
         if keyring is None or not replaceable:
             return
-        if kept is not None and kept.keyring.current.id == keyring.current.id:
-            if keyring.keys.keys() - kept.keyring.keys.keys():
+        if content is not None and content.keyring.current.id == keyring.current.id:
+            if keyring.keys.keys() - content.keyring.keys.keys():
                 node.sealed_key_id = None  # a copy that lacks a retired secret counts as missing
-            elif kept.key == self.seals_with and kept.keyring.keys.keys() == keyring.keys.keys():
+            elif content.key_name == self.sealing_key_name and content.keyring.keys.keys() == keyring.keys.keys():
                 return
-        async with self._changing:
+        async with self._lock:
             if node.keyring is not None:
-                await self._adopt(node.keyring)
+                await self._store(node.keyring)
 
     async def seal(self, keyring: Keyring) -> None:
         """Write the keyring to the sealed copy, if this server has one. The copy keeps its other secrets. Raises OSError."""
-        async with self._changing:
+        async with self._lock:
             await self._write(await self._with_sealed_secrets(keyring))
 
     async def _with_sealed_secrets(self, keyring: Keyring) -> Keyring:
@@ -195,42 +200,42 @@ class Sealing:
         if self._copy is None:
             return keyring
         try:
-            kept = await self._disk(self._copy.read)
-        except SealBroken:
+            content = await self._disk(self._copy.read)
+        except UnsealError:
             return keyring
-        if kept is not None and kept.keyring.environment != keyring.environment:
-            aside = await self._disk(self._copy.set_aside, kept.keyring)
-            self._warn(f"the sealed copy belongs to environment {kept.keyring.environment}, and was moved to {aside}")
-        return keyring.with_secrets_of(kept.keyring if kept is not None else None, self._node.ledger.pruned)
+        if content is not None and content.keyring.environment != keyring.environment:
+            new_path = await self._disk(self._copy.move_aside, content.keyring)
+            self._warn(f"the sealed copy belongs to environment {content.keyring.environment}, and was moved to {new_path}")
+        return keyring.with_secrets_of(content.keyring if content is not None else None, self._node.ledger.pruned)
 
     async def _write(self, keyring: Keyring) -> None:
         if self._copy is not None:
             written = await self._disk(self._copy.write, keyring)
             self._node.sealed_key_id = keyring.current.id.hex()
-            self._node.sealed_under = written.key
+            self._node.sealed_under = written.key_name
             self._problem(
-                f"the sealed copy stays under {written.key}, for {self.seals_with} cannot be used: {written.problem}"
+                f"the sealed copy stays under {written.key_name}, for {self.sealing_key_name} cannot be used: {written.problem}"
                 if written.problem is not None
                 else None
             )
 
-    async def alter(self, change: Callable[[Keyring], Keyring]) -> None:
+    async def update_if_present(self, change: Callable[[Keyring], Keyring]) -> None:
         """Change the present keyring with the function `change`, and use the result. Write it to the sealed copy, if this server
         has one. If the disk is full, use the keyring without a copy.
         """
-        async with self._changing:
+        async with self._lock:
             if self._node.keyring is not None:
                 await self._replace(change(self._node.keyring))
 
     async def update(self, change: Callable[[Keyring | None], Keyring]) -> None:
-        """Like `alter`, but also if this server has no keyring yet."""
-        async with self._changing:
+        """Like `update_if_present`, but also if this server has no keyring yet."""
+        async with self._lock:
             await self._replace(change(self._node.keyring))
 
     async def add_secrets(self, other: Keyring) -> bool:
         """Add the secrets of another server's keyring, except pruned ones. Returns whether this server lacked one."""
         node = self._node
-        async with self._changing:
+        async with self._lock:
             before, unwanted = node.held_key_ids, node.ledger.pruned - node.rollback.needed
             await self._replace((node.keyring or other).with_secrets_of(other, unwanted))
             return node.held_key_ids != before
@@ -238,9 +243,9 @@ class Sealing:
     async def _replace(self, keyring: Keyring) -> None:
         keyring, held = with_newest_current(keyring, self._node.ledger), self._node.keyring
         if held is None or held.etag != keyring.etag:
-            await self._adopt(keyring)
+            await self._store(keyring)
 
-    async def _adopt(self, keyring: Keyring) -> None:
+    async def _store(self, keyring: Keyring) -> None:
         try:
             keyring = await self._with_sealed_secrets(keyring)
             await self._write(keyring)

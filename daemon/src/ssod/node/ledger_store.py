@@ -11,20 +11,20 @@ from typing import Literal
 import msgspec
 from msgspec.structs import replace
 
-from ssod.common.executor import Offload
-from ssod.core.ha.ledger import Ledger, is_authentic, merge
-from ssod.core.ha.rollback import Rollback, compare, ledger_of_keyring, needed_secrets
+from ssod.common.executor import BlockingExecutor
+from ssod.core.ha.ledger import Ledger, is_authentic, merge_ledgers
+from ssod.core.ha.rollback import Rollback, find_losses, ledger_from_keyring, needed_secrets
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment, StoredLedger
-from ssod.errors import UNREADABLE
+from ssod.errors import DECODE_ERRORS
 from ssod.node.state import Node
 from ssod.seal.files import write_atomically
 
 # After this time (seconds), a slow write continues in the background, so that the master can confirm its mastership.
-PATIENCE = 1.0
+WRITE_WAIT_SECONDS = 1.0
 
 
-class _File(msgspec.Struct):
+class _LedgerFile(msgspec.Struct):
     """The ledger of the present environment is first. Others stay, because a wrong database URL must not erase them."""
 
     format: Literal["holdfast ledger 1"]
@@ -32,24 +32,24 @@ class _File(msgspec.Struct):
 
 
 class LedgerStore:
-    def __init__(self, node: Node, path: Path, disk: Offload, warn: Callable[[str], None]) -> None:
+    def __init__(self, node: Node, path: Path, disk: BlockingExecutor, warn: Callable[[str], None]) -> None:
         self._node = node
         self._path = path
         self._disk = disk
         self._warn = warn
-        self._others: list[Ledger] = []
+        self._other_ledgers: list[Ledger] = []
         self._saved = node.ledger
-        self._saving: asyncio.Task[None] | None = None
+        self._write_task: asyncio.Task[None] | None = None
         # Called after each change of the ledger.
-        self.changed: Callable[[], None] = lambda: None
+        self.on_change: Callable[[], None] = lambda: None
 
     def load(self) -> None:
         """Read the file. Call this once, before the server answers requests. This function blocks."""
         try:
-            ledger, *self._others = msgspec.json.decode(self._path.read_bytes(), type=_File).ledgers
+            ledger, *self._other_ledgers = msgspec.json.decode(self._path.read_bytes(), type=_LedgerFile).ledgers
         except FileNotFoundError:
             return
-        except (OSError, ValueError, *UNREADABLE) as error:
+        except (OSError, ValueError, *DECODE_ERRORS) as error:
             self._warn(f"{self._path} cannot be read, so it is rebuilt from the database and the other servers: {error}")
             return
         self._saved = ledger
@@ -59,37 +59,39 @@ class LedgerStore:
         if ledger == self._node.ledger:
             return False
         self._node.ledger = ledger
-        self.changed()
+        self.on_change()
         if self._node.state.mastership is not Mastership.PASSIVE:
-            self._node.release_waiters()  # the other servers learn the new digest
+            self._node.wake_waiters()  # the other servers learn the new digest
         return True
 
-    def _of(self, environment: str) -> Ledger:
-        known = (self._node.ledger, *self._others)
+    def _ledger_for(self, environment: str) -> Ledger:
+        known = (self._node.ledger, *self._other_ledgers)
         return next((each for each in known if each.environment == environment), Ledger(environment))
 
     def add(self, other: Ledger) -> bool:
         """Add what this server or another enrolled one knows. Returns whether anything was new."""
         ours = self._node.ledger
-        return other.environment == ours.environment and self._set(merge(ours, other, self._node.clock.now().utc))
+        return other.environment == ours.environment and self._set(merge_ledgers(ours, other, self._node.clock.now().utc))
 
     def add_stored(self, stored: StoredLedger, current: bytes | None) -> None:
         """Add what the database has, except for records that this server cannot authenticate. `current` is its current secret."""
         node, environment = self._node, stored.ledger.environment
-        now, keyring, ours = node.clock.now().utc, node.keyring, self._of(environment)
+        now, keyring, ours = node.clock.now().utc, node.keyring, self._ledger_for(environment)
         if environment != node.ledger.environment:
-            self._others = [each for each in (node.ledger, *self._others) if each.environment not in {"", environment}]
-        ledger = merge(ours, replace(stored.ledger, records=()), now)
+            self._other_ledgers = [
+                each for each in (node.ledger, *self._other_ledgers) if each.environment not in {"", environment}
+            ]
+        ledger = merge_ledgers(ours, replace(stored.ledger, records=()), now)
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
             authentic = tuple(each for each in new if is_authentic(each, stored.tags[each], keyring, ledger.retired))
-            ledger = merge(ledger, Ledger(records=authentic), now)
+            ledger = merge_ledgers(ledger, Ledger(records=authentic), now)
         if keyring is not None and keyring.environment == environment:
             # The sealed copy can be newer than the file of the ledger.
             known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired
-            ledger = merge(ledger, ledger_of_keyring(keyring, None, current, known), now)
+            ledger = merge_ledgers(ledger, ledger_from_keyring(keyring, None, current, known), now)
         self._set(ledger)
 
-    def rollback(self, before: Ledger, stored: StoredLedger, environment: Environment, *, is_listed: bool) -> Rollback:
+    def detect_rollback(self, before: Ledger, stored: StoredLedger, environment: Environment, *, is_listed: bool) -> Rollback:
         """Compare a read of the database with `before`, the ledger at the start of that read. `is_listed`: the database names this
         server.
         """
@@ -97,8 +99,8 @@ class LedgerStore:
         now = node.clock.now().utc
         # The records of this very read explain what it lacks. Without a keyring, this server cannot check them yet.
         records = tuple(each for each in stored.tags if node.keyring is None or each in node.ledger.records)
-        seen = merge(before, Ledger(records=records), now) if before.environment == environment.id else Ledger()
-        lost, undoes_rotation = compare(seen, stored.ledger, environment.current_key_id, now)
+        seen = merge_ledgers(before, Ledger(records=records), now) if before.environment == environment.id else Ledger()
+        lost, undoes_rotation = find_losses(seen, stored.ledger, environment.current_key_id, now)
         return Rollback(
             lost,
             undoes_rotation,
@@ -110,19 +112,19 @@ class LedgerStore:
 
     async def save(self) -> None:
         """Write the file if the ledger has changed. After a failure, the next call tries again."""
-        if self._saving is None or self._saving.done():
+        if self._write_task is None or self._write_task.done():
             if self._saved == self._node.ledger:
                 return
-            self._saving = asyncio.create_task(self._write())
+            self._write_task = asyncio.create_task(self._write())
         elif self._node.ledger_problem is not None:
             return  # do not wait for a disk that has failed before
         with suppress(TimeoutError):
-            await asyncio.wait_for(asyncio.shield(self._saving), PATIENCE)
+            await asyncio.wait_for(asyncio.shield(self._write_task), WRITE_WAIT_SECONDS)
 
     async def _write(self) -> None:
         node = self._node
         while (ledger := node.ledger) != self._saved:
-            content = msgspec.json.encode(_File("holdfast ledger 1", [ledger, *self._others]))
+            content = msgspec.json.encode(_LedgerFile("holdfast ledger 1", [ledger, *self._other_ledgers]))
             try:
                 await self._disk(write_atomically, self._path, content)
             except OSError as error:

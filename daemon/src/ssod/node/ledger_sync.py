@@ -10,22 +10,22 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ssod.common.ports import Audit, Call, LedgerRequest, PeerFailed, PeerRenewed, Peers
+from ssod.common.ports import Audit, Call, CertificateRenewed, LedgerRequest, PeerFailed, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Mastership
 from ssod.db.records import ServerRecord
-from ssod.node.keyring_store import Sealing
+from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.state import Node
 from ssod.system import audit_barrier
 
 # The time limit for one answer (seconds).
-ANSWER_SECONDS = 5.0
+REQUEST_TIMEOUT = 5.0
 # Before a server becomes the master, it waits this long for the answers (seconds). Later answers still count.
-PATIENCE = 1.0
+REPLY_WAIT_SECONDS = 1.0
 # It asks all standbys, and this many plain servers. The others tell it what they know when they attach.
-PLAIN_SERVERS = 8
+MAX_PLAIN_SERVERS = 8
 # Answers count as recent for this long (seconds). This is longer than a new master waits for the earlier one.
 RECENT_SECONDS = 8.0
 # While something is lost or missing, a server asks again. The pause doubles from the first value to the second (seconds).
@@ -37,7 +37,7 @@ class LedgerSync:
         self,
         node: Node,
         store: LedgerStore,
-        sealing: Sealing,
+        sealing: KeyringStore,
         peers: Peers,
         audit: Audit,
         enrolled: Callable[[], Mapping[str, ServerRecord]],
@@ -54,93 +54,98 @@ class LedgerSync:
         self._observe = observe
         self._keep = keep
         self._prepared_at = float("-inf")
-        self._preparing = asyncio.Lock()
-        self._trouble: object = None
-        self._retry_at, self._retry_pause = 0.0, FIRST_RETRY
-        self._calling_back: dict[str, asyncio.Task[None]] = {}
+        self._prepare_lock = asyncio.Lock()
+        self._problems: object = None
+        self._retry_at, self._retry_delay = 0.0, FIRST_RETRY
+        self._callbacks: dict[str, asyncio.Task[None]] = {}
 
-    async def ask(self, server: ServerRecord, *, call_back: bool = True) -> bool:
+    async def pull(self, server: ServerRecord, *, call_back: bool = True) -> bool:
         """Add the ledger and the secrets of one server to those of this server. Returns whether anything was new. Then the caller
         must read the database, to find out what it has lost. Raises PeerFailed, PeerRenewed.
         """
         node = self._node
         # A standby without any keyring waits for the master, or for a backup.
-        wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.rollback.lost)
+        wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.rollback.loss_descriptions)
         request = LedgerRequest(node.ledger.digest, node.held_key_ids, wants_secrets, call_back)
-        ledger, keyring = await self._peers.ledger(server, request, ANSWER_SECONDS)
+        ledger, keyring = await self._peers.fetch_ledger(server, request, REQUEST_TIMEOUT)
         is_new = self._store.add(ledger)
         if keyring is not None and keyring.environment == node.ledger.environment:
             is_new = await self._sealing.add_secrets(keyring) or is_new
         return is_new
 
-    def answer(self, call: Call, peer: str, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
-        """Answer `ask` of the enrolled server `peer`. Raises AuditUnavailable."""
+    def handle_pull(self, call: Call, peer: str, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
+        """Answer `pull` of the enrolled server `peer`. Raises AuditUnavailable."""
         node, server = self._node, self._enrolled().get(peer)
         held, theirs = set(node.held_key_ids), set(request.held_key_ids)
         if server is None:
             return node.ledger, None
         may_know_more = request.digest != node.ledger.digest or bool(theirs - held and node.may_become_master)
-        if request.call_back and may_know_more and (peer not in self._calling_back or self._calling_back[peer].done()):
-            self._calling_back[peer] = asyncio.create_task(self._ask_in_background(server, call_back=False))
+        if request.call_back and may_know_more and (peer not in self._callbacks or self._callbacks[peer].done()):
+            self._callbacks[peer] = asyncio.create_task(self._pull_in_background(server, call_back=False))
         # A plain server gets its keyring from the master. But after a rollback, there may be no master until somebody repairs it.
-        keyring = node.keyring if server.may_become_master or node.rollback.lost else None
+        keyring = node.keyring if server.may_become_master or node.rollback.loss_descriptions else None
         if keyring is None or not request.wants_secrets or held <= theirs:
             return node.ledger, None
         self._audit.record(call, "disclose keyring", peer, keyring.current.id.hex())
         return node.ledger, keyring
 
-    async def _ask_in_background(self, server: ServerRecord, *, call_back: bool = True) -> None:
+    async def _pull_in_background(self, server: ServerRecord, *, call_back: bool = True) -> None:
         audit_barrier.begin()
-        with suppress(PeerFailed, PeerRenewed):
-            if await self.ask(server, call_back=call_back):
+        with suppress(PeerFailed, CertificateRenewed):
+            if await self.pull(server, call_back=call_back):
                 self._keep([asyncio.ensure_future(self._observe())])
 
-    def _others(self) -> list[ServerRecord]:
+    def _other_servers(self) -> list[ServerRecord]:
         return [each for name, each in self._enrolled().items() if name != self._node.state.server]
 
-    def _start(self, servers: Iterable[ServerRecord]) -> dict[str, asyncio.Task[None]]:
-        tasks = {server.name: asyncio.create_task(self._ask_in_background(server)) for server in servers}
+    def _start_pulls(self, servers: Iterable[ServerRecord]) -> dict[str, asyncio.Task[None]]:
+        tasks = {server.name: asyncio.create_task(self._pull_in_background(server)) for server in servers}
         self._keep(tasks.values())
         return tasks
 
-    async def ask_all(self) -> None:
+    async def pull_from_all(self) -> None:
         """Ask every other server, and wait for the answers."""
-        if tasks := self._start(self._others()):
-            await asyncio.wait(tasks.values(), timeout=ANSWER_SECONDS)
+        if tasks := self._start_pulls(self._other_servers()):
+            await asyncio.wait(tasks.values(), timeout=REQUEST_TIMEOUT)
 
-    async def prepare_mastership(self, earlier: str | None = None) -> None:
+    async def prepare_mastership(self, previous_master: str | None = None) -> None:
         """Ask other servers before this one acts as the master. If its disk and the database were both rolled back, only they know.
-        Does not wait for the `earlier` master, which may be down. Read the database again afterwards.
+        Does not wait for the `previous_master` master, which may be down. Read the database again afterwards.
         """
-        async with self._preparing:
+        async with self._prepare_lock:
             if not self.is_prepared:
-                await self._prepare(earlier)
+                await self._prepare(previous_master)
 
-    async def _prepare(self, earlier: str | None) -> None:
-        others = self._others()
+    async def _prepare(self, previous_master: str | None) -> None:
+        others = self._other_servers()
         standbys = [each for each in others if each.may_become_master]
-        tasks = self._start(standbys + [each for each in others if not each.may_become_master][:PLAIN_SERVERS])
-        if waiting := [task for name, task in tasks.items() if name != earlier]:
-            await asyncio.wait(waiting, timeout=PATIENCE)
+        tasks = self._start_pulls(standbys + [each for each in others if not each.may_become_master][:MAX_PLAIN_SERVERS])
+        if waiting := [task for name, task in tasks.items() if name != previous_master]:
+            await asyncio.wait(waiting, timeout=REPLY_WAIT_SECONDS)
         self._prepared_at = self._node.clock.monotonic()
 
     @property
     def is_prepared(self) -> bool:
         return self._node.clock.monotonic() - self._prepared_at < RECENT_SECONDS
 
-    async def retry(self) -> None:
+    async def retry_if_incomplete(self) -> None:
         """While the database has lost something, or this server lacks a secret, ask the other servers from time to time."""
         node, now = self._node, self._node.clock.monotonic()
-        missing = node.rollback.missing(node.keyring)
+        missing = node.rollback.missing_key_ids(node.keyring)
         lacks_keyring = node.keyring is None and bool(node.rollback.needed) and node.state.master == node.state.server
         # A record that this server cannot check may cancel the revocation for which it refuses the master.
-        trouble = (node.rollback.lost, missing, lacks_keyring, node.rollback.has_unchecked_records and not node.attached)
-        if trouble != self._trouble:
-            self._trouble, self._retry_at, self._retry_pause = trouble, now, FIRST_RETRY
-        if not any(trouble) or now < self._retry_at:
+        problems = (
+            node.rollback.loss_descriptions,
+            missing,
+            lacks_keyring,
+            node.rollback.has_unchecked_records and not node.is_attached,
+        )
+        if problems != self._problems:
+            self._problems, self._retry_at, self._retry_delay = problems, now, FIRST_RETRY
+        if not any(problems) or now < self._retry_at:
             return
-        self._retry_at, self._retry_pause = now + self._retry_pause, min(2 * self._retry_pause, LAST_RETRY)
+        self._retry_at, self._retry_delay = now + self._retry_delay, min(2 * self._retry_delay, LAST_RETRY)
         # Any server may have the secret. But if all servers asked all others, the cost would grow with the square of their number.
         asks_all = node.may_become_master and (missing or lacks_keyring or node.mastership is Mastership.ACTIVE)
-        if tasks := self._start(each for each in self._others() if asks_all or each.may_become_master):
-            await asyncio.wait(tasks.values(), timeout=PATIENCE)
+        if tasks := self._start_pulls(each for each in self._other_servers() if asks_all or each.may_become_master):
+            await asyncio.wait(tasks.values(), timeout=REPLY_WAIT_SECONDS)

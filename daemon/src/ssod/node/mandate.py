@@ -12,10 +12,10 @@ class OperatorMandate:
 
     managed_by = "operator"
 
-    def given(self) -> bool:
+    def is_granted(self) -> bool:
         return True
 
-    def missing(self) -> str:
+    def missing_reason(self) -> str:
         return ""
 
 
@@ -29,12 +29,12 @@ class ClusterMandate:
     def __init__(self, path: str) -> None:
         self._path = path
 
-    def given(self) -> bool:
+    def is_granted(self) -> bool:
         try:
             os.stat(self._path)
         except OSError:  # if the file cannot be checked, there is no mandate
             return False
         return True
 
-    def missing(self) -> str:
+    def missing_reason(self) -> str:
         return f"mastership is managed by the cluster, which has not given it to this server ({self._path} is not there)"

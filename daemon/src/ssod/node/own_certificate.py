@@ -6,7 +6,7 @@ import asyncio
 from contextlib import suppress
 
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.config import TlsConfig
 from ssod.db.records import Certificate
 from ssod.node.state import Node
@@ -14,18 +14,18 @@ from ssod.system import tls
 
 # If a request to another server fails, check whether this server's own certificate is the cause. Wait this long for the check
 # (seconds).
-OWN_LOOK = 1.0
+CHECK_TIMEOUT = 1.0
 
 
 class OwnCertificate:
-    def __init__(self, node: Node, files: TlsConfig, repository: CertificateRepository, disk: Offload) -> None:
+    def __init__(self, node: Node, files: TlsConfig, repository: CertificateRepository, disk: BlockingExecutor) -> None:
         """Reads the certificate files. Raises ConfigurationRefused."""
         self._node = node
         self._repository = repository
         self._disk = disk
-        self.use(files, tls.read(files))
+        self.use(files, tls.read_material(files))
 
-    def use(self, files: TlsConfig, loaded: tls.Loaded) -> None:
+    def use(self, files: TlsConfig, loaded: tls.TlsMaterial) -> None:
         """Use a new certificate. `loaded` is the content of the `files`."""
         self._files = files
         self.loaded = loaded
@@ -38,16 +38,16 @@ class OwnCertificate:
     def expires_timestamp(self) -> float:
         return self.identity.expiry.at.timestamp()
 
-    def note(self) -> None:
+    def record(self) -> None:
         """Record the certificate in the database, so that it can be revoked if the server is removed. Do this at every report,
         because a restored database may lack it. This function blocks.
         """
-        mine = self.identity
-        self._repository.note(
-            Certificate(self._node.state.server, mine.key, mine.serial, mine.expires_at), self._node.clock.now().utc
+        identity = self.identity
+        self._repository.record(
+            Certificate(self._node.state.server, identity.key, identity.serial, identity.expires_at), self._node.clock.now().utc
         )
 
-    def problem(self) -> str | None:
+    def server_problem(self) -> str | None:
         """What is wrong with the certificate when other servers connect to this one, or None. This function blocks."""
         problem = tls.certificate_problem(self._files, self._node.state.server)
         if problem is None and self.identity.expiry.at < self._node.clock.now().utc:
@@ -57,6 +57,6 @@ class OwnCertificate:
     async def client_problem(self) -> str | None:
         """What is wrong with the certificate when this server connects to others. Also None if the disk does not answer in time."""
         with suppress(OSError):  # also for TimeoutError, which is an OSError
-            async with asyncio.timeout(OWN_LOOK):
+            async with asyncio.timeout(CHECK_TIMEOUT):
                 return await self._disk(tls.client_problem, self._files, self._node.state.server)
         return None

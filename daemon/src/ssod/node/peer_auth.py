@@ -2,38 +2,38 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request
 from ssod.api.protocol import TlsPeer
 from ssod.errors import NotEnrolled
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
 
-class Enrolled:
-    def __init__(self, membership: Membership, authority: Authority) -> None:
+class PeerAuthenticator:
+    def __init__(self, membership: NodeSync, authority: Authorizer) -> None:
         self._membership = membership
         self._authority = authority
 
-    async def name_of(self, request: Request) -> str:
+    async def authenticate(self, request: Request) -> str:
         """The name of the enrolled server that sent the request. Raises NotEnrolled for all other callers."""
         peer = request.peer
         if not isinstance(peer, TlsPeer) or peer.name is None:
             raise NotEnrolled("this is for enrolled servers, over mutual TLS")
-        if peer.is_program:  # a program may have had this name before a server got it
+        if peer.is_client_only:  # a program may have had this name before a server got it
             raise NotEnrolled(
                 f"the certificate of {peer.name} is only for clients", next_step="a server needs one that also allows serverAuth"
             )
-        await self._authority.ensure_revocations()
-        self._authority.refuse_revoked(peer.key)
-        name = self._name(peer)
+        await self._authority.ensure_loaded()
+        self._authority.reject_revoked(peer.key)
+        name = self._find_enrolled_name(peer)
         if name is None:
-            await self._membership.observe()
-            name = self._name(peer)
+            await self._membership.sync()
+            name = self._find_enrolled_name(peer)
         if name is None:
             raise NotEnrolled(f"{peer.name} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
         return name
 
-    def _name(self, peer: TlsPeer) -> str | None:
+    def _find_enrolled_name(self, peer: TlsPeer) -> str | None:
         """Find the enrolled name among all names in the certificate. A company's CA may put several names into it, in any order,
         and in upper or lower case.
         """

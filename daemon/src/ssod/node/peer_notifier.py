@@ -8,23 +8,23 @@ import asyncio
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
-from ssod.common.ports import Noticed, Peers
+from ssod.common.ports import NoticeResult, Peers
 from ssod.db.records import ServerRecord
 from ssod.node.followers import Followers
 from ssod.node.state import Node
 
 # How long a server may take to answer a notice (seconds).
-NOTIFY_LIMIT = 10.0
+NOTIFY_TIMEOUT = 10.0
 
 # Most servers learn from the database that there is a new master, and attach to this master without a notice. So the new master
 # waits while servers attach. When no server has attached for a while (ATTACH_SECONDS * number of servers), the master sends notices
 # to the servers that are still missing.
 ATTACH_SECONDS = 0.002
 
-Notifications = dict[str, asyncio.Task[Noticed]]
+Notifications = dict[str, asyncio.Task[NoticeResult]]
 
 
-class Notices:
+class PeerNotifier:
     def __init__(
         self,
         node: Node,
@@ -38,7 +38,7 @@ class Notices:
         self._followers = followers
         self._enrolled = enrolled
         self._keep = keep
-        self.last: Notifications = {}
+        self.last_broadcast: Notifications = {}
 
     def notify(self, names: Iterable[str], grace: float | None = None) -> Notifications:
         """Notify these servers in the background. With `grace`, first let servers attach to this master by themselves, until none
@@ -53,36 +53,44 @@ class Notices:
         self._keep(notifications.values())
         return notifications
 
-    async def _notify(self, server: ServerRecord, epoch: int, grace: float | None) -> Noticed:
-        node, began = self._node, self._node.clock.monotonic()
-        if grace is not None and await self._followers.attaches(server.name, grace):
-            took = node.clock.monotonic() - began
-            return Noticed(server.name, True, True, node.key_id, epoch, took, None, node.held_key_ids, server.sealed_key_id)
-        return await self._peers.notify(server, node.state.server, epoch, NOTIFY_LIMIT)
+    async def _notify(self, server: ServerRecord, epoch: int, grace: float | None) -> NoticeResult:
+        node, started = self._node, self._node.clock.monotonic()
+        if grace is not None and await self._followers.wait_attached(server.name, grace):
+            elapsed = node.clock.monotonic() - started
+            return NoticeResult(server.name, True, True, node.key_id, epoch, elapsed, None, node.held_key_ids, server.sealed_key_id)
+        return await self._peers.notify(server, node.state.server, epoch, NOTIFY_TIMEOUT)
 
     def notify_all(self) -> None:
         enrolled = self._enrolled()
-        self.last = self.notify(enrolled, len(enrolled) * ATTACH_SECONDS)
+        self.last_broadcast = self.notify(enrolled, len(enrolled) * ATTACH_SECONDS)
 
-    async def ask(self, names: Collection[str], patience: float) -> list[Noticed]:
-        """Notify these servers, and wait up to `patience` seconds for their answers."""
-        return await self.answers(names, self.notify(names), patience)
+    async def notify_and_wait(self, names: Collection[str], timeout: float) -> list[NoticeResult]:
+        """Notify these servers, and wait up to `timeout` seconds for their answers."""
+        return await self.collect_replies(names, self.notify(names), timeout)
 
-    async def answers(self, names: Iterable[str], notifications: Notifications, patience: float) -> list[Noticed]:
-        """Wait up to `patience` seconds for the answers to `notifications`. Returns one answer for each of `names`."""
+    async def collect_replies(self, names: Iterable[str], notifications: Notifications, timeout: float) -> list[NoticeResult]:
+        """Wait up to `timeout` seconds for the answers to `notifications`. Returns one answer for each of `names`."""
         node = self._node
         if notifications:
-            await asyncio.wait(notifications.values(), timeout=patience)
-        own = Noticed(
-            node.state.server, True, node.attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.sealed_key_id
+            await asyncio.wait(notifications.values(), timeout=timeout)
+        own = NoticeResult(
+            node.state.server,
+            True,
+            node.is_attached,
+            node.key_id,
+            node.state.epoch,
+            0.0,
+            None,
+            node.held_key_ids,
+            node.sealed_key_id,
         )
-        silent = f"no answer within {patience:g} s"
+        timed_out = f"no answer within {timeout:g} s"
         return [
             own
             if name == node.state.server
             else notifications[name].result()
             if notifications[name].done()
-            else Noticed(name, False, False, None, None, patience, silent)
+            else NoticeResult(name, False, False, None, None, timeout, timed_out)
             for name in names
             if name == node.state.server or name in notifications
         ]

@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 
-class LookOrder:
+class ReadSequence:
     def __init__(self) -> None:
-        self._begun = 0
-        self.taken = 0
+        self._last_started = 0
+        self.last_accepted = 0
 
-    def begin(self) -> int:
-        self._begun += 1
-        return self._begun
+    def start(self) -> int:
+        self._last_started += 1
+        return self._last_started
 
-    def take(self, number: int) -> bool:
+    def accept(self, number: int) -> bool:
         """Return whether the result of this read may be used. False if the result of a later read was used already."""
-        if number < self.taken:
+        if number < self.last_accepted:
             return False
-        self.taken = number
+        self.last_accepted = number
         return True
 
-    def void(self) -> None:
+    def invalidate(self) -> None:
         """This server has changed the database itself. So ignore the results of all reads that have begun before."""
-        self.taken = self.begin()
+        self.last_accepted = self.start()

@@ -11,74 +11,74 @@ import asyncio
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha import cache_expiry, health_messages
-from ssod.core.ha.cache_expiry import TooOld, Vouched
+from ssod.core.ha.cache_expiry import CacheExpired, LastConfirmed
 from ssod.node.state import Node
-from ssod.seal.sealed_file import SealBroken, SealedCopy
+from ssod.seal.sealed_file import SealedCopy, UnsealError
 
 # The cache records when the master last confirmed the keyring, and how much time has passed since then. WRITE_PAUSE is the usual
 # time between two writes of the cache (seconds).
-WRITE_PAUSE = 60.0
+WRITE_INTERVAL = 60.0
 
 
-class Using(NamedTuple):
+class CacheUse(NamedTuple):
     """A cache that is in use while the master is lost. `vouched` and `age` are its state and age at the monotonic time `since`."""
 
-    vouched: Vouched
+    confirmed: LastConfirmed
     since: float
     age: float
 
 
 class SealedCache:
-    def __init__(self, node: Node, copy: SealedCopy, disk: Offload, warn: Callable[[str], None], max_age: float) -> None:
+    def __init__(self, node: Node, copy: SealedCopy, disk: BlockingExecutor, warn: Callable[[str], None], max_age: float) -> None:
         """`max_age` is in seconds."""
         self._node = node
         self.copy = copy
         self._disk = disk
         self._warn = warn
         self.max_age = max_age
-        self.vouched: Vouched | None = None
-        self._using: Using | None = None
-        self._written: tuple[str, float] | None = None
-        self._one_at_a_time = asyncio.Lock()
+        self.last_confirmed: LastConfirmed | None = None
+        self._use: CacheUse | None = None
+        self._last_write: tuple[str, float] | None = None
+        self._lock = asyncio.Lock()
 
-    async def open(self, fitting: Callable[[Keyring], Keyring | None]) -> None:
-        """Use the cached keyring if it is not too old. If it cannot be used, the status says why. `fitting` returns None if the
-        keyring does not fit the database.
+    async def load(self, match_to_database: Callable[[Keyring], Keyring | None]) -> None:
+        """Use the cached keyring if it is not too old. If it cannot be used, the status says why. `match_to_database` returns None
+        if the keyring does not fit the database.
         """
         node = self._node
-        async with self._one_at_a_time:
+        async with self._lock:
             if self._is_removed():
                 return
             try:
-                kept = await self._disk(self.copy.read)
-            except (SealBroken, OSError) as error:
+                content = await self._disk(self.copy.read)
+            except (UnsealError, OSError) as error:
                 self._refuse(f"the sealed cache of the keyring is of no use: {error}")
                 return
-            if kept is None or kept.vouched is None:
+            if content is None or content.confirmed is None:
                 return
-            node.sealed_under = kept.key
+            node.sealed_under = content.key_name
             now = node.clock.now()
             try:
-                left = cache_expiry.seconds_left(kept.vouched, self.max_age, now)
-            except TooOld as reason:
+                left = cache_expiry.seconds_left(content.confirmed, self.max_age, now)
+            except CacheExpired as reason:
                 self._refuse(str(reason))
                 return
-            keyring = fitting(kept.keyring)
+            keyring = match_to_database(content.keyring)
             if keyring is None or node.keyring is not None:
                 return
-            self.vouched = kept.vouched
-            self._using = Using(kept.vouched, now.monotonic, self.max_age - left)
+            self.last_confirmed = content.confirmed
+            self._use = CacheUse(content.confirmed, now.monotonic, self.max_age - left)
             node.seal_problem = None
             node.sealed_key_id = keyring.current.id.hex()
-            node.borrow(keyring, now.monotonic + left, cache_expiry.until(kept.vouched, self.max_age))
+            node.borrow(keyring, now.monotonic + left, cache_expiry.expires_at(content.confirmed, self.max_age))
             # Record the age now. Otherwise, the cache would look younger if the clock is set back before the next start.
-            await self._write(kept.keyring, cache_expiry.aged(kept.vouched, self.max_age - left))
+            await self._write(content.keyring, cache_expiry.with_age(content.confirmed, self.max_age - left))
 
     def _refuse(self, reason: str) -> None:
-        if reason != self._node.cache_refusal:  # `open` runs at every read of the database, so warn only once
+        if reason != self._node.cache_refusal:  # `load` runs at every read of the database, so warn only once
             self._warn(reason)
         self._node.cache_refusal = reason
 
@@ -86,42 +86,42 @@ class SealedCache:
         """Call this when the master has just confirmed the keyring that this server uses."""
         node = self._node
         keyring = node.keyring
-        if keyring is None or not node.attached:
+        if keyring is None or not node.is_attached:
             return
         node.keep_borrowed()
-        self._using = None
+        self._use = None
         now = node.clock.now()
         written = (keyring.etag, now.monotonic)
-        if self._written is not None and self._written[0] == written[0] and written[1] - self._written[1] < WRITE_PAUSE:
+        if self._last_write is not None and self._last_write[0] == written[0] and written[1] - self._last_write[1] < WRITE_INTERVAL:
             return
-        async with self._one_at_a_time:
-            if not self._is_removed() and await self._write(keyring, cache_expiry.vouched_now(now)):
-                self._written = written
+        async with self._lock:
+            if not self._is_removed() and await self._write(keyring, cache_expiry.confirmed_now(now)):
+                self._last_write = written
 
-    async def note_use(self) -> None:
+    async def record_age(self) -> None:
         """Record the age of a cache that is in use. Without this, the cache would look younger if the clock is set back before the
         next start.
         """
-        async with self._one_at_a_time:
-            using, keyring = self._using, self._node.keyring
-            if using is not None and keyring is not None:
-                age = using.age + self._node.clock.monotonic() - using.since
-                await self._write(keyring, cache_expiry.aged(using.vouched, age))
+        async with self._lock:
+            use, keyring = self._use, self._node.keyring
+            if use is not None and keyring is not None:
+                age = use.age + self._node.clock.monotonic() - use.since
+                await self._write(keyring, cache_expiry.with_age(use.confirmed, age))
 
     async def destroy_if_removed(self, *, is_revoked: bool) -> None:
         """Destroy the cache if this server's certificate is revoked. `is_revoked`: the master says so. It is not enough that the
         database does not name this server: it may be a restored one, and the cache may have the last copy of a secret.
         """
         if is_revoked or self._is_removed():
-            await self.forget()
+            await self.destroy()
 
-    async def forget(self) -> None:
+    async def destroy(self) -> None:
         """Destroy the cache. If this server has its keyring only from the cache, stop using the keyring."""
-        async with self._one_at_a_time:
-            if self._using is not None:
-                self._using = None
+        async with self._lock:
+            if self._use is not None:
+                self._use = None
                 self._node.give_back("this server was removed from the environment, and its sealed cache is destroyed")
-            self._written = self.vouched = None
+            self._last_write = self.last_confirmed = None
             try:
                 await self._disk(self.copy.destroy)
             except OSError as error:
@@ -130,12 +130,12 @@ class SealedCache:
             self._node.sealed_key_id = self._node.sealed_under = None
 
     def _is_removed(self) -> bool:
-        return self._node.removed is not None or health_messages.refused_by_database(self._node.state) is not None
+        return self._node.removed is not None or health_messages.database_revocation_message(self._node.state) is not None
 
-    async def _write(self, keyring: Keyring, vouched: Vouched) -> bool:
+    async def _write(self, keyring: Keyring, confirmed: LastConfirmed) -> bool:
         node = self._node
         try:
-            written = await self._disk(self.copy.write, keyring, vouched)
+            written = await self._disk(self.copy.write, keyring, confirmed)
         except OSError as error:
             reason = f"the keyring could not be sealed on this host's disk: {error.strerror or error}"
             if reason != node.seal_problem:
@@ -143,6 +143,6 @@ class SealedCache:
             node.seal_problem = reason
             return False
         node.seal_problem = written.problem
-        node.sealed_under, node.sealed_key_id = written.key, keyring.current.id.hex()
-        self.vouched = vouched
+        node.sealed_under, node.sealed_key_id = written.key_name, keyring.current.id.hex()
+        self.last_confirmed = confirmed
         return True

@@ -1,6 +1,6 @@
 """Keeps this server up to date: reads the database, asks the master, and applies what it learns to the state of this server.
 
-`observe` reads the database, `follow` asks the master, and `refresh` does both at once. The runtime decides when.
+`sync` reads the database, `follow` asks the master, and `refresh` does both at once. The runtime decides when.
 """
 
 from __future__ import annotations
@@ -10,50 +10,50 @@ from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Peers
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.events import Activated, Deactivated, EnvironmentRead, EpochRemembered, NotifyOthers, ResumeMastership
+from ssod.core.ha.events import Activated, Deactivated, EnvironmentRead, EpochRemembered, NotifyPeers, ResumeMastership
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import with_newest_current, without_pruned
 from ssod.core.ha.state import Instant, Mastership
 from ssod.db.database import TableLocked
 from ssod.db.environment import EnvironmentRepository, ServerRepository
-from ssod.db.records import Environment, Look, ServerRecord
+from ssod.db.records import Environment, EnvironmentSnapshot, ServerRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.node.followers import Followers
-from ssod.node.heartbeat import Reports
-from ssod.node.keyring_fetcher import Following
-from ssod.node.keyring_store import Sealing, as_the_database_says
+from ssod.node.heartbeat import Heartbeat
+from ssod.node.keyring_fetcher import KeyringFetcher
+from ssod.node.keyring_store import KeyringStore, reconcile_keyring
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.ledger_sync import LedgerSync
-from ssod.node.master_lease import Holding
-from ssod.node.peer_notifier import Notices
-from ssod.node.read_sequence import LookOrder
+from ssod.node.master_lease import MasterLease
+from ssod.node.peer_notifier import PeerNotifier
+from ssod.node.read_sequence import ReadSequence
 from ssod.node.state import Node
-from ssod.system.inflight import UnderWay
+from ssod.system.inflight import InFlight
 
 # If several callers ask for the status within this time, read the database only once (seconds).
-LOOK_PAUSE = 0.5
+MAX_READ_AGE = 0.5
 
 # Up to this difference, the clocks of this host and the database count as equal, because an answer may take that long.
-SAME_TIME = timedelta(seconds=5)
+CLOCK_TOLERANCE = timedelta(seconds=5)
 
 # How long to wait for the master's answer if a caller waits for it too (seconds). The background loop waits longer.
-ANSWER_SECONDS = 5.0
+FETCH_TIMEOUT = 5.0
 
 
-class Membership:
+class NodeSync:
     def __init__(
         self,
         node: Node,
         environment: EnvironmentRepository,
         servers: ServerRepository,
         peers: Peers,
-        sealing: Sealing,
+        sealing: KeyringStore,
         ledger: LedgerStore,
         audit: Audit,
-        offload: Offload,
+        offload: BlockingExecutor,
         warn: Callable[[str], None],
         note_certificate: Callable[[], None],
     ) -> None:
@@ -67,18 +67,18 @@ class Membership:
         self._refreshing: asyncio.Task[None] | None = None
         self._refreshing_next: asyncio.Task[None] | None = None
         self._looking: dict[bool, asyncio.Task[Environment | None]] = {}
-        self.looked = self.reports_read = float("-inf")
-        self._mandated = node.mandate.given()
+        self.synced_at = self.reports_read_at = float("-inf")
+        self._mandated = node.mandate.is_granted()
         self._background: set[asyncio.Task[Any]] = set()
-        self._order = LookOrder()
-        self._order_of_servers = LookOrder()
-        self._steps = UnderWay()
+        self._order = ReadSequence()
+        self._order_of_servers = ReadSequence()
+        self._steps = InFlight()
         self.followers = Followers(node.clock.monotonic)
-        self.notices = Notices(node, peers, self.followers, lambda: self.enrolled, self.keep)
-        self._holding = Holding(node, environment, sealing, self._order, offload, warn, self.notices.notify_all)
-        self._reports = Reports(node, servers, audit, offload, warn, note_certificate)
-        self.sync = LedgerSync(node, ledger, sealing, peers, audit, lambda: self.enrolled, self.observe, self.keep)
-        self._following = Following(node, peers, sealing, self.sync, self.observe, self.report, lambda: self.last_known)
+        self.notifier = PeerNotifier(node, peers, self.followers, lambda: self.enrolled, self.track_tasks)
+        self._holding = MasterLease(node, environment, sealing, self._order, offload, warn, self.notifier.notify_all)
+        self._reports = Heartbeat(node, servers, audit, offload, warn, note_certificate)
+        self.ledger_sync = LedgerSync(node, ledger, sealing, peers, audit, lambda: self.enrolled, self.sync, self.track_tasks)
+        self._following = KeyringFetcher(node, peers, sealing, self.ledger_sync, self.sync, self.report, lambda: self.last_known)
         self.last_known: Environment | None = None
         # The enrolled servers. Read them again only if `_roster` has changed, or if somebody asks for their reports.
         self.enrolled: dict[str, ServerRecord] = {}
@@ -87,78 +87,78 @@ class Membership:
         # How far the database's clock is ahead of this host's.
         self._ahead = timedelta(0)
 
-    async def look(self, *, reports: bool = False) -> None:
-        """Like `observe`, for callers that only show the result. Calls at the same time, or within LOOK_PAUSE, share one read of
+    async def sync_if_stale(self, *, reports: bool = False) -> None:
+        """Like `sync`, for callers that only show the result. Calls at the same time, or within LOOK_PAUSE, share one read of
         the database.
         """
-        looked = self.reports_read if reports else self.looked
-        if self.node.environment is not None and self.node.clock.monotonic() - looked < LOOK_PAUSE:
+        looked = self.reports_read_at if reports else self.synced_at
+        if self.node.environment is not None and self.node.clock.monotonic() - looked < MAX_READ_AGE:
             return
         looking = self._looking.get(reports)
         if looking is None or looking.done():
-            looking = self._looking[reports] = asyncio.create_task(self.observe(reports=reports))
+            looking = self._looking[reports] = asyncio.create_task(self.sync(reports=reports))
         await asyncio.shield(looking)
 
-    async def observe(self, *, reports: bool = False) -> Environment | None:
+    async def sync(self, *, reports: bool = False) -> Environment | None:
         """Read the database, and apply what it says to this server. Returns None if the database cannot be reached. Reads the list
         of servers only if it has changed. With `reports`, always reads this list, with the last report of each server.
         """
         node = self.node
-        number = self._order.begin()
-        began, seen = node.clock.now(), node.ledger
-        node.mind_mandate()
+        number = self._order.start()
+        started, ledger_before = node.clock.now(), node.ledger
+        node.step_down_if_unmandated()
         confirmed = False
         try:
-            confirmed = await self._holding.confirm(number, began)
-            look = await self._offload(self._environment.look, None if reports else self._roster)
+            confirmed = await self._holding.confirm(number, started)
+            snapshot = await self._offload(self._environment.read_snapshot, None if reports else self._roster)
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
                 return node.environment  # a table is locked, but the mastership is confirmed, so the master continues
-            if self._order.take(number):
-                node.lose_database(error)
+            if self._order.accept(number):
+                node.record_database_error(error)
                 node.environment = self._roster = None  # the database may be replaced before it is back
             await self.sealing.destroy_cache_if_removed()
             return None
-        environment = look.environment
+        environment = snapshot.environment
         if node.keyring is None and environment.current_key_id is not None:
-            await self.sealing.open(environment)
-        is_newest = self._order.take(number)
+            await self.sealing.load(environment)
+        is_newest = self._order.accept(number)
         # A later read may have overtaken this one. If the roster is the same, that read has left out the reports, so keep these.
         if is_newest or environment.roster == self._roster:
-            self._take_servers(number, look)
+            self._take_servers(number, snapshot)
         if not is_newest:
-            await self._steps.over()  # the caller may have changed the database, and relies on the result
+            await self._steps.wait_idle()  # the caller may have changed the database, and relies on the result
             return node.environment
-        self.looked = node.clock.monotonic()
-        with self._steps.one():
-            must_prepare = await self._step(look, began, seen)
-            await self._note_backup()
+        self.synced_at = node.clock.monotonic()
+        with self._steps.track():
+            must_prepare = await self._apply_snapshot(snapshot, started, ledger_before)
+            await self._update_backup_flag()
         if must_prepare:
-            await self.sync.prepare_mastership()
-            return await self.observe()
-        await self._holding.settle()
-        await self._reports.compare_audit(self.enrolled)
+            await self.ledger_sync.prepare_mastership()
+            return await self.sync()
+        await self._holding.record_step_down()
+        await self._reports.verify_audit_head(self.enrolled)
         await self.report()
         return environment
 
-    async def observe_whole(self) -> Environment | None:
-        """Like `observe`, but also wait for other reads that are still being applied. One of them may be making this server the
+    async def sync_and_wait(self) -> Environment | None:
+        """Like `sync`, but also wait for other reads that are still being applied. One of them may be making this server the
         master.
         """
-        environment = await self.observe()
+        environment = await self.sync()
         if environment is not None:
-            await self._steps.over()
+            await self._steps.wait_idle()
         return environment
 
-    def _take_servers(self, number: int, look: Look) -> None:
-        node, (environment, _, servers, read_at) = self.node, look
-        if servers is None or not self._order_of_servers.take(number):
+    def _take_servers(self, number: int, snapshot: EnvironmentSnapshot) -> None:
+        node, (environment, _, servers, read_at) = self.node, snapshot
+        if servers is None or not self._order_of_servers.accept(number):
             return
         if read_at is not None:
             ahead = datetime.fromtimestamp(read_at, UTC) - node.clock.now().utc
-            self._ahead = ahead if abs(ahead) > SAME_TIME else timedelta(0)
-        self._listed = {server.name: self.in_own_time(server) for server in servers}
-        self._roster, self.reports_read = environment.roster, node.clock.monotonic()
+            self._ahead = ahead if abs(ahead) > CLOCK_TOLERANCE else timedelta(0)
+        self._listed = {server.name: self.to_local_time(server) for server in servers}
+        self._roster, self.reports_read_at = environment.roster, node.clock.monotonic()
         self._leave_out_removed()
 
     def _leave_out_removed(self) -> None:
@@ -168,92 +168,94 @@ class Membership:
         removed = {name for name in suspects if node.ledger.has_removed(name, self._listed[name].enrolled_at)}
         enrolled = {name: server for name, server in self._listed.items() if name not in removed}
         if self.enrolled.keys() - enrolled.keys():
-            node.release_waiters()  # end the request of a removed server that waits for a keyring
+            node.wake_waiters()  # end the request of a removed server that waits for a keyring
         self.enrolled, node.roster = enrolled, {name: server.may_become_master for name, server in enrolled.items()}
 
-    async def _step(self, look: Look, began: Instant, seen: Ledger) -> bool:
-        """Apply a read of the database. `seen` is the ledger from before that read. Returns whether this server is to be the
-        master, and must first ask the others what they have seen.
+    async def _apply_snapshot(self, snapshot: EnvironmentSnapshot, started: Instant, ledger_before: Ledger) -> bool:
+        """Apply a read of the database. `ledger_before` is the ledger from before that read. Returns whether this server is to be
+        the master, and must first ask the others what they have seen.
         """
-        node, environment = self.node, look.environment
+        node, environment = self.node, snapshot.environment
         node.environment = self.last_known = environment
-        node.read_at = began.monotonic
-        elsewhere = await self._holding.elsewhere(environment)
-        if seen.environment == environment.id and seen.epoch > environment.epoch:
-            node.apply(EpochRemembered(seen.master, seen.epoch))
-        outside = node.apply(EnvironmentRead(environment.master, environment.epoch, began, elsewhere))
+        node.read_at = started.monotonic
+        duplicate = await self._holding.find_duplicate_instance(environment)
+        if ledger_before.environment == environment.id and ledger_before.epoch > environment.epoch:
+            node.apply(EpochRemembered(ledger_before.master, ledger_before.epoch))
+        effect = node.apply(EnvironmentRead(environment.master, environment.epoch, started, duplicate))
         if node.keyring is not None and node.keyring.environment != environment.id:
             self._warn("the keyring of this host belongs to another environment and is not used")
             node.adopt(None)
-        await self._update_ledger(look, seen)
+        await self._update_ledger(snapshot, ledger_before)
         await self.sealing.destroy_cache_if_removed()
-        if isinstance(outside, ResumeMastership):
-            if node.mandate.given() and not self.sync.is_prepared:
+        if isinstance(effect, ResumeMastership):
+            if node.mandate.is_granted() and not self.ledger_sync.is_prepared:
                 return True
             await self._holding.resume(environment)
-        elif isinstance(outside, NotifyOthers):
-            self.notices.notify_all()
-        elif elsewhere is not None:
-            await self._holding.announce_rival(environment)
-        self._holding.mind_rival()
+        elif isinstance(effect, NotifyPeers):
+            self.notifier.notify_all()
+        elif duplicate is not None:
+            await self._holding.report_duplicate(environment)
+        self._holding.warn_of_duplicate()
         return False
 
-    async def _update_ledger(self, look: Look, seen: Ledger) -> None:
+    async def _update_ledger(self, snapshot: EnvironmentSnapshot, ledger_before: Ledger) -> None:
         """Add a read of the database to the ledger, fit the keyring to both, and find out what the database has lost."""
-        node, environment = self.node, look.environment
-        self.ledger.add_stored(look.stored, environment.current_key_id)
+        node, environment = self.node, snapshot.environment
+        self.ledger.add_stored(snapshot.stored, environment.current_key_id)
         self._leave_out_removed()
-        rollback = self.ledger.rollback(seen, look.stored, environment, is_listed=node.state.server in self._listed)
+        rollback = self.ledger.detect_rollback(
+            ledger_before, snapshot.stored, environment, is_listed=node.state.server in self._listed
+        )
         is_believed = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
 
         def fit(keyring: Keyring) -> Keyring:
-            keyring = as_the_database_says(keyring, environment) if is_believed else keyring
+            keyring = reconcile_keyring(keyring, environment) if is_believed else keyring
             return without_pruned(with_newest_current(keyring, node.ledger), node.ledger, environment.canaries)
 
         # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.
-        await self.sealing.alter(fit)
+        await self.sealing.update_if_present(fit)
         before, node.rollback = node.rollback, rollback
         await self.ledger.save()
-        if rollback.lost != before.lost:
-            self._warn(rollback.sentence(node.keyring) or "the SSO database has everything again that it had lost")
-            await self.report_again()  # this also records the server's certificate, which the database may have lost too
+        if rollback.loss_descriptions != before.loss_descriptions:
+            self._warn(rollback.describe(node.keyring) or "the SSO database has everything again that it had lost")
+            await self.force_report()  # this also records the server's certificate, which the database may have lost too
 
     async def add_to_ledger(self, ledger: Ledger) -> None:
         """Add something that this server has decided, and apply it."""
         self.ledger.add(ledger)
-        await self.observe_whole()
+        await self.sync_and_wait()
 
-    def in_own_time(self, server: ServerRecord) -> ServerRecord:
+    def to_local_time(self, server: ServerRecord) -> ServerRecord:
         """Convert `last_seen` of a server from the database's clock to this host's clock, because callers compare it with the time
         on this host.
         """
         return server._replace(last_seen=server.last_seen - self._ahead) if server.last_seen is not None and self._ahead else server
 
-    async def settle(self) -> None:
+    async def record_step_down(self) -> None:
         """Record in the database that this server has stepped down."""
-        await self._holding.settle()
+        await self._holding.record_step_down()
 
-    async def mind_mandate(self) -> None:
+    async def handle_mandate_change(self) -> None:
         """Step down if the cluster has withdrawn the mandate (the permission to be the master). If the cluster has given the
         mandate, read the database, which may name this server as the master.
         """
         node = self.node
-        given = node.mandate.given()
+        given = node.mandate.is_granted()
         came, self._mandated = given and not self._mandated, given
-        if node.mind_mandate() or (node.owed is not None and node.state.database_lost is None):
-            await self.settle()
+        if node.step_down_if_unmandated() or (node.pending_step_down is not None and node.state.database_error is None):
+            await self.record_step_down()
         elif came and node.state.master == node.state.server and node.state.mastership is Mastership.PASSIVE:
-            await self.observe()
+            await self.sync()
 
-    async def hand_back(self) -> None:
+    async def release(self) -> None:
         """Release the mastership when `ssod` stops."""
-        await self._holding.hand_back()
+        await self._holding.release()
 
     def changed_mastership(self, event: Activated | Deactivated) -> None:
         """Apply a change that this server has made in the database."""
-        self._holding.changed(event)
+        self._holding.apply_change(event)
 
-    async def _note_backup(self) -> None:
+    async def _update_backup_flag(self) -> None:
         """Mark the keyring as backed up if the database has a verified backup. Only the master does this. The other servers get the
         keyring from the master.
         """
@@ -265,7 +267,7 @@ class Membership:
             return keyring.with_backup(environment.backup is not None and environment.backup.key_id == keyring.current.id)
 
         if self.node.mastership is Mastership.ACTIVE:
-            await self.sealing.alter(mark)
+            await self.sealing.update_if_present(mark)
 
     async def report(self) -> None:
         """Write this server's state to the database if it has changed, or if the last report is a minute old."""
@@ -273,12 +275,12 @@ class Membership:
 
     async def report_audit(self) -> None:
         """Write the number and chain of the last audit line to the database, unless the database already has them."""
-        await self._reports.report_audit()
+        await self._reports.report_audit_head()
 
-    async def report_again(self) -> None:
-        await self._reports.report_again()
+    async def force_report(self) -> None:
+        await self._reports.force_report()
 
-    def followed(self) -> ServerRecord | None:
+    def master_to_follow(self) -> ServerRecord | None:
         """The enrolled server that is the master. None if there is none, or if it is this server."""
         master = self.node.state.master
         if master is None or master == self.node.state.server:
@@ -287,15 +289,15 @@ class Membership:
 
     async def follow(self, master: ServerRecord, wait: float, limit: float | None = None) -> bool:
         """Ask the master for a newer keyring than this server has. See Following.follow."""
-        return await self._following.follow(master, wait, limit)
+        return await self._following.fetch(master, wait, limit)
 
-    def keep(self, tasks: Iterable[asyncio.Task[Any]]) -> None:
+    def track_tasks(self, tasks: Iterable[asyncio.Task[Any]]) -> None:
         """Keep references to tasks that run in the background. Otherwise, Python may delete them before they are finished."""
         for task in tasks:
             self._background.add(task)
             task.add_done_callback(self._background.discard)
 
-    async def noticed(self) -> None:
+    async def handle_notification(self) -> None:
         """Another server has sent a notice that something has changed. Ask the master at once. Do not wait for an earlier request,
         which may have gone to a master that is down.
         """
@@ -321,7 +323,7 @@ class Membership:
         await self._refresh()
 
     async def _refresh(self) -> None:
-        await self.observe()
-        master = self.followed()
+        await self.sync()
+        master = self.master_to_follow()
         if master is not None:
-            await self.follow(master, 0, ANSWER_SECONDS)
+            await self.follow(master, 0, FETCH_TIMEOUT)

@@ -12,21 +12,21 @@ from typing import Annotated, cast
 import msgspec
 
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ANYBODY, IN_APPLICATION, OPENING, STORING, Description, Query
-from ssod.api.shapes import config_bytes, time_text
-from ssod.applications.configs import Configurations
-from ssod.applications.service import Applications
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ANYBODY, APPLICATION_ERRORS, DECRYPT_ERRORS, WRITE_ERRORS, QueryParameter, RouteSpec
+from ssod.api.shapes import encode_config, format_optional_time
+from ssod.applications.configs import ConfigService
+from ssod.applications.service import ApplicationService
 from ssod.core.limits import AGENT_SECONDS
 from ssod.db.records import ConfigEntry
 from ssod.errors import ApplicationNotFound, ConfigNotFound, DatabaseUnavailable, Malformed, NotSupported, VersionConflict
 from ssod.openbao import schemas as d
 
-VERSION = Query("version", Annotated[int, msgspec.Meta(ge=0)], "The newest version, or 0 for that.")
-LIST = Query("list", str, "Clients set it to `true`. Here it changes nothing.")
+VERSION = QueryParameter("version", Annotated[int, msgspec.Meta(ge=0)], "The newest version, or 0 for that.")
+LIST = QueryParameter("list", str, "Clients set it to `true`. Here it changes nothing.")
 
-_DELETE = Description(
+_DELETE = RouteSpec(
     "Delete a configuration, if it is there", "change configuration", None, problems=(ApplicationNotFound,), openbao=True
 )
 
@@ -46,12 +46,12 @@ _own = msgspec.json.Decoder(_Own)
 class OpenBaoKvRoutes:
     """A read returns the data of `GET /v1/applications/A/config/C?reveal=true` in another form."""
 
-    def __init__(self, applications: Applications, configurations: Configurations) -> None:
+    def __init__(self, applications: ApplicationService, configurations: ConfigService) -> None:
         self._applications = applications
         self._configurations = configurations
-        self._body = body_as(d.SecretBody)
-        self._patch_body = body_as(d.PatchBody)
-        self._metadata_body = body_as(d.MetadataBody)
+        self._body = body_decoder(d.SecretBody)
+        self._patch_body = body_decoder(d.PatchBody)
+        self._metadata_body = body_decoder(d.MetadataBody)
 
     def routes(self) -> list[Route]:
         return [
@@ -61,7 +61,7 @@ class OpenBaoKvRoutes:
                 "GET",
                 "/v1/secret/metadata",
                 self.list_applications,
-                Description(
+                RouteSpec(
                     "List the applications that the caller may see, as folders",
                     ANYBODY,
                     d.Answer[d.Keys],
@@ -74,7 +74,7 @@ class OpenBaoKvRoutes:
                 "GET",
                 "/v1/secret/data/{application}",
                 self.read_application,
-                Description(
+                RouteSpec(
                     "Always absent: an application is a folder",
                     ANYBODY,
                     d.Answer[d.KvSecret],
@@ -90,26 +90,26 @@ class OpenBaoKvRoutes:
                 "GET",
                 data + "/{config}",
                 self.read,
-                Description(
+                RouteSpec(
                     "Read a configuration with every value; audited as a disclosure",
                     "reveal configuration",
                     d.Answer[d.KvSecret],
                     query=(VERSION,),
-                    problems=(*IN_APPLICATION, ConfigNotFound, *OPENING),
+                    problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
                     openbao=True,
                 ),
-                prompt=True,
+                fast=True,
             ),
             Route(
                 "POST",
                 data + "/{config}",
                 self.write,
-                Description(
+                RouteSpec(
                     "Create or replace a configuration",
                     "change configuration",
                     d.Answer[d.Metadata],
                     d.SecretBody,
-                    problems=(*IN_APPLICATION, *STORING),
+                    problems=(*APPLICATION_ERRORS, *WRITE_ERRORS),
                     openbao=True,
                 ),
             ),
@@ -117,12 +117,12 @@ class OpenBaoKvRoutes:
                 "PATCH",
                 data + "/{config}",
                 self.patch,
-                Description(
+                RouteSpec(
                     "Change some fields of a configuration",
                     "change configuration",
                     d.Answer[d.Metadata],
                     d.PatchBody,
-                    problems=(*IN_APPLICATION, ConfigNotFound, *OPENING, *STORING),
+                    problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS, *WRITE_ERRORS),
                     openbao=True,
                 ),
             ),
@@ -131,7 +131,7 @@ class OpenBaoKvRoutes:
                 "GET",
                 metadata,
                 self.list_configurations,
-                Description(
+                RouteSpec(
                     "List the configurations of an application",
                     "list configuration",
                     d.Answer[d.Keys],
@@ -144,7 +144,7 @@ class OpenBaoKvRoutes:
                 "GET",
                 metadata + "/{config}",
                 self.show_metadata,
-                Description(
+                RouteSpec(
                     "Show the version of a configuration",
                     "list configuration",
                     d.Answer[d.SecretMetadata],
@@ -157,7 +157,7 @@ class OpenBaoKvRoutes:
                 "POST",
                 metadata + "/{config}",
                 self.keep_settings,
-                Description(
+                RouteSpec(
                     "Accept the settings that every configuration has, and refuse others",
                     "list configuration",
                     None,
@@ -173,14 +173,14 @@ class OpenBaoKvRoutes:
     def read(self, request: Request) -> Response | Awaitable[Response]:
         application, name = request.path
         wanted = _version(request)
-        found = self._configurations.at_hand(request.call, application, name, (), reveal=True)
+        found = self._configurations.cached_response(request.call, application, name, (), reveal=True)
         if found is None or found.body is None:
             return self._read(request, wanted)
         return _secret(request, found.body, wanted)
 
     async def _read(self, request: Request, wanted: int) -> Response:
         application, name = request.path
-        found = await self._configurations.answer(request.call, application, name, (), config_bytes, reveal=True)
+        found = await self._configurations.get_response(request.call, application, name, (), encode_config, reveal=True)
         return _secret(request, cast("bytes", found.body), wanted)
 
     async def write(self, request: Request) -> Response:
@@ -205,8 +205,11 @@ class OpenBaoKvRoutes:
         application, name = request.path
         await self._configurations.put(request.call, application, name, fields, expected, dry_run=False)
         entry = await self._entry(request)
-        return answer(
-            d.Answer(request_id=request.call.tracking_id, data=d.Metadata(entry.version, cast("str", time_text(entry.updated_at))))
+        return json_response(
+            d.Answer(
+                request_id=request.call.tracking_id,
+                data=d.Metadata(entry.version, cast("str", format_optional_time(entry.updated_at))),
+            )
         )
 
     async def delete(self, request: Request) -> Response:
@@ -219,18 +222,18 @@ class OpenBaoKvRoutes:
         raise ConfigNotFound(f"{request.path[0]} is no configuration", next_step="read secret/APPLICATION/CONFIGURATION")
 
     async def list_applications(self, request: Request) -> Response:
-        return _keys(request, [f"{each.name}/" for each in await self._applications.visible(request.call)])
+        return _keys(request, [f"{each.name}/" for each in await self._applications.list_visible(request.call)])
 
     async def list_configurations(self, request: Request) -> Response:
-        return _keys(request, [each.name for each in await self._configurations.names(request.call, request.path[0])])
+        return _keys(request, [each.name for each in await self._configurations.list_configs(request.call, request.path[0])])
 
     async def show_metadata(self, request: Request) -> Response:
         entry = await self._entry(request)
         if "list" in request.query:
             return _keys(request, [])  # a configuration has nothing below it
-        time = cast("str", time_text(entry.updated_at))
+        time = cast("str", format_optional_time(entry.updated_at))
         versions = {str(entry.version): d.VersionTimes(time)}
-        return answer(
+        return json_response(
             d.Answer(request_id=request.call.tracking_id, data=d.SecretMetadata(entry.version, entry.version, time, time, versions))
         )
 
@@ -252,7 +255,7 @@ class OpenBaoKvRoutes:
 
     async def _entry(self, request: Request) -> ConfigEntry:
         application, name = request.path
-        for each in await self._configurations.names(request.call, application):
+        for each in await self._configurations.list_configs(request.call, application):
             if each.name == name:
                 return each
         raise ConfigNotFound(f"application {application} has no configuration {name!r}", next_step="list them")
@@ -285,10 +288,12 @@ def _secret(request: Request, body: bytes, wanted: int) -> Response:
         )
     warnings = [f"the SSO database cannot be reached; this was right at {own.cached_at}"] if own.cached_at else None
     secret = d.KvSecret(cast("dict[str, str]", own.properties), d.Metadata(own.version, own.updated_at))
-    return answer(d.Answer(request_id=request.call.tracking_id, data=secret, lease_duration=AGENT_SECONDS, warnings=warnings))
+    return json_response(
+        d.Answer(request_id=request.call.tracking_id, data=secret, lease_duration=AGENT_SECONDS, warnings=warnings)
+    )
 
 
 def _keys(request: Request, keys: list[str]) -> Response:
     if not keys:
         raise ConfigNotFound("there is nothing below this path")
-    return answer(d.Answer(request_id=request.call.tracking_id, data=d.Keys(sorted(keys))))
+    return json_response(d.Answer(request_id=request.call.tracking_id, data=d.Keys(sorted(keys))))

@@ -4,39 +4,39 @@ could reach this port.
 
 from __future__ import annotations
 
-from ssod.api.loopback_listener import LocalApp
+from ssod.api.loopback_listener import LoopbackApp
 from ssod.api.protocol import LoopbackPeer, Peer
 from ssod.api.request_body import Headers
 from ssod.errors import Forbidden, UnknownCaller
-from ssod.openbao.app import MARKS, OpenBaoApp
+from ssod.openbao.app import CLIENT_HEADERS, OpenBaoApp
 
 # Clients request these paths before they have a token.
-_PROBED = frozenset({"/v1/sys/health", "/v1/sys/init", "/v1/sys/leader", "/v1/sys/seal-status"})
-_LOGINS = frozenset({"/v1/auth/approle/login", "/v1/auth/cert/login"})
+_PROBE_PATHS = frozenset({"/v1/sys/health", "/v1/sys/init", "/v1/sys/leader", "/v1/sys/seal-status"})
+_LOGIN_PATHS = frozenset({"/v1/auth/approle/login", "/v1/auth/cert/login"})
 
 # Most proxies add one of these headers. Envoy, for example, adds only X-Forwarded-Proto.
-_PROXIES = (b"x-forwarded-", b"forwarded", b"via", b"x-real-ip")
+_PROXY_HEADERS = (b"x-forwarded-", b"forwarded", b"via", b"x-real-ip")
 
 
-class LocalOpenBaoApp(OpenBaoApp, LocalApp):
+class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
     """For programs that run as a user of this host."""
 
-    wrong_host = "this port answers to loopback addresses alone"
-    right_host = "use http://127.0.0.1:PORT as the address"
+    wrong_host_message = "this port answers to loopback addresses alone"
+    wrong_host_hint = "use http://127.0.0.1:PORT as the address"
 
-    def refuse_strangers(self, path: str, headers: Headers, peer: Peer) -> None:
+    def check_origin(self, path: str, headers: Headers, peer: Peer) -> None:
         """Also raises Forbidden if a web site or a proxy may have sent the request, and UnknownCaller if its user is not known."""
-        super().refuse_strangers(path, headers, peer)
+        super().check_origin(path, headers, peer)
         path = path.replace("//", "/")  # see _ROOTS in openbao.py
-        if path in _PROBED:
+        if path in _PROBE_PATHS:
             return
         names = {name for name, _ in headers}
-        if names.isdisjoint(MARKS) and path not in _LOGINS:
+        if names.isdisjoint(CLIENT_HEADERS) and path not in _LOGIN_PATHS:
             raise Forbidden(
                 "the request has neither X-Vault-Request nor X-Vault-Token, and so a web site may have sent it",
                 next_step="give the client any word as its token, such as `none`",
             )
-        if any(name.startswith(_PROXIES) for name in names):
+        if any(name.startswith(_PROXY_HEADERS) for name in names):
             raise Forbidden(
                 "the request came through a proxy, which hides who sent it",
                 next_step="let the client connect directly: set no_proxy=127.0.0.1,localhost",

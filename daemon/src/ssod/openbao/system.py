@@ -10,10 +10,10 @@ from typing import Annotated, Any
 import msgspec
 
 from ssod import __version__
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request, Route
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ANYBODY, Description, Query
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ANYBODY, QueryParameter, RouteSpec
 from ssod.common.ports import Audit
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, Malformed
 from ssod.node.state import Node
@@ -27,14 +27,14 @@ TOKEN_SECONDS = 3600
 # The statuses whose answer has a body.
 _CODE = "20[0-36-9]|2[1-9][0-9]|30[0-35-9]|3[1-9][0-9]|[45][0-9][0-9]"
 Code = Annotated[str, msgspec.Meta(pattern=f"^({_CODE})$")]
-ACTIVE_CODE = Query("activecode", Code, "The status when this server can decrypt, in place of 200.")
-SEALED_CODE = Query("sealedcode", Code, "The status when it cannot, in place of 503.")
+ACTIVE_CODE = QueryParameter("activecode", Code, "The status when this server can decrypt, in place of 200.")
+SEALED_CODE = QueryParameter("sealedcode", Code, "The status when it cannot, in place of 503.")
 
 
 class OpenBaoSystemRoutes:
     """ssod has no tokens, and ignores what a client sends as one."""
 
-    def __init__(self, node: Node, authority: Authority, audit: Audit) -> None:
+    def __init__(self, node: Node, authority: Authorizer, audit: Audit) -> None:
         self._node = node
         self._authority = authority
         self._audit = audit
@@ -63,7 +63,7 @@ class OpenBaoSystemRoutes:
                     "Whether this server can decrypt",
                     d.SealHealth,
                     query=(ACTIVE_CODE, SEALED_CODE),
-                    otherwise={503: d.SealHealth},
+                    other_answers={503: d.SealHealth},
                 ),
             ),
             Route("GET", "/v1/sys/init", self.init_status, _about("Whether there is a master secret", d.Initialized)),
@@ -82,7 +82,7 @@ class OpenBaoSystemRoutes:
                 f"there is no engine at {request.path[0]!r}", next_step="use secret, kv/APPLICATION or transit/APPLICATION"
             )
         try:
-            application = await self._authority.find(name)
+            application = await self._authority.get_application(name)
         except ApplicationNotFound as absent:
             raise Forbidden(absent.detail, next_step=absent.next_step) from None
         self._authority.within(request.call.caller, "encrypt" if kind == "transit" else "list configuration", application)
@@ -100,18 +100,18 @@ class OpenBaoSystemRoutes:
             ttl=TOKEN_SECONDS,
             creation_ttl=TOKEN_SECONDS,
         )
-        return answer(d.Answer(request_id=request.call.tracking_id, data=token))
+        return json_response(d.Answer(request_id=request.call.tracking_id, data=token))
 
     def log_in(self, request: Request) -> Response:
         name = request.call.caller.name
         auth = d.Auth(client_token=TOKEN, lease_duration=TOKEN_SECONDS, metadata={"cert_name": name, "common_name": name})
-        return answer(d.LoggedIn(request_id=request.call.tracking_id, auth=auth))
+        return json_response(d.LoggedIn(request_id=request.call.tracking_id, auth=auth))
 
     def log_out(self, _request: Request) -> Response:
         return Response(b"", HTTPStatus.NO_CONTENT)
 
     async def health(self, request: Request) -> Response:
-        await self._audit.look()
+        await self._audit.check()
         sealed = not self._node.can_decrypt
         health = d.SealHealth(
             initialized=self._initialized,
@@ -120,17 +120,17 @@ class OpenBaoSystemRoutes:
             version=__version__,
         )
         status = _code(request, "sealedcode", 503) if sealed else _code(request, "activecode", 200)
-        return answer(health)._replace(status=status)
+        return json_response(health)._replace(status=status)
 
     def init_status(self, _request: Request) -> Response:
-        return answer(d.Initialized(self._initialized))
+        return json_response(d.Initialized(self._initialized))
 
     async def seal_status(self, _request: Request) -> Response:
-        await self._audit.look()
-        return answer(d.SealStatus(initialized=self._initialized, sealed=not self._node.can_decrypt, version=__version__))
+        await self._audit.check()
+        return json_response(d.SealStatus(initialized=self._initialized, sealed=not self._node.can_decrypt, version=__version__))
 
     def leader(self, _request: Request) -> Response:
-        return answer(d.Leader())
+        return json_response(d.Leader())
 
     @property
     def _initialized(self) -> bool:
@@ -139,13 +139,13 @@ class OpenBaoSystemRoutes:
         return self._node.keyring is not None or environment is None or environment.current_key_id is not None
 
 
-def _about(summary: str, answered: Any, **more: Any) -> Description:
-    return Description(summary, ANYBODY, answered, openbao=True, **more)
+def _about(summary: str, answered: Any, **more: Any) -> RouteSpec:
+    return RouteSpec(summary, ANYBODY, answered, openbao=True, **more)
 
 
 def _mount(request: Request, path: str, kind: str) -> Response:
     mount = d.Mount(path, kind, d.MountOptions() if kind == "kv" else None)
-    return answer(d.Answer(request_id=request.call.tracking_id, data=mount))
+    return json_response(d.Answer(request_id=request.call.tracking_id, data=mount))
 
 
 def _code(request: Request, name: str, usual: int) -> int:

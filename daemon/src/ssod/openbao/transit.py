@@ -9,13 +9,13 @@ from typing import TypeVar
 
 import msgspec
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ENCRYPTING, IN_APPLICATION, OPENING, Description
-from ssod.api.shapes import after
-from ssod.applications.encryption import Encryption
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRORS, RouteSpec
+from ssod.api.shapes import retry_after
+from ssod.applications.encryption import EncryptionService
 from ssod.core.limits import CONTEXT_CHARACTERS, SEALED_BODY_BYTES
 from ssod.errors import InvalidValue, Malformed, MasterLost, NotSupported, Rejected
 from ssod.openbao import schemas as d
@@ -34,32 +34,32 @@ _OF_APPLICATION = "/v1/transit/{{application}}/{act}/{{context}}"
 class OpenBaoTransitRoutes:
     """`transit/encrypt/APPLICATION:CONTEXT` is for clients that support only the engine `transit`."""
 
-    def __init__(self, authority: Authority, encryption: Encryption) -> None:
+    def __init__(self, authority: Authorizer, encryption: EncryptionService) -> None:
         self._authority = authority
         self._encryption = encryption
-        self._encrypt_body = body_as(d.TransitEncryptBody)
-        self._decrypt_body = body_as(d.TransitDecryptBody)
+        self._encrypt_body = body_decoder(d.TransitEncryptBody)
+        self._decrypt_body = body_decoder(d.TransitDecryptBody)
 
     def routes(self) -> list[Route]:
-        encrypt = Description(
+        encrypt = RouteSpec(
             "Encrypt a value, or up to 1,000",
             "encrypt",
             d.Answer[d.Transit],
             d.TransitEncryptBody,
-            problems=(*IN_APPLICATION, *ENCRYPTING, InvalidValue),
+            problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS, InvalidValue),
             openbao=True,
         )
-        decrypt = Description(
+        decrypt = RouteSpec(
             "Decrypt a value, or up to 1,000",
             "decrypt",
             d.Answer[d.Transit],
             d.TransitDecryptBody,
-            problems=(*IN_APPLICATION, *OPENING, InvalidValue),
-            body_bytes=SEALED_BODY_BYTES,
+            problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS, InvalidValue),
+            max_body_bytes=SEALED_BODY_BYTES,
             openbao=True,
         )
         return [
-            Route("POST", path.format(act=act), handler, about, prompt=True)
+            Route("POST", path.format(act=act), handler, about, fast=True)
             for path in (_OF_APPLICATION, _FIXED)
             for act, handler, about in (("encrypt", self.encrypt, encrypt), ("decrypt", self.decrypt, decrypt))
         ]
@@ -69,9 +69,9 @@ class OpenBaoTransitRoutes:
     def encrypt(self, request: Request) -> Response | Awaitable[Response]:
         name, context = _place(request)
         body = self._encrypt_body(request.body or b"{}")
-        application = self._authority.known(name)
+        application = self._authority.cached_application(name)
         if application is None:
-            return after(partial(self._authority.find, name), self.encrypt, request)
+            return retry_after(partial(self._authority.get_application, name), self.encrypt, request)
 
         def seal(values: Sequence[bytes]) -> list[d.Result]:
             sealed = self._encryption.encrypt(request.call, application, context, values)
@@ -82,15 +82,15 @@ class OpenBaoTransitRoutes:
                 return _batch(request, body.batch_input, _plaintext, seal)
             (result,) = seal([_plaintext(body)])
         except MasterLost:
-            return after(self._encryption.keyring_for_encryption, self.encrypt, request)
+            return retry_after(self._encryption.keyring_for_encryption, self.encrypt, request)
         return _answer(request, d.Transit(ciphertext=result.ciphertext, key_version=1))
 
     def decrypt(self, request: Request) -> Response | Awaitable[Response]:
         name, context = _place(request)
         body = self._decrypt_body(request.body or b"{}")
-        application = self._authority.known(name)
+        application = self._authority.cached_application(name)
         if application is None:
-            return after(partial(self._authority.find, name), self.decrypt, request)
+            return retry_after(partial(self._authority.get_application, name), self.decrypt, request)
 
         def open_(values: Sequence[str]) -> list[d.Result]:
             return [d.Result(plaintext=each) for each in self._encryption.decrypt(request.call, application, context, values)]
@@ -178,4 +178,4 @@ def _each(values: dict[int, Value], work: Callable[[Sequence[Value]], list[d.Res
 
 
 def _answer(request: Request, data: d.Transit) -> Response:
-    return answer(d.Answer(request_id=request.call.tracking_id, data=data))
+    return json_response(d.Answer(request_id=request.call.tracking_id, data=data))

@@ -11,28 +11,28 @@ from sqlalchemy import Connection, delete, func, insert, select, update
 from ssod.db import schema as t
 from ssod.db.environment import Database, read_environment
 from ssod.db.records import Environment
-from ssod.db.revocations import revoke_all_of
+from ssod.db.revocations import revoke_certificates
 from ssod.errors import RestoreRefused
-from ssod.rotation.repository import TABLES, Kind, StoredValue, ValuePlace
+from ssod.rotation.repository import VALUE_TABLES, Kind, StoredValue, ValuePlace
 
 # The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
 # often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
-# After about two thousand restores, the epoch would be too large for its column (docs/adr/0008).
-EPOCHS_APART = 1_000_000
-HIGHEST_EPOCH = 2**31 - 1
+# After about two thousand restores, the epoch would be too large for its column (docs/internals/adr/0008).
+EPOCH_GAP = 1_000_000
+MAX_EPOCH = 2**31 - 1
 
 # A function that encrypts a value again for its new place. A value can be decrypted only in the place for which it was encrypted.
 Reseal = Callable[[ValuePlace, ValuePlace, bytes], bytes]
 
 
-class Group(NamedTuple):
+class ValueGroup(NamedTuple):
     kind: Kind
     application: str
     key_id: bytes
     values: int
 
 
-class TakenOver(NamedTuple):
+class TakeOverResult(NamedTuple):
     """The result of `take_over`. `moved` is the number of mappings whose principal has a new name."""
 
     epoch: int
@@ -45,39 +45,39 @@ class RecoveryRepository:
         self._database = database
 
     def read(self) -> Environment:
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return read_environment(connection)
 
     def applications(self) -> list[str]:
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return sorted(connection.execute(select(t.application.c.name)).scalars())
 
-    def groups(self) -> list[Group]:
-        found: list[Group] = []
-        with self._database.reads() as connection:
-            for kind, (table, _) in TABLES.items():
+    def value_groups(self) -> list[ValueGroup]:
+        found: list[ValueGroup] = []
+        with self._database.read_only_connection() as connection:
+            for kind, (table, _) in VALUE_TABLES.items():
                 columns = (table.c.application, table.c.key_id)
                 statement = select(*columns, func.count()).group_by(*columns).order_by(*columns)
-                found += [Group(kind, *row) for row in connection.execute(statement)]
+                found += [ValueGroup(kind, *row) for row in connection.execute(statement)]
         return found
 
-    def sample(self, group: Group, limit: int) -> list[StoredValue]:
+    def sample(self, group: ValueGroup, limit: int) -> list[StoredValue]:
         """Up to `limit` values of a group. They are chosen at random, so that each restore test checks other values."""
-        table, owner = TABLES[group.kind]
+        table, owner = VALUE_TABLES[group.kind]
         statement = (
             select(table.c.application, table.c[owner], table.c.field, table.c.envelope)
             .where(table.c.application == group.application, table.c.key_id == group.key_id)
             .order_by(func.random())
             .limit(limit)
         )
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return [StoredValue(ValuePlace(group.kind, *row[:3]), row[3]) for row in connection.execute(statement)]
 
     def principals(self) -> list[str]:
         """All principals that have a role, and all groups that have a mapping. Leaves out users that only have a mapping, because
         there may be many.
         """
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             found = set(connection.execute(select(t.role_member.c.principal)).scalars())
             for administrators, users in connection.execute(select(t.application.c.administrators, t.application.c.users)):
                 found.update(administrators, users)
@@ -85,7 +85,7 @@ class RecoveryRepository:
             found.update(connection.execute(groups).scalars())
         return sorted(found)
 
-    def take_over(self, known_epoch: int, renamed: Mapping[str, str], reseal: Reseal, now: datetime) -> TakenOver:
+    def take_over(self, known_epoch: int, renamed: Mapping[str, str], reseal: Reseal, now: datetime) -> TakeOverResult:
         """Remove the master and all servers, revoke the certificates of the old servers, and give principals their new names.
 
         The new epoch is much higher than `known_epoch` and the epoch of the database. This runs in one transaction. Raises
@@ -93,17 +93,17 @@ class RecoveryRepository:
         """
         with self._database.transaction() as connection:
             environment = read_environment(connection, lock=True)
-            epoch = max(environment.epoch, known_epoch) + EPOCHS_APART
-            if epoch > HIGHEST_EPOCH:
+            epoch = max(environment.epoch, known_epoch) + EPOCH_GAP
+            if epoch > MAX_EPOCH:
                 raise RestoreRefused("there is no epoch left above those that were given out")
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
             for server in servers:
-                revoke_all_of(connection, server, now)
+                revoke_certificates(connection, server, now)
             connection.execute(delete(t.server))
             connection.execute(update(t.environment).values(master=None, epoch=epoch, confirmed_at=None, confirmed_epoch=None))
             _rename_members(connection, renamed)
             _rename_in_applications(connection, renamed)
-            return TakenOver(epoch, servers, _move_mappings(connection, renamed, environment.current_key_id, reseal))
+            return TakeOverResult(epoch, servers, _move_mappings(connection, renamed, environment.current_key_id, reseal))
 
 
 def _rename_members(connection: Connection, renamed: Mapping[str, str]) -> None:
@@ -139,7 +139,7 @@ def _move_mappings(connection: Connection, renamed: Mapping[str, str], key_id: b
     connection.execute(delete(v).where(v.c.principal.in_(list(renamed))))
     connection.execute(delete(m).where(m.c.principal.in_(list(renamed))))
     moved = [row | {"principal": renamed[row["principal"]]} for row in mappings]
-    _refuse_taken(connection, moved)
+    _reject_name_collisions(connection, moved)
     connection.execute(insert(m), moved)
     if values:
         connection.execute(insert(v), [_moved_value(row, renamed, key_id, reseal) for row in values])
@@ -152,14 +152,14 @@ def _moved_value(row: dict[str, Any], renamed: Mapping[str, str], key_id: bytes 
     return row | {"principal": after.owner, "key_id": key_id, "envelope": reseal(before, after, row["envelope"])}
 
 
-def _refuse_taken(connection: Connection, moved: Sequence[dict[str, Any]]) -> None:
+def _reject_name_collisions(connection: Connection, moved: Sequence[dict[str, Any]]) -> None:
     keys = [(row["application"], row["principal"]) for row in moved]
     rows = connection.execute(select(t.mapping.c.application, t.mapping.c.principal)).all() if keys else []
-    there = {(row.application, row.principal) for row in rows if row.principal in {key[1] for key in keys}}
-    taken = sorted({key for key in keys if keys.count(key) > 1} | there.intersection(keys))
-    if taken:
+    existing = {(row.application, row.principal) for row in rows if row.principal in {key[1] for key in keys}}
+    collisions = sorted({key for key in keys if keys.count(key) > 1} | existing.intersection(keys))
+    if collisions:
         raise RestoreRefused(
             "two principals would have one name, and each has a mapping",
             next_step="give each its own name",
-            conditions=[f"application {application}: {principal}" for application, principal in taken],
+            conditions=[f"application {application}: {principal}" for application, principal in collisions],
         )

@@ -9,19 +9,19 @@ from datetime import datetime
 
 import msgspec
 
-from ssod.core.access import check_principal, refuse_joined
-from ssod.core.crypto.keyring import Keyring, Random
+from ssod.core.access import check_principal, reject_joined_principals
+from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.db.records import Environment
 from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld, InvalidValue, NoSecret, Rejected, RestoreRefused
-from ssod.node.keyring_store import as_the_database_says
-from ssod.recovery.repository import RecoveryRepository, TakenOver
-from ssod.rotation.batch import place_of
+from ssod.node.keyring_store import reconcile_keyring
+from ssod.recovery.repository import RecoveryRepository, TakeOverResult
+from ssod.rotation.batch import envelope_place
 from ssod.rotation.repository import ValuePlace
 
-DAMAGED_NAMED = 20
+MAX_DAMAGED_LISTED = 20
 
 
-class ApplicationProof(msgspec.Struct, frozen=True):
+class ApplicationReport(msgspec.Struct, frozen=True):
     """How many values an application has in the database, and how many of them were decrypted for this check."""
 
     name: str
@@ -29,7 +29,7 @@ class ApplicationProof(msgspec.Struct, frozen=True):
     opened: int
 
 
-class Proof(msgspec.Struct, frozen=True):
+class VerificationReport(msgspec.Struct, frozen=True):
     """The result of the check. It contains no stored value. `epoch` is the epoch of the database or of the backup, whichever is
     higher.
     """
@@ -43,12 +43,12 @@ class Proof(msgspec.Struct, frozen=True):
     canaries: int
     values: int
     opened: int
-    applications: list[ApplicationProof]
+    applications: list[ApplicationReport]
     servers: int
     principals: list[str]
 
 
-def prove(repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int) -> Proof:
+def verify_pair(repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int) -> VerificationReport:
     """Decrypt every canary (a known text for each master secret). Also decrypt up to `sample` values of each application for each
     master secret.
 
@@ -56,14 +56,14 @@ def prove(repository: RecoveryRepository, revision: str, servers: int, keyring: 
     and the backup do not belong together.
     """
     environment = repository.read()
-    groups = repository.groups()
-    fitting = _fitting(environment, keyring, {group.key_id for group in groups})
+    groups = repository.value_groups()
+    matching = _matching_keyring(environment, keyring, {group.key_id for group in groups})
     opened: dict[str, int] = {}
     damaged: list[ValuePlace] = []
     for group in groups:
         for value in repository.sample(group, sample):
             try:
-                fitting.open(place_of(value.place), value.envelope)
+                matching.open(envelope_place(value.place), value.envelope)
             except Rejected:
                 damaged.append(value.place)
             else:
@@ -72,28 +72,28 @@ def prove(repository: RecoveryRepository, revision: str, servers: int, keyring: 
         raise BackupDamaged(
             f"the database holds values that do not open under the key that they name: {len(damaged)} of the sample",
             next_step="take another dump of the database; ssod names such values when it is asked for them",
-            conditions=["/".join(place) for place in damaged[:DAMAGED_NAMED]],
+            conditions=["/".join(place) for place in damaged[:MAX_DAMAGED_LISTED]],
         )
     counts: dict[str, int] = dict.fromkeys(repository.applications(), 0)
     for group in groups:
         counts[group.application] = counts.get(group.application, 0) + group.values
-    return Proof(
+    return VerificationReport(
         environment.id,
         max(environment.epoch, keyring.epoch),
         revision,
-        fitting.current.id.hex(),
+        matching.current.id.hex(),
         sorted(key.key_id.hex() for key in environment.keys),
         sorted(key.hex() for key in keyring.keys),
         len(environment.keys),
         sum(counts.values()),
         sum(opened.values()),
-        [ApplicationProof(name, count, opened.get(name, 0)) for name, count in sorted(counts.items())],
+        [ApplicationReport(name, count, opened.get(name, 0)) for name, count in sorted(counts.items())],
         servers,
         repository.principals(),
     )
 
 
-def _fitting(environment: Environment, keyring: Keyring, referred: set[bytes]) -> Keyring:
+def _matching_keyring(environment: Environment, keyring: Keyring, used_key_ids: set[bytes]) -> Keyring:
     """Return the keyring, with the database's current secret as its current one. Raises BackupTooOld if a secret is missing."""
     if environment.current_key_id is None:
         raise NoSecret("the database is that of an environment without a master secret", next_step="take another dump")
@@ -103,34 +103,35 @@ def _fitting(environment: Environment, keyring: Keyring, referred: set[bytes]) -
             next_step="FILE.about.json names the environment of a backup, and manifest.json that of a pair",
         )
     missing = [
-        f"values are sealed under key id {key.hex()}, which is not in the backup" for key in sorted(referred - keyring.keys.keys())
+        f"values are sealed under key id {key.hex()}, which is not in the backup"
+        for key in sorted(used_key_ids - keyring.keys.keys())
     ]
-    fitting = as_the_database_says(keyring, environment)
+    matching = reconcile_keyring(keyring, environment)
     failed = missing + keyring.failed_canaries(environment.canaries)
-    if failed or fitting.current.id != environment.current_key_id:
+    if failed or matching.current.id != environment.current_key_id:
         raise BackupTooOld(
             "the backup lacks a key that the database needs",
             next_step="take a backup of the master secret that is newer than this database",
             conditions=failed or ["the database's current key is not in the backup"],
         )
-    return fitting
+    return matching
 
 
 def take_over(
-    repository: RecoveryRepository, keyring: Keyring, renamed: Mapping[str, str], random: Random, now: datetime
-) -> TakenOver:
-    """Prepare the database for use by other servers. Raises InvalidValue, RestoreRefused, and the errors of `prove`."""
-    refuse_joined(renamed.values())
+    repository: RecoveryRepository, keyring: Keyring, renamed: Mapping[str, str], random: RandomBytes, now: datetime
+) -> TakeOverResult:
+    """Prepare the database for use by other servers. Raises InvalidValue, RestoreRefused, and the errors of `verify_pair`."""
+    reject_joined_principals(renamed.values())
     for before, after in renamed.items():
         check_principal(before)
         if check_principal(after).partition(":")[0] != before.partition(":")[0]:
             raise InvalidValue(f"{before} cannot become {after}", next_step="a group becomes a group, a user a user")
     environment = repository.read()
-    fitting = _fitting(environment, keyring, {group.key_id for group in repository.groups()})
+    matching = _matching_keyring(environment, keyring, {group.key_id for group in repository.value_groups()})
 
     def reseal(before: ValuePlace, after: ValuePlace, envelope: bytes) -> bytes:
         try:
-            return fitting.seal(place_of(after), fitting.open(place_of(before), envelope), random)
+            return matching.seal(envelope_place(after), matching.open(envelope_place(before), envelope), random)
         except Rejected:
             raise RestoreRefused(
                 f"the value {'/'.join(before)} does not open, and cannot be sealed for {after.owner}",

@@ -17,11 +17,11 @@ import msgspec
 
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.schema_version import refusal
+from ssod.db.schema_version import find_incompatibility
 from ssod.errors import SsodError
 from ssod.recovery.repository import RecoveryRepository
-from ssod.recovery.service import Proof, prove, take_over
-from ssod.secret.backup import Opener, open_backup
+from ssod.recovery.service import VerificationReport, take_over, verify_pair
+from ssod.secret.backup import BackupKey, decrypt_backup
 
 
 class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -32,50 +32,50 @@ class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     act: Literal["prove", "take over"]
     url: str
     backup: bytes
-    opener: Opener
+    opener: BackupKey
     sample: int = 0
     renamed: dict[str, str] = {}
 
 
-class Taken(msgspec.Struct, frozen=True):
+class TakeOverReport(msgspec.Struct, frozen=True):
     environment_id: str
     epoch: int
     removed_servers: list[str]
     moved_mappings: int
 
 
-class Refusal(msgspec.Struct, frozen=True):
+class ErrorDetails(msgspec.Struct, frozen=True):
     problem: str
     detail: str
     next_step: str | None
     conditions: tuple[str, ...]
 
 
-class RecoveryAnswer(msgspec.Struct, omit_defaults=True):
+class RecoveryResponse(msgspec.Struct, omit_defaults=True):
     """The answer. Exactly one of its members is set."""
 
-    proof: Proof | None = None
-    taken: Taken | None = None
-    refusal: Refusal | None = None
+    proof: VerificationReport | None = None
+    taken: TakeOverReport | None = None
+    refusal: ErrorDetails | None = None
 
 
-def _answer(request: RecoveryRequest) -> RecoveryAnswer:
-    keyring = asyncio.run(open_backup(request.backup, request.opener))
-    database = Database(connect(request.url, patient=True, restored=True))
+def _handle(request: RecoveryRequest) -> RecoveryResponse:
+    keyring = asyncio.run(decrypt_backup(request.backup, request.opener))
+    database = Database(connect(request.url, no_timeouts=True, restored=True))
     try:
-        found = database.schema()
-        refused = refusal(found)
+        version = database.read_schema_version()
+        refused = find_incompatibility(version)
         if refused is not None:
-            bring_up = "bring the restored copy to this version: ssoctl database migrate --database URL"
-            return RecoveryAnswer(
-                refusal=Refusal(refused.problem, refused.detail, bring_up if found.is_behind else refused.next_step, ())
+            migrate_hint = "bring the restored copy to this version: ssoctl database migrate --database URL"
+            return RecoveryResponse(
+                refusal=ErrorDetails(refused.problem, refused.detail, migrate_hint if version.is_behind else refused.next_step, ())
             )
         repository = RecoveryRepository(database)
         if request.act == "prove":
-            servers = len(EnvironmentRepository(database).look().servers or ())
-            return RecoveryAnswer(proof=prove(repository, found.revision or "", servers, keyring, request.sample))
+            servers = len(EnvironmentRepository(database).read_snapshot().servers or ())
+            return RecoveryResponse(proof=verify_pair(repository, version.revision or "", servers, keyring, request.sample))
         taken = take_over(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
-        return RecoveryAnswer(taken=Taken(keyring.environment, taken.epoch, taken.removed_servers, taken.moved))
+        return RecoveryResponse(taken=TakeOverReport(keyring.environment, taken.epoch, taken.removed_servers, taken.moved))
     finally:
         database.dispose()
 
@@ -83,10 +83,10 @@ def _answer(request: RecoveryRequest) -> RecoveryAnswer:
 def main() -> None:
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=RecoveryRequest)
     try:
-        answer = _answer(request)
+        response = _handle(request)
     except SsodError as error:
-        answer = RecoveryAnswer(refusal=Refusal(error.problem, error.detail, error.next_step, error.conditions))
-    sys.stdout.buffer.write(msgspec.json.encode(answer))
+        response = RecoveryResponse(refusal=ErrorDetails(error.problem, error.detail, error.next_step, error.conditions))
+    sys.stdout.buffer.write(msgspec.json.encode(response))
     sys.stdout.buffer.flush()
     # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.
     os._exit(0)

@@ -6,15 +6,15 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ssod.applications.configs import place_of as config_place
+from ssod.applications.configs import config_place
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, Random
+from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.errors import Rejected
-from ssod.mappings.service import place_of as mapping_place
+from ssod.mappings.service import credential_place as mapping_place
 from ssod.rotation.repository import RotationRepository, ValuePlace
 
 
-class Batch(NamedTuple):
+class BatchResult(NamedTuple):
     """The result of a batch. `re_encrypted` is the number of values that were re-encrypted. The next batch begins after the place
     `last`, which is None if there is no next batch.
 
@@ -26,24 +26,30 @@ class Batch(NamedTuple):
     damaged: list[ValuePlace]
 
 
-def place_of(value: ValuePlace) -> Place:
+def envelope_place(value: ValuePlace) -> Place:
     place = config_place if value.kind == "config" else mapping_place
     return place(value.application, value.owner, value.field)
 
 
-def re_encrypt(
-    repository: RotationRepository, random: Random, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int
-) -> Batch:
+def re_encrypt_batch(
+    repository: RotationRepository,
+    random: RandomBytes,
+    keyring: Keyring,
+    server: str,
+    epoch: int,
+    after: ValuePlace | None,
+    limit: int,
+) -> BatchResult:
     """Re-encrypt up to `limit` values, beginning after the place `after`. `server` is the master of `epoch`. This function blocks.
     Raises StaleEpoch, VersionConflict.
     """
-    values = repository.under_others(keyring.current.id, after, limit)
+    values = repository.read_outdated(keyring.current.id, after, limit)
     re_encrypted, damaged = [], []
     for value in values:
-        place = place_of(value.place)
+        place = envelope_place(value.place)
         try:
             re_encrypted.append((value, keyring.seal(place, keyring.open(place, value.envelope), random)))
         except Rejected:
             damaged.append(value.place)
     count = repository.replace(server, epoch, keyring.current.id, re_encrypted)
-    return Batch(count, values[-1].place if len(values) == limit else None, damaged)
+    return BatchResult(count, values[-1].place if len(values) == limit else None, damaged)

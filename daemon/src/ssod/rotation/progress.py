@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal, get_args
 
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.state import Mastership
 from ssod.node.state import Node
 from ssod.rotation.repository import RotationRepository
@@ -13,61 +13,61 @@ Phase = Literal["idle", "prepared", "backed_up", "re_encrypting"]
 PHASES: tuple[Phase, ...] = get_args(Phase)
 
 
-class Tally:
+class ReEncryptionCounter:
     """`re_encrypted` values were re-encrypted by this process. `damaged` values could not be decrypted the last time."""
 
-    def __init__(self, node: Node, repository: RotationRepository, offload: Offload) -> None:
+    def __init__(self, node: Node, repository: RotationRepository, offload: BlockingExecutor) -> None:
         self._node = node
         self._repository = repository
         self._offload = offload
         self.re_encrypted = 0
         self.damaged = 0
         # The current secret, and how many values were still under retired ones.
-        self._known: tuple[bytes, int] | None = None
+        self._last_count: tuple[bytes, int] | None = None
 
     @property
-    def _current(self) -> bytes | None:
+    def _current_key_id(self) -> bytes | None:
         """The id of the current secret. None if this server is not the master, or if there is no master secret."""
         environment = self._node.environment
         return environment.current_key_id if environment is not None and self._node.mastership is Mastership.ACTIVE else None
 
     @property
-    def left(self) -> int | None:
+    def remaining(self) -> int | None:
         """How many values are still under retired secrets. None if this server does not know."""
-        if self._known is None or self._known[0] != self._current:
+        if self._last_count is None or self._last_count[0] != self._current_key_id:
             return None
-        return self._known[1]
+        return self._last_count[1]
 
     @property
     def phase(self) -> Phase | None:
         environment = self._node.environment
-        if environment is None or self._current is None:
+        if environment is None or self._current_key_id is None:
             return None
         if environment.next_key is not None:
             return "prepared" if environment.next_key.backup is None else "backed_up"
-        return "re_encrypting" if self.left else "idle"
+        return "re_encrypting" if self.remaining else "idle"
 
     @property
-    def is_unknown(self) -> bool:
+    def needs_count(self) -> bool:
         """Whether this server is the master, but does not yet know how many values are under retired secrets."""
-        return self._current is not None and self.left is None
+        return self._current_key_id is not None and self.remaining is None
 
-    async def count(self) -> None:
+    async def recount(self) -> None:
         """Let the database count the values under retired secrets. An index makes this fast. Raises DatabaseUnavailable."""
-        current, environment, before = self._current, self._node.environment, self.re_encrypted
+        current, environment, before = self._current_key_id, self._node.environment, self.re_encrypted
         if current is None or environment is None:
             return
         retired = [key.key_id for key in environment.keys if key.key_id != current]
-        self.know(current, await self._offload(self._repository.left, retired), before)
+        self.set_remaining(current, await self._offload(self._repository.count_values, retired), before)
 
-    def know(self, current: bytes, left: int, re_encrypted_before: int) -> None:
+    def set_remaining(self, current: bytes, remaining: int, re_encrypted_before: int) -> None:
         """Remember the number that the database has counted, unless a batch was re-encrypted in the meantime."""
         if self.re_encrypted == re_encrypted_before:
-            self._known = (current, left)
+            self._last_count = (current, remaining)
 
-    def batch(self, re_encrypted: int, damaged: int, *, first: bool) -> None:
+    def add_batch(self, re_encrypted: int, damaged: int, *, first: bool) -> None:
         """Call this after each batch that was re-encrypted. `first` is true for the first batch of a re-encryption."""
         self.re_encrypted += re_encrypted
         self.damaged = damaged if first else self.damaged + damaged
-        if self._known is not None:
-            self._known = (self._known[0], max(0, self._known[1] - re_encrypted))
+        if self._last_count is not None:
+            self._last_count = (self._last_count[0], max(0, self._last_count[1] - re_encrypted))

@@ -14,7 +14,7 @@ from sqlalchemy import Connection, Table, bindparam, delete, func, insert, selec
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, acting_as_master, keep_backup, read_environment, refuse_stale
+from ssod.db.environment import Database, check_epoch, master_transaction, read_environment, save_backup
 from ssod.db.ledger import put_records
 from ssod.db.records import KeyRecord
 from ssod.errors import VersionConflict
@@ -23,7 +23,7 @@ Kind = Literal["config", "mapping"]
 
 # The tables with encrypted values, in the order in which they are re-encrypted. With each table is the column that contains the
 # name of the configuration or principal.
-TABLES: dict[Kind, tuple[Table, str]] = {"config": (t.config_value, "name"), "mapping": (t.mapping_value, "principal")}
+VALUE_TABLES: dict[Kind, tuple[Table, str]] = {"config": (t.config_value, "name"), "mapping": (t.mapping_value, "principal")}
 
 
 class ValuePlace(NamedTuple):
@@ -51,55 +51,55 @@ class RotationRepository:
 
     def prepare(self, server: str, epoch: int, key: KeyRecord) -> None:
         """Make `key` the next secret. If there is one already, replace it. Raises StaleEpoch."""
-        with acting_as_master(self._database, server, epoch) as (connection, _):
+        with master_transaction(self._database, server, epoch) as (connection, _):
             connection.execute(delete(t.next_key))
             connection.execute(insert(t.next_key).values(one=1, key_id=key.key_id, canary=key.canary, created_at=key.created_at))
 
-    def switch(self, server: str, epoch: int, current: bytes, coming: bytes, now: datetime) -> None:
-        """Make the next secret, `coming`, the current one instead of `current`. The database must still name these two as the
+    def switch(self, server: str, epoch: int, current: bytes, next_key_id: bytes, now: datetime) -> None:
+        """Make the next secret, `next_key_id`, the current one instead of `current`. The database must still name these two as the
         current and the next secret, and the next one must have a verified backup.
 
         Raises StaleEpoch, VersionConflict.
         """
-        with acting_as_master(self._database, server, epoch) as (connection, environment):
+        with master_transaction(self._database, server, epoch) as (connection, environment):
             key = environment.next_key
-            if environment.current_key_id != current or key is None or key.key_id != coming or key.backup is None:
+            if environment.current_key_id != current or key is None or key.key_id != next_key_id or key.backup is None:
                 raise VersionConflict(
                     "the rotation is not as it was", next_step="look at `ssoctl secret rotation`, and run it again"
                 )
             connection.execute(insert(t.master_key).values(key_id=key.key_id, canary=key.canary, created_at=key.created_at))
             connection.execute(update(t.master_key).where(t.master_key.c.key_id == current).values(retired_at=now))
-            connection.execute(update(t.environment).values(current_key_id=coming))
-            keep_backup(connection, key.backup)
+            connection.execute(update(t.environment).values(current_key_id=next_key_id))
+            save_backup(connection, key.backup)
             connection.execute(delete(t.next_key))
 
-    def counts(self) -> dict[bytes, int]:
+    def count_by_key(self) -> dict[bytes, int]:
         """How many values are encrypted with each secret. Leaves out secrets without values."""
-        found: dict[bytes, int] = {}
-        with self._database.reads() as connection:
-            for table, _ in TABLES.values():
+        counts: dict[bytes, int] = {}
+        with self._database.read_only_connection() as connection:
+            for table, _ in VALUE_TABLES.values():
                 for key_id, count in connection.execute(select(table.c.key_id, func.count()).group_by(table.c.key_id)):
-                    found[key_id] = found.get(key_id, 0) + count
-        return found
+                    counts[key_id] = counts.get(key_id, 0) + count
+        return counts
 
-    def left(self, retired: Collection[bytes]) -> int:
+    def count_values(self, retired: Collection[bytes]) -> int:
         """How many values are encrypted with these secrets. This is fast if there are few, because it uses an index."""
         if not retired:
             return 0
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return sum(
                 connection.execute(select(func.count()).where(table.c.key_id.in_(retired))).scalar_one()
-                for table, _ in TABLES.values()
+                for table, _ in VALUE_TABLES.values()
             )
 
-    def under_others(self, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:
+    def read_outdated(self, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:
         """Up to `limit` values after the place `after` that are not encrypted with the secret `key_id`."""
         values: list[StoredValue] = []
-        with self._database.reads() as connection:
-            for kind in TABLES:
+        with self._database.read_only_connection() as connection:
+            for kind in VALUE_TABLES:
                 if after is None or kind >= after.kind:
                     here = after if after is not None and after.kind == kind else None
-                    values += _under_others(connection, kind, key_id, here, limit - len(values))
+                    values += _read_outdated(connection, kind, key_id, here, limit - len(values))
                 if len(values) == limit:
                     break
         return values
@@ -111,18 +111,19 @@ class RotationRepository:
         """
         with self._database.transaction() as connection:
             environment = read_environment(connection, share=True)
-            refuse_stale(environment, server, epoch)
+            check_epoch(environment, server, epoch)
             if environment.current_key_id != key_id:
                 raise VersionConflict("the master secret has been rotated once more meanwhile", next_step="run it again")
             return sum(
-                _replace(connection, kind, key_id, [each for each in re_encrypted if each[0].place.kind == kind]) for kind in TABLES
+                _replace(connection, kind, key_id, [each for each in re_encrypted if each[0].place.kind == kind])
+                for kind in VALUE_TABLES
             )
 
     def prune(self, server: str, epoch: int, prunes: Mapping[LedgerRecord, bytes]) -> None:
         """Delete the retired secrets that these records name, and store the records with their tags. Raises StaleEpoch, and
         VersionConflict if a value is still encrypted with one of them.
         """
-        with acting_as_master(self._database, server, epoch) as (connection, environment):
+        with master_transaction(self._database, server, epoch) as (connection, environment):
             retired = {each: tag for each, tag in prunes.items() if bytes.fromhex(each.subject) != environment.current_key_id}
             delete_secrets(connection, [bytes.fromhex(each.subject) for each in retired])
             put_records(connection, retired)
@@ -135,8 +136,8 @@ def delete_secrets(connection: Connection, key_ids: Collection[bytes]) -> None:
     announce(connection, Change("config"), Change("mapping"))
 
 
-def _under_others(connection: Connection, kind: Kind, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:
-    table, owner = TABLES[kind]
+def _read_outdated(connection: Connection, kind: Kind, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:
+    table, owner = VALUE_TABLES[kind]
     place = (table.c.application, table.c[owner], table.c.field)
     statement = select(*place, table.c.envelope).where(table.c.key_id != key_id).order_by(*place).limit(limit)
     if after is not None:
@@ -156,8 +157,8 @@ def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Se
             "before": [value.envelope for value, _ in re_encrypted],
             "envelopes": [envelope for _, envelope in re_encrypted],
         }
-        return connection.exec_driver_sql(_MANY[kind], {"key_id": key_id, **columns}).rowcount
-    table, owner = TABLES[kind]
+        return connection.exec_driver_sql(_BULK_UPDATE_SQL[kind], {"key_id": key_id, **columns}).rowcount
+    table, owner = VALUE_TABLES[kind]
     here = (
         (table.c.application == bindparam("in_application"))
         & (table.c[owner] == bindparam("of_owner"))
@@ -177,7 +178,7 @@ def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Se
     return connection.execute(update(table).where(here).values(key_id=key_id, envelope=bindparam("re_encrypted")), rows).rowcount
 
 
-def _many(table: Table, owner: str) -> str:
+def _bulk_update_sql(table: Table, owner: str) -> str:
     # %b sends the arrays in binary form. As text, they would take more CPU time than everything else in a rotation.
     return (
         f"UPDATE {table.name} AS v SET key_id = %(key_id)b, envelope = n.envelope FROM ("  # noqa: S608  of our own two tables
@@ -189,4 +190,4 @@ def _many(table: Table, owner: str) -> str:
     )
 
 
-_MANY = {kind: _many(table, owner) for kind, (table, owner) in TABLES.items()}
+_BULK_UPDATE_SQL = {kind: _bulk_update_sql(table, owner) for kind, (table, owner) in VALUE_TABLES.items()}

@@ -7,10 +7,10 @@ import msgspec
 from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import Description
-from ssod.api.shapes import backup_document, noticed_documents, time_text
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import RouteSpec
+from ssod.api.shapes import backup_document, format_optional_time, noticed_documents
 from ssod.errors import (
     DatabaseRolledBack,
     InvalidValue,
@@ -24,19 +24,19 @@ from ssod.errors import (
     VersionConflict,
 )
 from ssod.rotation.repository import ValuePlace
-from ssod.rotation.service import Rotation
+from ssod.rotation.service import RotationService
 from ssod.schemas import secret as w
 
 AS_MASTER = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
 
 
 class RotationRoutes:
-    def __init__(self, rotation: Rotation) -> None:
+    def __init__(self, rotation: RotationService) -> None:
         self._rotation = rotation
-        self._empty_body = body_as(d.Empty)
-        self._switch_body = body_as(d.SwitchBody)
-        self._renew_body = body_as(d.RenewBody)
-        self._prune_body = body_as(d.PruneBody)
+        self._empty_body = body_decoder(d.Empty)
+        self._switch_body = body_decoder(d.SwitchBody)
+        self._renew_body = body_decoder(d.RenewBody)
+        self._prune_body = body_decoder(d.PruneBody)
 
     def routes(self) -> list[Route]:
         path = "/v1/secret/rotation"
@@ -45,13 +45,13 @@ class RotationRoutes:
                 "GET",
                 path,
                 self.show,
-                Description("Show the progress of a rotation, and how many values each key encrypts", "manage secret", w.Rotation),
+                RouteSpec("Show the progress of a rotation, and how many values each key encrypts", "manage secret", w.Rotation),
             ),
             Route(
                 "POST",
                 f"{path}/prepare",
                 self.prepare,
-                Description(
+                RouteSpec(
                     "Generate the next secret, if there is none yet", "manage secret", w.Prepared, d.Empty, problems=AS_MASTER
                 ),
             ),
@@ -59,7 +59,7 @@ class RotationRoutes:
                 "POST",
                 f"{path}/switch",
                 self.switch,
-                Description(
+                RouteSpec(
                     "Make the next secret the current one, if every server has it",
                     "manage secret",
                     w.Switched,
@@ -71,7 +71,7 @@ class RotationRoutes:
                 "POST",
                 f"{path}/renew",
                 self.re_encrypt,
-                Description(
+                RouteSpec(
                     "Re-encrypt a batch of values with the current secret",
                     "manage secret",
                     a.RenewedValues,
@@ -83,7 +83,7 @@ class RotationRoutes:
                 "POST",
                 "/v1/secret/prune",
                 self.prune,
-                Description(
+                RouteSpec(
                     "Remove retired secrets that nothing needs",
                     "manage secret",
                     w.Pruned,
@@ -97,29 +97,31 @@ class RotationRoutes:
         progress = await self._rotation.progress(request.call)
         environment = progress.environment
         current, coming = environment.current_key_id, environment.next_key
-        return answer(
+        return json_response(
             {
                 "current_key_id": current.hex() if current else None,
                 "next": coming
                 and {
                     "key_id": coming.key_id.hex(),
-                    "created_at": time_text(coming.created_at),
+                    "created_at": format_optional_time(coming.created_at),
                     "backup": coming.backup and backup_document(coming.backup),
                 },
                 "values": {key.hex(): count for key, count in progress.counts.items()},
-                "left": progress.left,
+                "left": progress.remaining,
             }
         )
 
     async def prepare(self, request: Request) -> Response:
         self._empty_body(request.body)
         prepared = await self._rotation.prepare(request.call)
-        return answer({"changed": prepared.changed, "current_key_id": prepared.current.hex(), "next_key_id": prepared.coming.hex()})
+        return json_response(
+            {"changed": prepared.changed, "current_key_id": prepared.current.hex(), "next_key_id": prepared.next_key_id.hex()}
+        )
 
     async def switch(self, request: Request) -> Response:
         body = self._switch_body(request.body)
         switched = await self._rotation.switch(request.call, body.without, body.timeout, dry_run=body.dry_run)
-        return answer(
+        return json_response(
             {
                 "changed": switched.changed,
                 "current_key_id": switched.current.hex(),
@@ -131,7 +133,7 @@ class RotationRoutes:
         body = self._renew_body(request.body)
         after = ValuePlace(**msgspec.structs.asdict(body.after)) if body.after else None
         batch = await self._rotation.re_encrypt(request.call, after, body.limit)
-        return answer(
+        return json_response(
             {
                 "renewed": batch.re_encrypted,
                 "last": batch.last and batch.last._asdict(),
@@ -142,7 +144,7 @@ class RotationRoutes:
     async def prune(self, request: Request) -> Response:
         body = self._prune_body(request.body)
         found = await self._rotation.prune(request.call, body.days, body.count, dry_run=body.dry_run)
-        return answer(
+        return json_response(
             {
                 "pruned": [key.hex() for key in found.pruned],
                 "kept": [{"key_id": each.key_id.hex(), "reason": each.reason} for each in found.kept],

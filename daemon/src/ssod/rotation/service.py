@@ -18,26 +18,26 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
-from ssod.access.authorizer import Authority
-from ssod.common.executor import Offload
-from ssod.common.ports import Audit, Call, Noticed
-from ssod.core.crypto.keyring import Keyring, Random, generate
-from ssod.core.ha.ledger import PRUNE, Ledger, LedgerRecord, record_time, sign
-from ssod.core.ha.rollback import REPAIR
+from ssod.access.authorizer import Authorizer
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import Audit, Call, NoticeResult
+from ssod.core.crypto.keyring import Keyring, RandomBytes, generate
+from ssod.core.ha.ledger import PRUNE, Ledger, LedgerRecord, format_record_time, sign_records
+from ssod.core.ha.rollback import HINT_REPAIR
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Environment, KeyRecord, NextKey
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoSecret, RotationRefused, ServerNotFound
-from ssod.node.keyring_store import as_the_database_says
+from ssod.node.keyring_store import reconcile_keyring
 from ssod.node.state import Node
-from ssod.node.sync import Membership
-from ssod.rotation.batch import Batch
-from ssod.rotation.progress import Tally
+from ssod.node.sync import NodeSync
+from ssod.rotation.batch import BatchResult
+from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
 from ssod.secret.service import instant_text
 from ssod.system import audit_barrier
 
 # How long to wait for a server to answer which secret it uses (seconds).
-ASK_SECONDS = 10.0
+PEER_TIMEOUT = 10.0
 
 
 class Progress(NamedTuple):
@@ -48,57 +48,57 @@ class Progress(NamedTuple):
     is_rolled_back: bool = False
 
     @property
-    def left(self) -> int:
+    def remaining(self) -> int:
         """After a rollback, nothing can be re-encrypted until a repair or a new rotation."""
         if self.is_rolled_back:
             return 0
         return sum(count for key, count in self.counts.items() if key != self.environment.current_key_id)
 
 
-class Prepared(NamedTuple):
+class PrepareResult(NamedTuple):
     changed: bool
     current: bytes
-    coming: bytes
+    next_key_id: bytes
 
 
-class Switched(NamedTuple):
+class SwitchResult(NamedTuple):
     """The result of `switch`. `servers` has the secrets that each server had before. It is empty if there was nothing to do."""
 
     changed: bool
     current: bytes
-    servers: list[Noticed]
+    servers: list[NoticeResult]
 
 
-class Kept(NamedTuple):
+class RetainedSecret(NamedTuple):
     """A retired secret that `prune` does not remove, and the reason."""
 
     key_id: bytes
     reason: str
 
 
-class Pruned(NamedTuple):
+class PruneResult(NamedTuple):
     pruned: list[bytes]
-    kept: list[Kept]
+    kept: list[RetainedSecret]
 
 
-class ReEncryption(Protocol):
-    async def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> Batch:
+class ReEncryptor(Protocol):
+    async def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> BatchResult:
         """Re-encrypt one batch, like `re_encryption.re_encrypt`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
 
 
-class Rotation:
+class RotationService:
     def __init__(
         self,
         node: Node,
-        membership: Membership,
+        membership: NodeSync,
         environment: EnvironmentRepository,
         repository: RotationRepository,
-        authority: Authority,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
-        random: Random,
-        tally: Tally,
-        re_encryption: ReEncryption,
+        offload: BlockingExecutor,
+        random: RandomBytes,
+        counter: ReEncryptionCounter,
+        re_encryption: ReEncryptor,
     ) -> None:
         self._node = node
         self._membership = membership
@@ -108,47 +108,47 @@ class Rotation:
         self._audit = audit
         self._offload = offload
         self._random = random
-        self._tally = tally
+        self._counter = counter
         self._re_encryption = re_encryption
-        self._one_at_a_time = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     def _may(self, call: Call) -> None:
         self._authority.everywhere(call.caller, "manage secret")
 
     async def progress(self, call: Call) -> Progress:
         self._may(call)
-        before = self._tally.re_encrypted
+        before = self._counter.re_encrypted
         environment = await self._offload(self._environment.read)
-        progress = Progress(environment, await self._offload(self._repository.counts), self._node.rollback.undoes_rotation)
+        progress = Progress(environment, await self._offload(self._repository.count_by_key), self._node.rollback.undoes_rotation)
         if environment.current_key_id is not None:
-            self._tally.know(environment.current_key_id, progress.left, before)
+            self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
         return progress
 
-    async def _begin(self, call: Call) -> tuple[Environment, Keyring, bytes]:
+    async def _load_state(self, call: Call) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
         self._may(call)
         self._node.require_master()
-        await self._membership.observe_whole()
+        await self._membership.sync_and_wait()
         self._node.require_master()
-        self._node.rollback.require_repair(self._node.keyring)
+        self._node.rollback.raise_if_repair_needed(self._node.keyring)
         environment, keyring = self._node.environment, self._node.keyring
         if environment is None:
             raise DatabaseUnavailable(
-                f"a rotation is written down in the SSO database, which cannot be reached: {self._node.state.database_lost}",
-                next_step=f"{self._node.detached_step}. Then run this again to continue",
+                f"a rotation is written down in the SSO database, which cannot be reached: {self._node.state.database_error}",
+                next_step=f"{self._node.detached_hint}. Then run this again to continue",
             )
         if keyring is None or environment.current_key_id is None:
             raise NoSecret("there is no master secret to rotate", next_step="generate it: run site.yml")
         return environment, keyring, environment.current_key_id
 
-    async def prepare(self, call: Call) -> Prepared:
+    async def prepare(self, call: Call) -> PrepareResult:
         """Generate the next secret, unless this master already has it. Returns whether a new one was generated. Raises NotMaster,
         NoSecret.
         """
-        async with self._one_at_a_time:
-            environment, keyring, current = await self._begin(call)
+        async with self._lock:
+            environment, keyring, current = await self._load_state(call)
             if environment.next_key is not None and self._is_usable(environment.next_key, keyring):
-                return Prepared(False, current, environment.next_key.key_id)
+                return PrepareResult(False, current, environment.next_key.key_id)
             # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
             # the lost secret.
             now = self._node.clock.now().utc
@@ -162,71 +162,71 @@ class Rotation:
                     f"the next secret cannot be sealed on this master's disk, and nothing was changed: {error.strerror or error}",
                     next_step="make room there, then run this again",
                 ) from None
-            key = KeyRecord(secret.id, secret.canary(self._random), now)
+            key = KeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._offload(self._repository.prepare, self._node.state.server, self._node.state.epoch, key)
-            await self._membership.sealing.alter(lambda held: held.with_secret(secret))
-            await self._membership.observe()
-            return Prepared(True, current, secret.id)
+            await self._membership.sealing.update_if_present(lambda held: held.with_secret(secret))
+            await self._membership.sync()
+            return PrepareResult(True, current, secret.id)
 
-    def _is_usable(self, coming: NextKey, keyring: Keyring) -> bool:
+    def _is_usable(self, next_key: NextKey, keyring: Keyring) -> bool:
         """In a restored database, the next secret may be one that is retired by now."""
-        return coming.key_id in keyring.keys and coming.key_id not in self._node.ledger.retired
+        return next_key.key_id in keyring.keys and next_key.key_id not in self._node.ledger.retired
 
-    async def switch(self, call: Call, without: Sequence[str], timeout: float, *, dry_run: bool) -> Switched:
+    async def switch(self, call: Call, without: Sequence[str], timeout: float, *, dry_run: bool) -> SwitchResult:
         """Make the next secret the current one. If there is no next secret, do nothing.
 
         If a server does not have the next secret, nothing changes, and the error lists every such server.
 
         Raises NotMaster, RotationRefused, ServerNotFound, StaleEpoch.
         """
-        async with self._one_at_a_time:
-            environment, keyring, current = await self._begin(call)
+        async with self._lock:
+            environment, keyring, current = await self._load_state(call)
             enrolled = self._membership.enrolled
             unknown = sorted(set(without) - enrolled.keys())
             if unknown:
                 raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="leave out only servers that are enrolled")
-            coming = environment.next_key
-            if coming is None:
-                return Switched(False, current, [])
-            wanted = sorted(enrolled.keys() - set(without))
-            noticed = await self._membership.notices.ask(wanted, timeout)
-            failed = [*self._not_ready(coming, keyring), *self._without_next(coming.key_id.hex(), noticed)]
+            next_key = environment.next_key
+            if next_key is None:
+                return SwitchResult(False, current, [])
+            targets = sorted(enrolled.keys() - set(without))
+            replies = await self._membership.notifier.notify_and_wait(targets, timeout)
+            failed = [*self._next_key_problems(next_key, keyring), *self._server_problems(next_key.key_id.hex(), replies)]
             if failed:
                 raise RotationRefused(
-                    f"the next secret {coming.key_id.hex()} does not become current yet, and nothing was changed: {failed[0]}",
+                    f"the next secret {next_key.key_id.hex()} does not become current yet, and nothing was changed: {failed[0]}",
                     next_step="fix every condition and run it again; to continue without a server, add --without SERVER",
                     conditions=failed,
                 )
             if dry_run:
-                return Switched(True, current, noticed)
-            self._audit.record(call, "rotate secret", ",".join(without), coming.key_id.hex())
+                return SwitchResult(True, current, replies)
+            self._audit.record(call, "rotate secret", ",".join(without), next_key.key_id.hex())
             await self._offload(
                 self._repository.switch,
                 self._node.state.server,
                 self._node.state.epoch,
                 current,
-                coming.key_id,
+                next_key.key_id,
                 self._node.clock.now().utc,
             )
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
             switched = await self._offload(self._environment.read)
-            await self._membership.sealing.alter(lambda held: as_the_database_says(held, switched))
-            await self._membership.observe_whole()
-            return Switched(True, coming.key_id, noticed)
+            await self._membership.sealing.update_if_present(lambda held: reconcile_keyring(held, switched))
+            await self._membership.sync_and_wait()
+            return SwitchResult(True, next_key.key_id, replies)
 
-    def _not_ready(self, coming: NextKey, keyring: Keyring) -> list[str]:
-        if coming.key_id in self._node.ledger.retired:
+    def _next_key_problems(self, next_key: NextKey, keyring: Keyring) -> list[str]:
+        if next_key.key_id in self._node.ledger.retired:
             return ["it is retired already: the database was rolled back. Prepare the rotation once more"]
-        secret = keyring.keys.get(coming.key_id)
-        if secret is None or not secret.opens_canary(coming.canary):
+        secret = keyring.keys.get(next_key.key_id)
+        if secret is None or not secret.can_open_canary(next_key.canary):
             return ["this master does not hold it: another master made it. Prepare the rotation once more"]
-        return [] if coming.backup is not None else ["no verified backup holds it"]
+        return [] if next_key.backup is not None else ["no verified backup holds it"]
 
-    def _without_next(self, key_id: str, noticed: Iterable[Noticed]) -> list[str]:
+    def _server_problems(self, key_id: str, replies: Iterable[NoticeResult]) -> list[str]:
         """A sentence for each server that could not decrypt values under the next secret."""
         failed = []
-        for each in noticed:
+        for each in replies:
             if not each.reachable:
                 failed.append(f"{each.name} cannot be asked: {each.detail}")
             elif key_id not in each.held_key_ids:
@@ -235,16 +235,16 @@ class Rotation:
                 failed.append(f"{each.name} may become master, and has no whole sealed copy of its keyring")
         return failed
 
-    async def _behind(self, current: bytes) -> str | None:
+    async def _find_outdated_server(self, current: bytes) -> str | None:
         """A sentence about the first server that may still use an earlier secret. None if all servers use the current one."""
-        for each in await self._membership.notices.ask(sorted(self._membership.enrolled), ASK_SECONDS):
+        for each in await self._membership.notifier.notify_and_wait(sorted(self._membership.enrolled), PEER_TIMEOUT):
             if not each.reachable:
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
                 return f"{each.name} uses {each.key_id or 'no secret'} still: see `ssoctl status` there"
         return None
 
-    async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> Batch:
+    async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> BatchResult:
         """Re-encrypt one batch of values under the current secret. Raises NotMaster, StaleEpoch, VersionConflict."""
         self._may(call)
         self._node.require_master()
@@ -254,39 +254,41 @@ class Rotation:
         if (refusal := self._node.rollback.encrypt_refusal(keyring)) is not None:
             raise refusal
         self._audit.record(call, "re-encrypt values", f"up to {limit}", keyring.current.id.hex())
-        await audit_barrier.written()
+        await audit_barrier.wait_written()
         batch = await self._re_encryption(keyring, self._node.state.server, self._node.state.epoch, after, limit)
         for place in batch.damaged:
             self._audit.record(call, "re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
-        self._tally.batch(batch.re_encrypted, len(batch.damaged), first=after is None)
+        self._counter.add_batch(batch.re_encrypted, len(batch.damaged), first=after is None)
         return batch
 
-    async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> Pruned:
+    async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> PruneResult:
         """Remove retired secrets from the keyrings. Keeps the last `count` ones, those retired less than `days` days ago, and those
         that a value or a server may still use. Raises NotMaster, StaleEpoch.
         """
-        async with self._one_at_a_time:
-            environment, keyring, current = await self._begin(call)
+        async with self._lock:
+            environment, keyring, current = await self._load_state(call)
             if self._node.rollback.undoes_rotation:
-                raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=REPAIR)
-            counts, now = await self._offload(self._repository.counts), self._node.clock.now().utc
-            since = _retired_since(environment, keyring, self._node.ledger)
-            pruned, kept = _sorted_out(since, counts, now - timedelta(days=days), count)
-            behind = await self._behind(current) if pruned else None
-            if behind is not None:
+                raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR)
+            counts, now = await self._offload(self._repository.count_by_key), self._node.clock.now().utc
+            retired_at = _retirement_times(environment, keyring, self._node.ledger)
+            pruned, kept = _select_prunable(retired_at, counts, now - timedelta(days=days), count)
+            outdated = await self._find_outdated_server(current) if pruned else None
+            if outdated is not None:
                 # The server that is behind may still encrypt with one of these secrets, or have a cached value under it. So keep
                 # them all.
-                pruned, kept = [], [*(Kept(key, behind) for key in pruned), *kept]
+                pruned, kept = [], [*(RetainedSecret(key, outdated) for key in pruned), *kept]
             if pruned and not dry_run:
                 for key_id in pruned:
                     self._audit.record(call, "prune secret", "", key_id.hex())
-                tags = sign([LedgerRecord(PRUNE, key_id.hex(), record_time(now)) for key_id in pruned], keyring, self._random)
+                tags = sign_records(
+                    [LedgerRecord(PRUNE, key_id.hex(), format_record_time(now)) for key_id in pruned], keyring, self._random
+                )
                 await self._offload(self._repository.prune, self._node.state.server, self._node.state.epoch, tags)
-                await self._membership.observe_whole()
-            return Pruned(pruned, kept)
+                await self._membership.sync_and_wait()
+            return PruneResult(pruned, kept)
 
 
-def _retired_since(environment: Environment, keyring: Keyring, ledger: Ledger) -> dict[bytes, datetime]:
+def _retirement_times(environment: Environment, keyring: Keyring, ledger: Ledger) -> dict[bytes, datetime]:
     """When each retired secret was retired, or created if that is unknown. This includes secrets that no server has any more."""
     staying = {environment.current_key_id, environment.next_key.key_id if environment.next_key else None}
     retired = {key.key_id: key.retired_at or key.created_at for key in environment.keys}
@@ -296,19 +298,19 @@ def _retired_since(environment: Environment, keyring: Keyring, ledger: Ledger) -
     return {key: moment for key, moment in {**held, **unpruned, **retired}.items() if key not in staying}
 
 
-def _sorted_out(
-    since: dict[bytes, datetime], counts: dict[bytes, int], before: datetime, count: int
-) -> tuple[list[bytes], list[Kept]]:
+def _select_prunable(
+    retired_at: dict[bytes, datetime], counts: dict[bytes, int], before: datetime, count: int
+) -> tuple[list[bytes], list[RetainedSecret]]:
     """Sort the retired secrets: those that may be removed, and those that stay, each with the reason."""
-    newest = sorted(since, key=lambda key: since[key], reverse=True)
+    newest = sorted(retired_at, key=lambda key: retired_at[key], reverse=True)
     pruned, kept = [], []
     for number, key in enumerate(newest):
         if counts.get(key):
-            kept.append(Kept(key, f"{counts[key]} values are sealed under it: re-encrypt them first"))
+            kept.append(RetainedSecret(key, f"{counts[key]} values are sealed under it: re-encrypt them first"))
         elif number < count:
-            kept.append(Kept(key, f"it is one of the {count} that were retired last"))
-        elif since[key] > before:
-            kept.append(Kept(key, f"it is retired since {instant_text(since[key])} only"))
+            kept.append(RetainedSecret(key, f"it is one of the {count} that were retired last"))
+        elif retired_at[key] > before:
+            kept.append(RetainedSecret(key, f"it is retired since {instant_text(retired_at[key])} only"))
         else:
             pruned.append(key)
     return pruned, kept

@@ -17,14 +17,14 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.db.engine import connect
 from ssod.db.environment import Database
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
-from ssod.rotation.batch import re_encrypt
+from ssod.rotation.batch import re_encrypt_batch
 from ssod.rotation.repository import RotationRepository, ValuePlace
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
 NICENESS = 10
 
 
-class Where(msgspec.Struct, frozen=True):
+class DatabaseAddress(msgspec.Struct, frozen=True):
     url: str
     password_file: str | None
 
@@ -39,43 +39,43 @@ class BatchRequest(msgspec.Struct, frozen=True):
     limit: int
 
 
-class Refusal(msgspec.Struct, frozen=True):
+class ErrorDetails(msgspec.Struct, frozen=True):
     detail: str
     next_step: str | None
 
 
-class BatchAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
+class BatchResponse(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result of a batch, or the error. `stale` has the arguments for the exception StaleEpoch."""
 
     re_encrypted: int = 0
     last: ValuePlace | None = None
     damaged: list[ValuePlace] = []
     stale: tuple[int, int, str | None] | None = None
-    conflict: Refusal | None = None
-    unavailable: Refusal | None = None
+    conflict: ErrorDetails | None = None
+    unavailable: ErrorDetails | None = None
 
 
-def _answer(repository: RotationRepository, keyring: Keyring, request: BatchRequest) -> BatchAnswer:
+def _handle(repository: RotationRepository, keyring: Keyring, request: BatchRequest) -> BatchResponse:
     try:
-        return BatchAnswer(
-            *re_encrypt(repository, os.urandom, keyring, request.server, request.epoch, request.after, request.limit)
+        return BatchResponse(
+            *re_encrypt_batch(repository, os.urandom, keyring, request.server, request.epoch, request.after, request.limit)
         )
     except StaleEpoch as error:
-        return BatchAnswer(stale=(error.ours, error.database, error.master))
+        return BatchResponse(stale=(error.ours, error.database, error.master))
     except VersionConflict as error:
-        return BatchAnswer(conflict=_refusal(error))
+        return BatchResponse(conflict=_error_details(error))
     except DatabaseUnavailable as error:
-        return BatchAnswer(unavailable=_refusal(error))
+        return BatchResponse(unavailable=_error_details(error))
 
 
-def _refusal(error: SsodError) -> Refusal:
-    return Refusal(error.detail, error.next_step)
+def _error_details(error: SsodError) -> ErrorDetails:
+    return ErrorDetails(error.detail, error.next_step)
 
 
 def main() -> None:
     lines = sys.stdin.buffer
-    where = msgspec.json.decode(lines.readline(), type=Where)
-    database = Database(connect(where.url, where.password_file))
+    address = msgspec.json.decode(lines.readline(), type=DatabaseAddress)
+    database = Database(connect(address.url, address.password_file))
     repository = RotationRepository(database)
     with suppress(OSError):  # if the priority cannot be changed, continue with the present one
         os.nice(NICENESS)
@@ -84,7 +84,7 @@ def main() -> None:
         request = msgspec.json.decode(line, type=BatchRequest)
         if keyring is None or request.keyring != document:
             document, keyring = request.keyring, Keyring.from_document(request.keyring)
-        sys.stdout.buffer.write(msgspec.json.encode(_answer(repository, keyring, request)) + b"\n")
+        sys.stdout.buffer.write(msgspec.json.encode(_handle(repository, keyring, request)) + b"\n")
         sys.stdout.buffer.flush()
     database.dispose()
     # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.

@@ -8,73 +8,73 @@ import sys
 import msgspec
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.errors import UNREADABLE, DatabaseUnavailable, StaleEpoch, VersionConflict
-from ssod.rotation.batch import Batch
+from ssod.errors import DECODE_ERRORS, DatabaseUnavailable, StaleEpoch, VersionConflict
+from ssod.rotation.batch import BatchResult
 from ssod.rotation.repository import ValuePlace
-from ssod.rotation.worker import BatchAnswer, BatchRequest, Where
+from ssod.rotation.worker import BatchRequest, BatchResponse, DatabaseAddress
 
 # If there is no new batch within this time, end the process, because it has key bytes in memory (seconds).
-IDLE_SECONDS = 5.0
+IDLE_TIMEOUT = 5.0
 # The time limit for a batch (seconds). It is longer than the limits of the database driver.
-LIMIT_SECONDS = 20.0
+BATCH_TIMEOUT = 20.0
 # The greatest size of an answer (bytes). An answer lists the damaged values, and all values of a batch may be damaged.
-LONGEST = 1 << 24
+MAX_RESPONSE_BYTES = 1 << 24
 
 
-class ReEncryption:
+class ReEncryptionWorker:
     """Use it only from the event loop's thread."""
 
     program = (sys.executable, "-I", "-m", "ssod.rotation.worker")
 
     def __init__(self, url: str, password_file: str | None) -> None:
-        self._where = Where(url, password_file)
+        self._address = DatabaseAddress(url, password_file)
         self._process: asyncio.subprocess.Process | None = None
-        self._one_at_a_time = asyncio.Lock()
-        self._ending: asyncio.TimerHandle | None = None
+        self._lock = asyncio.Lock()
+        self._idle_timer: asyncio.TimerHandle | None = None
 
-    async def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> Batch:
+    async def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> BatchResult:
         """Re-encrypt one batch. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
-        request = BatchRequest(keyring.document(), server, epoch, after, limit)
-        async with self._one_at_a_time:
-            if self._ending is not None:
-                self._ending.cancel()
+        request = BatchRequest(keyring.to_document(), server, epoch, after, limit)
+        async with self._lock:
+            if self._idle_timer is not None:
+                self._idle_timer.cancel()
             try:
-                async with asyncio.timeout(LIMIT_SECONDS):
-                    answer = await self._ask(request)
-            except (OSError, TimeoutError, *UNREADABLE) as error:
-                self.end()
+                async with asyncio.timeout(BATCH_TIMEOUT):
+                    response = await self._exchange(request)
+            except (OSError, TimeoutError, *DECODE_ERRORS) as error:
+                self.stop()
                 raise DatabaseUnavailable(
                     f"the process that re-encrypts has not answered: {getattr(error, 'strerror', None) or type(error).__name__}",
                     next_step="look at the database host and the journal of ssod, then run this again",
                 ) from None
             except BaseException:  # end the process, so that its late answer is not taken for the answer to the next batch
-                self.end()
+                self.stop()
                 raise
-            self._ending = asyncio.get_running_loop().call_later(IDLE_SECONDS, self.end)
-        if answer.stale is not None:
-            raise StaleEpoch(*answer.stale)
-        if answer.conflict is not None:
-            raise VersionConflict(answer.conflict.detail, next_step=answer.conflict.next_step)
-        if answer.unavailable is not None:
-            raise DatabaseUnavailable(answer.unavailable.detail, next_step=answer.unavailable.next_step)
-        return Batch(answer.re_encrypted, answer.last, answer.damaged)
+            self._idle_timer = asyncio.get_running_loop().call_later(IDLE_TIMEOUT, self.stop)
+        if response.stale is not None:
+            raise StaleEpoch(*response.stale)
+        if response.conflict is not None:
+            raise VersionConflict(response.conflict.detail, next_step=response.conflict.next_step)
+        if response.unavailable is not None:
+            raise DatabaseUnavailable(response.unavailable.detail, next_step=response.unavailable.next_step)
+        return BatchResult(response.re_encrypted, response.last, response.damaged)
 
-    async def _ask(self, request: BatchRequest) -> BatchAnswer:
+    async def _exchange(self, request: BatchRequest) -> BatchResponse:
         if self._process is None or self._process.returncode is not None:
             self._process = await asyncio.create_subprocess_exec(
-                *self.program, stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE, limit=LONGEST
+                *self.program, stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE, limit=MAX_RESPONSE_BYTES
             )
-            self._send(self._process, self._where)
+            self._send(self._process, self._address)
         self._send(self._process, request)
         assert self._process.stdout is not None  # noqa: S101  it is a pipe
-        return msgspec.json.decode(await self._process.stdout.readline(), type=BatchAnswer)
+        return msgspec.json.decode(await self._process.stdout.readline(), type=BatchResponse)
 
     @staticmethod
     def _send(process: asyncio.subprocess.Process, message: msgspec.Struct) -> None:
         assert process.stdin is not None  # noqa: S101  it is a pipe
         process.stdin.write(msgspec.json.encode(message) + b"\n")
 
-    def end(self) -> None:
+    def stop(self) -> None:
         """Kill the process. The database then undoes the batch that was not finished."""
         process, self._process = self._process, None
         if process is not None and process.returncode is None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ssod.core.ha.staleness import Stands
+from ssod.core.ha.staleness import ServerCondition
 from ssod.schemas.base import Answer, Hash, KeyId, Time
 
 
@@ -11,7 +11,7 @@ class Server(Answer, frozen=True, kw_only=True):
     address: str
     may_become_master: bool
     attached: bool | None = None
-    standing: Stands | None = None
+    standing: ServerCondition | None = None
     key_id: KeyId | None = None
     sealed_key_id: KeyId | None = None
     epoch: int | None = None

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
-from ssod.core.crypto.keyring import Random
+from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.errors import ConfigurationRefused
 from ssod.seal.files import write_atomically
@@ -37,61 +37,61 @@ class SealingKey(Protocol):
         """Decrypt what `seal` has returned. Raises DoesNotOpen, SealUnavailable."""
 
 
-def sealed_under(key: SecretBytes, plaintext: bytes, associated: bytes, random: Random) -> bytes:
+def seal_with_key(key: SecretBytes, plaintext: bytes, associated: bytes, random: RandomBytes) -> bytes:
     nonce = random(NONCE_BYTES)
     return nonce + Xaes256Gcm(key.reveal()).seal(nonce, plaintext, associated)
 
 
-def opened_with(key: SecretBytes, sealed: bytes, associated: bytes) -> bytes:
+def open_with_key(key: SecretBytes, sealed: bytes, associated: bytes) -> bytes:
     return Xaes256Gcm(key.reveal()).open(sealed[:NONCE_BYTES], sealed[NONCE_BYTES:], associated)
 
 
-class KeyInMemory:
+class InMemoryKey:
     """A sealing key whose bytes ssod has in memory: from systemd or from a file."""
 
-    def __init__(self, name: str, key: SecretBytes, random: Random) -> None:
+    def __init__(self, name: str, key: SecretBytes, random: RandomBytes) -> None:
         self.name = name
         self._key = key
         self._random = random
 
     def seal(self, plaintext: bytes, associated: bytes) -> bytes:
-        return sealed_under(self._key, plaintext, associated, self._random)
+        return seal_with_key(self._key, plaintext, associated, self._random)
 
     def open(self, sealed: bytes, associated: bytes) -> bytes:
-        return opened_with(self._key, sealed, associated)
+        return open_with_key(self._key, sealed, associated)
 
 
-def keys_from_credentials(directory: str | None, wanted: str | None, random: Random) -> list[SealingKey]:
-    """All sealing keys that systemd gives to this service. `directory` is the value of CREDENTIALS_DIRECTORY. The key `wanted` must
-    be among them.
+def keys_from_credentials(directory: str | None, required: str | None, random: RandomBytes) -> list[SealingKey]:
+    """All sealing keys that systemd gives to this service. `directory` is the value of CREDENTIALS_DIRECTORY. The key `required`
+    must be among them.
     """
-    if wanted is not None:
-        missing = f"the unit needs LoadCredentialEncrypted={wanted}:..., which the server role writes"
+    if required is not None:
+        missing = f"the unit needs LoadCredentialEncrypted={required}:..., which the server role writes"
         if directory is None:
             raise ConfigurationRefused("sealing.provider is systemd-creds, and systemd gave no credentials", conditions=[missing])
-        if not Path(directory, wanted).is_file():
+        if not Path(directory, required).is_file():
             raise ConfigurationRefused(
-                f"sealing.provider is systemd-creds, and there is no credential {wanted}", conditions=[missing]
+                f"sealing.provider is systemd-creds, and there is no credential {required}", conditions=[missing]
             )
     keys: list[SealingKey] = []
     for path in sorted(Path(directory).glob(f"{CREDENTIAL}*")) if directory is not None else []:
         key = path.read_bytes()
         if len(key) == KEY_BYTES:
-            keys.append(KeyInMemory(path.name, SecretBytes(key), random))
-        elif path.name == wanted:
+            keys.append(InMemoryKey(path.name, SecretBytes(key), random))
+        elif path.name == required:
             raise ConfigurationRefused(
-                f"the credential {wanted} is not {KEY_BYTES} bytes long",
+                f"the credential {required} is not {KEY_BYTES} bytes long",
                 conditions=["make it with `ssoctl sealing create`, which the server role does"],
             )
     return keys
 
 
-def key_from_file(path: Path, random: Random, *, make: bool) -> SealingKey | None:
-    """The sealing key in a file with mode 0600, for tests and containers. If there is no such file, create it if `make` is true,
+def key_from_file(path: Path, random: RandomBytes, *, create: bool) -> SealingKey | None:
+    """The sealing key in a file with mode 0600, for tests and containers. If there is no such file, create it if `create` is true,
     otherwise return None.
     """
     if not path.exists():
-        if not make:
+        if not create:
             return None
         write_atomically(path, random(KEY_BYTES))
-    return KeyInMemory(FILE, SecretBytes(path.read_bytes()), random)
+    return InMemoryKey(FILE, SecretBytes(path.read_bytes()), random)

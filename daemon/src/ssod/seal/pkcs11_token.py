@@ -16,15 +16,15 @@ import msgspec
 import pkcs11
 from pkcs11 import Attribute, GCMParams, KeyType, Mechanism, ObjectClass, TokenFlag
 
-from ssod.core.crypto.aead import KEY_BYTES, TAG_BYTES, DoesNotOpen
-from ssod.core.crypto.keyring import Random
+from ssod.core.crypto.aead import KEY_BYTES, TAG_BYTES, DecryptionFailed
+from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.seal.keys import TOKEN, SealUnavailable, opened_with, sealed_under
+from ssod.seal.keys import TOKEN, SealUnavailable, open_with_key, seal_with_key
 
 IV_BYTES = 12
-_WRAPPED = IV_BYTES + KEY_BYTES + TAG_BYTES
+_HEADER_BYTES = IV_BYTES + KEY_BYTES + TAG_BYTES
 # What a token reports if another key has encrypted the data. Some tokens report only a general error.
-_NOT_OURS = (
+_WRONG_KEY_ERRORS = (
     pkcs11.EncryptedDataInvalid,
     pkcs11.EncryptedDataLenRange,
     pkcs11.DataInvalid,
@@ -35,7 +35,7 @@ _NOT_OURS = (
 T = TypeVar("T")
 
 
-class TokenDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class TokenConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The content of the file in `sealing.token`: the library of the module, the label of the token, and the label of its key."""
 
     module: str
@@ -50,67 +50,67 @@ class TokenKey:
 
     name = TOKEN
 
-    def __init__(self, description: TokenDescription, pin: SecretBytes | None, random: Random) -> None:
-        self._where = description
+    def __init__(self, config: TokenConfig, pin: SecretBytes | None, random: RandomBytes) -> None:
+        self._config = config
         self._pin = pin
         self._random = random
         self._key: pkcs11.SecretKey | None = None
-        self._refused: str | None = None
+        self._pin_error: str | None = None
 
     def seal(self, plaintext: bytes, associated: bytes) -> bytes:
         data_key, iv = SecretBytes(self._random(KEY_BYTES)), self._random(IV_BYTES)
-        parameters = _parameters(iv, associated)
-        wrapped = self._with_key(lambda key: _encrypt(key, data_key.reveal(), parameters), make=True)
-        return iv + wrapped + sealed_under(data_key, plaintext, associated, self._random)
+        parameters = _gcm_parameters(iv, associated)
+        wrapped = self._with_key(lambda key: _encrypt(key, data_key.reveal(), parameters), create=True)
+        return iv + wrapped + seal_with_key(data_key, plaintext, associated, self._random)
 
     def open(self, sealed: bytes, associated: bytes) -> bytes:
-        iv, wrapped, rest = sealed[:IV_BYTES], sealed[IV_BYTES:_WRAPPED], sealed[_WRAPPED:]
-        if len(wrapped) != _WRAPPED - IV_BYTES:
-            raise DoesNotOpen
-        parameters = _parameters(iv, associated)
-        data_key = self._with_key(lambda key: _decrypt(key, wrapped, parameters), make=False)
+        iv, wrapped, rest = sealed[:IV_BYTES], sealed[IV_BYTES:_HEADER_BYTES], sealed[_HEADER_BYTES:]
+        if len(wrapped) != _HEADER_BYTES - IV_BYTES:
+            raise DecryptionFailed
+        parameters = _gcm_parameters(iv, associated)
+        data_key = self._with_key(lambda key: _decrypt(key, wrapped, parameters), create=False)
         if len(data_key) != KEY_BYTES:
-            raise DoesNotOpen
-        return opened_with(SecretBytes(data_key), rest, associated)
+            raise DecryptionFailed
+        return open_with_key(SecretBytes(data_key), rest, associated)
 
-    def _with_key(self, use: Callable[[pkcs11.SecretKey], T], *, make: bool) -> T:
+    def _with_key(self, use: Callable[[pkcs11.SecretKey], T], *, create: bool) -> T:
         """Call `use` with the key. If somebody has removed the token and inserted it again, log in again once."""
         for last in (False, True):
             fresh = self._key is None
             try:
                 if self._key is None:
-                    self._key = self._find(make=make)
+                    self._key = self._find_key(create=create)
                 return use(self._key)
             except pkcs11.PKCS11Error as error:
                 self._key = None
                 if last or fresh:
-                    raise SealUnavailable(f"the token {self._where.token!r} does not answer: {_word(error)}") from None
+                    raise SealUnavailable(f"the token {self._config.token!r} does not answer: {_describe_error(error)}") from None
         raise AssertionError("a second try returns or raises")
 
-    def _find(self, *, make: bool) -> pkcs11.SecretKey:
+    def _find_key(self, *, create: bool) -> pkcs11.SecretKey:
         session = self._login()
-        label = self._where.key
-        found = list(session.get_objects({Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.LABEL: label}))
-        if len(found) > 1:
-            raise SealUnavailable(f"the token {self._where.token!r} has {len(found)} keys with the label {label!r}: leave one")
-        if found:
-            key = found[0]
-        elif make:
+        label = self._config.key
+        keys = list(session.get_objects({Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.LABEL: label}))
+        if len(keys) > 1:
+            raise SealUnavailable(f"the token {self._config.token!r} has {len(keys)} keys with the label {label!r}: leave one")
+        if keys:
+            key = keys[0]
+        elif create:
             template = {Attribute.SENSITIVE: True, Attribute.EXTRACTABLE: False, Attribute.MODIFIABLE: False}
             key = session.generate_key(KeyType.AES, KEY_BYTES * 8, label=label, store=True, template=template)
         else:
-            raise SealUnavailable(f"the token {self._where.token!r} has no key with the label {label!r}")
+            raise SealUnavailable(f"the token {self._config.token!r} has no key with the label {label!r}")
         if not isinstance(key, pkcs11.SecretKey) or key[Attribute.EXTRACTABLE]:
-            raise SealUnavailable(f"the key {label!r} on the token {self._where.token!r} can be taken out of it: make another")
+            raise SealUnavailable(f"the key {label!r} on the token {self._config.token!r} can be taken out of it: make another")
         return key
 
     def _login(self) -> pkcs11.Session:
-        if self._refused is not None:
-            raise SealUnavailable(self._refused)
-        name = self._where.token
+        if self._pin_error is not None:
+            raise SealUnavailable(self._pin_error)
+        name = self._config.token
         if self._pin is None:
             raise SealUnavailable("there is no credential sealing-pin with the PIN of the token: the server role writes it")
-        token = self._token()
+        token = self._find_token()
         if token.flags & TokenFlag.USER_PIN_LOCKED:
             raise SealUnavailable(f"the token {name!r} has locked its PIN: unlock it there")
         if token.flags & TokenFlag.USER_PIN_FINAL_TRY:
@@ -124,31 +124,31 @@ class TokenKey:
             raise SealUnavailable("the PIN of the token is no text") from None
         except (pkcs11.PinIncorrect, pkcs11.PinInvalid, pkcs11.PinLenRange, pkcs11.PinExpired, pkcs11.PinLocked) as error:
             # Do not try this PIN again, because a few wrong attempts lock the token.
-            self._refused = (
-                f"the token {name!r} refuses the PIN ({_word(error)}); it is not tried again before a restart: "
+            self._pin_error = (
+                f"the token {name!r} refuses the PIN ({_describe_error(error)}); it is not tried again before a restart: "
                 "give the right one in sso_sealing_pin_file and run site.yml"
             )
-            raise SealUnavailable(self._refused) from None
+            raise SealUnavailable(self._pin_error) from None
 
-    def _token(self) -> pkcs11.Token:
-        if not Path(self._where.module).is_file():
-            raise SealUnavailable(f"the PKCS#11 module {self._where.module} is not there: install the token's software")
+    def _find_token(self) -> pkcs11.Token:
+        if not Path(self._config.module).is_file():
+            raise SealUnavailable(f"the PKCS#11 module {self._config.module} is not there: install the token's software")
         try:
-            library = pkcs11.lib(self._where.module)
+            library = pkcs11.lib(self._config.module)
             try:
-                return library.get_token(token_label=self._where.token)
+                return library.get_token(token_label=self._config.token)
             except pkcs11.NoSuchToken:
                 library.reinitialize()  # some libraries find a token only if it was there when they were loaded
-                return library.get_token(token_label=self._where.token)
+                return library.get_token(token_label=self._config.token)
         except pkcs11.NoSuchToken:
-            raise SealUnavailable(f"the token {self._where.token!r} is not there") from None
+            raise SealUnavailable(f"the token {self._config.token!r} is not there") from None
         except pkcs11.MultipleTokensReturned:
-            raise SealUnavailable(f"there are two tokens with the label {self._where.token!r}") from None
+            raise SealUnavailable(f"there are two tokens with the label {self._config.token!r}") from None
         except (pkcs11.PKCS11Error, RuntimeError) as error:
-            raise SealUnavailable(f"the PKCS#11 module {self._where.module} cannot be used: {_word(error)}") from None
+            raise SealUnavailable(f"the PKCS#11 module {self._config.module} cannot be used: {_describe_error(error)}") from None
 
 
-def _parameters(iv: bytes, associated: bytes) -> GCMParams:
+def _gcm_parameters(iv: bytes, associated: bytes) -> GCMParams:
     return GCMParams(iv, associated, TAG_BYTES * 8)
 
 
@@ -160,9 +160,9 @@ def _encrypt(key: Any, plaintext: bytes, parameters: GCMParams) -> bytes:
 def _decrypt(key: Any, ciphertext: bytes, parameters: GCMParams) -> bytes:
     try:
         return bytes(key.decrypt(ciphertext, mechanism=Mechanism.AES_GCM, mechanism_param=parameters))
-    except _NOT_OURS:
-        raise DoesNotOpen from None
+    except _WRONG_KEY_ERRORS:
+        raise DecryptionFailed from None
 
 
-def _word(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     return str(error) or type(error).__name__

@@ -8,50 +8,50 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.core.crypto.keyring import Random
+from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.core.text import NotText, line_of, text_of
-from ssod.core.validation_messages import in_words
-from ssod.errors import UNREADABLE, ConfigurationRefused
+from ssod.core.validation_messages import explain_validation_error
+from ssod.errors import DECODE_ERRORS, ConfigurationRefused
 from ssod.seal.keys import FILE, PIN_CREDENTIAL, TOKEN, SealingKey, key_from_file, keys_from_credentials
 
 
-def sealing_keys(
-    provider: str, credential: str, token: Path, state_directory: Path, credentials: str | None, random: Random
+def load_sealing_keys(
+    provider: str, credential: str, token: Path, state_directory: Path, credentials: str | None, random: RandomBytes
 ) -> list[SealingKey]:
     """Return the sealing keys. The first one encrypts, and all of them can decrypt. `credentials` is the value of
     CREDENTIALS_DIRECTORY. `token` is the file that describes the PKCS #11 token. Raises ConfigurationRefused if the configuration
     of a key is wrong. A missing token is not an error here.
     """
-    wanted = {"systemd-creds": credential, "file": FILE}.get(provider, TOKEN)
+    configured = {"systemd-creds": credential, "file": FILE}.get(provider, TOKEN)
     keys = keys_from_credentials(credentials, credential if provider == "systemd-creds" else None, random)
-    in_file = key_from_file(state_directory / "sealing.key", random, make=provider == "file")
-    if in_file is not None:
-        keys.append(in_file)
+    file_key = key_from_file(state_directory / "sealing.key", random, create=provider == "file")
+    if file_key is not None:
+        keys.append(file_key)
     if token.exists() or provider == "pkcs11":
-        keys.append(_on_token(token, credentials, random))
-    return sorted(keys, key=lambda key: key.name != wanted)
+        keys.append(_load_token_key(token, credentials, random))
+    return sorted(keys, key=lambda key: key.name != configured)
 
 
-def _on_token(path: Path, credentials: str | None, random: Random) -> SealingKey:
+def _load_token_key(path: Path, credentials: str | None, random: RandomBytes) -> SealingKey:
     # Load this library only if there is a token.
-    from ssod.seal.pkcs11_token import TokenDescription, TokenKey
+    from ssod.seal.pkcs11_token import TokenConfig, TokenKey
 
     try:
-        description = msgspec.toml.decode(text_of(path.read_bytes()), type=TokenDescription)
+        config = msgspec.toml.decode(text_of(path.read_bytes()), type=TokenConfig)
     except OSError as error:
         raise ConfigurationRefused(
             f"sealing.provider is pkcs11, and {path} cannot be read: {error.strerror}",
             conditions=["it says module, token and key; the server role writes it"],
         ) from None
     except msgspec.ValidationError as error:
-        raise ConfigurationRefused(f"{path} is refused", conditions=[in_words(str(error))]) from None
-    except (*UNREADABLE, ValueError) as error:  # Python raises ValueError for a number with thousands of digits
+        raise ConfigurationRefused(f"{path} is refused", conditions=[explain_validation_error(str(error))]) from None
+    except (*DECODE_ERRORS, ValueError) as error:  # Python raises ValueError for a number with thousands of digits
         raise ConfigurationRefused(f"{path} is refused", conditions=[str(error)]) from None
-    return TokenKey(description, _pin(credentials), random)
+    return TokenKey(config, _read_pin(credentials), random)
 
 
-def _pin(credentials: str | None) -> SecretBytes | None:
+def _read_pin(credentials: str | None) -> SecretBytes | None:
     if credentials is None:
         return None
     try:

@@ -1,5 +1,5 @@
 """Reads and writes the sealed copy: the keyring in an encrypted file on this host's disk. The file contains the name of the sealing
-key that decrypts it. docs/sealing.md describes the format.
+key that decrypts it. docs/operations/sealing.md describes the format.
 """
 
 from __future__ import annotations
@@ -12,10 +12,10 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from ssod.core.crypto.aead import DoesNotOpen
-from ssod.core.crypto.keyring import BadKeyring, Keyring
-from ssod.core.ha.cache_expiry import Vouched
-from ssod.errors import UNREADABLE
+from ssod.core.crypto.aead import DecryptionFailed
+from ssod.core.crypto.keyring import InvalidKeyring, Keyring
+from ssod.core.ha.cache_expiry import LastConfirmed
+from ssod.errors import DECODE_ERRORS
 from ssod.seal.files import destroy, write_atomically
 from ssod.seal.keys import CREDENTIAL, FILE, SealingKey, SealUnavailable
 
@@ -24,37 +24,37 @@ MAGIC_2: Final = b"holdfast sealed keyring 2\n"
 MAGIC_CACHE: Final = b"holdfast sealed cache 1\n"
 # Version 1 of the format supports only these sealing keys. If the file is encrypted with one of them, write version 1, so that an
 # earlier release can still read it.
-_OF_VERSION_1: Final = (CREDENTIAL, FILE)
-_LONGEST_NAME: Final = 64
+_VERSION_1_KEYS: Final = (CREDENTIAL, FILE)
+_MAX_KEY_NAME_LENGTH: Final = 64
 
 
-class SealBroken(Exception):
+class UnsealError(Exception):
     """No sealing key of this host can decrypt the sealed copy."""
 
 
-class Kept(NamedTuple):
+class SealedContent(NamedTuple):
     """The content of the file, and the name of its key. In a sealed cache, `vouched` says when the master last confirmed the
     keyring. In a sealed copy, it is None.
     """
 
     keyring: Keyring
-    key: str
-    vouched: Vouched | None
+    key_name: str
+    confirmed: LastConfirmed | None
 
 
-class Written(NamedTuple):
+class WriteResult(NamedTuple):
     """The name of the key that has encrypted the file. If this is not the configured key, `problem` says why."""
 
-    key: str
+    key_name: str
     problem: str | None
 
 
 class _Document(msgspec.Struct, forbid_unknown_fields=True):
     keyring: msgspec.Raw
-    vouched: Vouched | None = None
+    vouched: LastConfirmed | None = None
 
 
-_BROKEN = (DoesNotOpen, BadKeyring, ValueError, *UNREADABLE)
+_DECODE_ERRORS = (DecryptionFailed, InvalidKeyring, ValueError, *DECODE_ERRORS)
 
 
 class SealedCopy:
@@ -65,42 +65,42 @@ class SealedCopy:
         self._path = path
         self._keys = tuple(keys)
         # Only one thread may write at a time, because all threads use the same temporary file.
-        self._one_at_a_time = threading.Lock()
+        self._lock = threading.Lock()
 
     @property
-    def seals_with(self) -> str:
+    def sealing_key_name(self) -> str:
         return self._keys[0].name
 
     @property
-    def opens_with(self) -> list[str]:
+    def key_names(self) -> list[str]:
         return sorted(key.name for key in self._keys)
 
-    def write(self, keyring: Keyring, vouched: Vouched | None = None) -> Written:
+    def write(self, keyring: Keyring, vouched: LastConfirmed | None = None) -> WriteResult:
         """Encrypt the keyring with the configured key, and write the file. If this key cannot be used, use the key that encrypted
         the present file. Raises OSError or its subclass SealUnavailable.
         """
-        with self._one_at_a_time:
+        with self._lock:
             first = self._keys[0]
             try:
-                write_atomically(self._path, _sealed(first, keyring, vouched))
-                return Written(first.name, None)
+                write_atomically(self._path, _encrypt(first, keyring, vouched))
+                return WriteResult(first.name, None)
             except SealUnavailable as error:
                 # Fall back only to the key of the present file, because somebody may soon destroy an earlier key.
-                present = self._present()
-                if present is None or present is first:
+                existing = self._key_of_existing_file()
+                if existing is None or existing is first:
                     raise
-                write_atomically(self._path, _sealed(present, keyring, vouched))
-                return Written(present.name, str(error))
+                write_atomically(self._path, _encrypt(existing, keyring, vouched))
+                return WriteResult(existing.name, str(error))
 
-    def _present(self) -> SealingKey | None:
+    def _key_of_existing_file(self) -> SealingKey | None:
         """The key of the present file. None if there is no file, or if it cannot be decrypted."""
         try:
-            name = self._open(self._path.read_bytes()).key
-        except (OSError, SealBroken, *_BROKEN):
+            name = self._decrypt(self._path.read_bytes()).key_name
+        except (OSError, UnsealError, *_DECODE_ERRORS):
             return None
         return next(key for key in self._keys if key.name == name)
 
-    def read(self) -> Kept | None:
+    def read(self) -> SealedContent | None:
         """Return the content of the file, or None if there is none. Raises SealBroken if it cannot be decrypted, and
         SealUnavailable if its key cannot be used now.
         """
@@ -108,43 +108,43 @@ class SealedCopy:
             content = self._path.read_bytes()
         except FileNotFoundError:
             return None
-        with self._one_at_a_time:
+        with self._lock:
             try:
-                return self._open(content)
-            except _BROKEN:
-                raise SealBroken(f"{self._path} does not open with this host's sealing key") from None
+                return self._decrypt(content)
+            except _DECODE_ERRORS:
+                raise UnsealError(f"{self._path} does not open with this host's sealing key") from None
 
-    def _open(self, content: bytes) -> Kept:
+    def _decrypt(self, content: bytes) -> SealedContent:
         if content.startswith(MAGIC):
-            return self._open_1(content[len(MAGIC) :])
+            return self._decrypt_version_1(content[len(MAGIC) :])
         magic = next((magic for magic in (MAGIC_2, MAGIC_CACHE) if content.startswith(magic)), None)
-        end = content.find(b"\n", len(magic), len(magic) + _LONGEST_NAME + 1) if magic is not None else -1
+        end = content.find(b"\n", len(magic), len(magic) + _MAX_KEY_NAME_LENGTH + 1) if magic is not None else -1
         if magic is None or end < 0:
-            raise DoesNotOpen
+            raise DecryptionFailed
         name, header, body = content[len(magic) : end].decode("ascii"), content[: end + 1], content[end + 1 :]
         for key in self._keys:
             if key.name == name:
                 document = msgspec.json.decode(key.open(body, header), type=_Document)
                 if (document.vouched is None) is (magic == MAGIC_CACHE):
-                    raise DoesNotOpen
-                return Kept(Keyring.from_document(bytes(document.keyring)), name, document.vouched)
-        raise SealBroken(f"{self._path} was sealed with {name!r}, and this host has {', '.join(self.opens_with)}")
+                    raise DecryptionFailed
+                return SealedContent(Keyring.from_document(bytes(document.keyring)), name, document.vouched)
+        raise UnsealError(f"{self._path} was sealed with {name!r}, and this host has {', '.join(self.key_names)}")
 
-    def _open_1(self, body: bytes) -> Kept:
+    def _decrypt_version_1(self, body: bytes) -> SealedContent:
         for key in self._keys:
-            if key.name in _OF_VERSION_1:
-                with suppress(DoesNotOpen):
-                    return Kept(Keyring.from_document(key.open(body, MAGIC)), key.name, None)
-        raise DoesNotOpen
+            if key.name in _VERSION_1_KEYS:
+                with suppress(DecryptionFailed):
+                    return SealedContent(Keyring.from_document(key.open(body, MAGIC)), key.name, None)
+        raise DecryptionFailed
 
-    def set_aside(self, keyring: Keyring) -> Path:
+    def move_aside(self, keyring: Keyring) -> Path:
         """Rename the file, which contains `keyring`, so that the next write does not destroy it. Raises OSError."""
-        with self._one_at_a_time:
+        with self._lock:
             return self._path.replace(self._path.with_name(f"{self._path.name}.{keyring.current.id.hex()}"))
 
     def destroy(self) -> None:
         """Overwrite and delete the file. Raises OSError."""
-        with self._one_at_a_time:
+        with self._lock:
             destroy(self._path)
 
 
@@ -159,8 +159,8 @@ def is_cache(path: Path) -> bool:
         return False
 
 
-def _sealed(key: SealingKey, keyring: Keyring, vouched: Vouched | None) -> bytes:
-    if vouched is None and key.name in _OF_VERSION_1:
-        return MAGIC + key.seal(keyring.document(), MAGIC)
+def _encrypt(key: SealingKey, keyring: Keyring, vouched: LastConfirmed | None) -> bytes:
+    if vouched is None and key.name in _VERSION_1_KEYS:
+        return MAGIC + key.seal(keyring.to_document(), MAGIC)
     header = (MAGIC_2 if vouched is None else MAGIC_CACHE) + key.name.encode("ascii") + b"\n"
-    return header + key.seal(msgspec.json.encode(_Document(msgspec.Raw(keyring.document()), vouched)), header)
+    return header + key.seal(msgspec.json.encode(_Document(msgspec.Raw(keyring.to_document()), vouched)), header)

@@ -20,12 +20,12 @@ from ssod.errors import SharesRefused
 
 # `age` refuses a file if it estimates that decryption takes too long. On a busy machine, this estimate can be far too high, so try
 # this many times.
-TRIES = 20
-TOO_MUCH_WORK = "Excessive work parameter"
+DECRYPT_ATTEMPTS = 20
+EXCESSIVE_WORK_ERROR = "Excessive work parameter"
 # `age` chooses the work factor of scrypt from the same estimate, so a busy machine can make a file whose passphrase is easier to
 # guess. This is the lowest work factor that OWASP's Password Storage Cheat Sheet recommends. A slow machine never reaches it.
-ENOUGH_WORK = 17
-SEALING_TRIES = 5
+MIN_WORK_FACTOR = 17
+ENCRYPT_ATTEMPTS = 5
 
 
 class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -41,7 +41,7 @@ class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
     shares: list[str] = []
 
 
-class AgeAnswer(msgspec.Struct, forbid_unknown_fields=True):
+class AgeResponse(msgspec.Struct, forbid_unknown_fields=True):
     """`content` is the result. After an error, it is None, and `failure` is the reason. If a file was encrypted for recipients,
     `identity` is an extra private key that can decrypt it. With this key, `ssod` tests the file.
     """
@@ -58,64 +58,64 @@ def _work_factor(sealed: bytes) -> int:
     return int(sealed.split(b"\n", 2)[1].split()[3])
 
 
-def strongest(encrypt: Callable[[], bytes]) -> bytes:
+def encrypt_strongest(encrypt: Callable[[], bytes]) -> bytes:
     """Encrypt until the work factor is high enough. If it stays lower, return the file with the highest one."""
     files = [encrypt()]
-    while _work_factor(files[-1]) < ENOUGH_WORK and len(files) < SEALING_TRIES:
+    while _work_factor(files[-1]) < MIN_WORK_FACTOR and len(files) < ENCRYPT_ATTEMPTS:
         files.append(encrypt())
     return max(files, key=_work_factor)
 
 
-def _seal(request: AgeRequest) -> AgeAnswer:
+def _encrypt(request: AgeRequest) -> AgeResponse:
     import pyrage
 
     if request.passphrase is not None:
-        return AgeAnswer(strongest(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
+        return AgeResponse(encrypt_strongest(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
     try:
         recipients = [pyrage.x25519.Recipient.from_str(text) for text in request.recipients]
     except pyrage.RecipientError:
-        return AgeAnswer(failure="bad-recipient")
+        return AgeResponse(failure="bad-recipient")
     # Only the recipients can decrypt the file, but `ssod` must test it. So add one more recipient, only for this test.
-    trial = pyrage.x25519.Identity.generate()
-    return AgeAnswer(pyrage.encrypt(request.content, [*recipients, trial.to_public()]), identity=str(trial))
+    test_identity = pyrage.x25519.Identity.generate()
+    return AgeResponse(pyrage.encrypt(request.content, [*recipients, test_identity.to_public()]), identity=str(test_identity))
 
 
-def _with_passphrase(content: bytes, passphrase: str) -> AgeAnswer:
+def _decrypt_with_passphrase(content: bytes, passphrase: str) -> AgeResponse:
     import pyrage
 
-    for _try in range(TRIES):
+    for _try in range(DECRYPT_ATTEMPTS):
         try:
-            return AgeAnswer(pyrage.passphrase.decrypt(content, passphrase))
+            return AgeResponse(pyrage.passphrase.decrypt(content, passphrase))
         except pyrage.DecryptError as error:
-            if not str(error).startswith(TOO_MUCH_WORK):
+            if not str(error).startswith(EXCESSIVE_WORK_ERROR):
                 raise
-    return AgeAnswer(failure="too-slow")
+    return AgeResponse(failure="too-slow")
 
 
-def _open(request: AgeRequest) -> AgeAnswer:
+def _decrypt(request: AgeRequest) -> AgeResponse:
     import pyrage
 
     try:
         if request.passphrase is not None:
-            return _with_passphrase(request.content, request.passphrase)
+            return _decrypt_with_passphrase(request.content, request.passphrase)
         try:
             text = shares.join(request.shares).decode() if request.shares else request.identity or ""
             identity = pyrage.x25519.Identity.from_str(text.strip())
         except SharesRefused as refusal:
-            return AgeAnswer(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
+            return AgeResponse(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
         except pyrage.IdentityError:
-            return AgeAnswer(failure="bad-identity")
-        return AgeAnswer(pyrage.decrypt(request.content, [identity]))
+            return AgeResponse(failure="bad-identity")
+        return AgeResponse(pyrage.decrypt(request.content, [identity]))
     except pyrage.DecryptError as error:
         # For a wrong key and for damaged data, pyrage raises the same exception with different messages.
         wrong = str(error) in {"Decryption failed", "No matching keys found"}
-        return AgeAnswer(failure="wrong-passphrase" if wrong else "damaged")
+        return AgeResponse(failure="wrong-passphrase" if wrong else "damaged")
 
 
 def main() -> None:
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=AgeRequest)
-    answer = _seal(request) if request.act == "seal" else _open(request)
-    sys.stdout.buffer.write(msgspec.json.encode(answer))
+    response = _encrypt(request) if request.act == "seal" else _decrypt(request)
+    sys.stdout.buffer.write(msgspec.json.encode(response))
     sys.stdout.buffer.flush()
     # Exit at once. A normal exit would first delete all Python modules, which takes a tenth of this process's CPU time.
     os._exit(0)

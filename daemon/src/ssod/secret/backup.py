@@ -10,14 +10,14 @@ import sys
 
 import msgspec
 
-from ssod.core.crypto.keyring import BadKeyring, Keyring
+from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.limits import BACKUP_BYTES
 from ssod.core.text import NotText, text_of
 from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
-from ssod.secret.age_process import AgeAnswer, AgeRequest
+from ssod.secret.age_process import AgeRequest, AgeResponse
 
 FORMAT = "holdfast backup 1"
-BINARY, ARMORED = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
+BINARY_HEADER, ARMOR_HEADER = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
 
 
 class About(msgspec.Struct, frozen=True):
@@ -34,7 +34,7 @@ class About(msgspec.Struct, frozen=True):
     sha256: str
 
 
-class Opener(msgspec.Struct, frozen=True):
+class BackupKey(msgspec.Struct, frozen=True):
     """What decrypts a backup: a passphrase, an age identity (a private key), or enough decrypted shares of an identity."""
 
     passphrase: str | None = None
@@ -42,7 +42,7 @@ class Opener(msgspec.Struct, frozen=True):
     shares: list[str] = []
 
 
-async def _age(request: AgeRequest) -> AgeAnswer:
+async def _run_age(request: AgeRequest) -> AgeResponse:
     process = await asyncio.create_subprocess_exec(
         sys.executable, "-I", "-m", "ssod.secret.age_process", stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
     )
@@ -53,10 +53,10 @@ async def _age(request: AgeRequest) -> AgeAnswer:
         raise
     if process.returncode != 0:
         raise RuntimeError(f"the age process ended with status {process.returncode}")
-    return msgspec.json.decode(out, type=AgeAnswer)
+    return msgspec.json.decode(out, type=AgeResponse)
 
 
-async def seal(keyring: Keyring, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:
+async def encrypt_backup(keyring: Keyring, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:
     """Encrypt the keyring with a passphrase, or for `recipients` (public keys). For recipients, also return a temporary private key
     that decrypts the result, to test the backup.
     """
@@ -64,15 +64,15 @@ async def seal(keyring: Keyring, passphrase: str | None, recipients: list[str]) 
         raise InvalidValue("a backup is for a passphrase or for recipients", next_step="give exactly one of the two")
     if passphrase is not None and len(passphrase) < 12:
         raise InvalidValue("the passphrase is too short", next_step="use at least 12 characters")
-    answer = await _age(AgeRequest("seal", keyring.document(), passphrase, recipients))
+    answer = await _run_age(AgeRequest("seal", keyring.to_document(), passphrase, recipients))
     if answer.content is None:
         raise InvalidValue("a recipient is not an age public key", next_step="recipients begin with age1; see `age-keygen`")
     return answer.content, answer.identity
 
 
-def _without_editors_traces(content: bytes) -> bytes:
+def _normalize_armor(content: bytes) -> bytes:
     """Remove what an editor or a mail program may have added to an age file in text form. Do not change a binary file."""
-    if content.startswith(BINARY) or len(content) > 4 * BACKUP_BYTES:
+    if content.startswith(BINARY_HEADER) or len(content) > 4 * BACKUP_BYTES:
         return content
     try:
         return "\n".join(line.strip() for line in text_of(content).strip().splitlines()).encode()
@@ -80,17 +80,17 @@ def _without_editors_traces(content: bytes) -> bytes:
         return content
 
 
-async def open_backup(content: bytes, opener: Opener) -> Keyring:
+async def decrypt_backup(content: bytes, opener: BackupKey) -> Keyring:
     """Decrypt an age file, and return its keyring. Raises WrongPassphrase, SharesRefused, BackupDamaged, InvalidValue."""
     if [opener.passphrase is not None, opener.identity is not None, bool(opener.shares)].count(True) != 1:
         raise InvalidValue("a backup is opened with a passphrase, an identity or shares", next_step="give exactly one of the three")
-    content = _without_editors_traces(content)
+    content = _normalize_armor(content)
     if len(content) > BACKUP_BYTES:
         too_long = f"the file has {len(content):,} bytes, and a backup has at most {BACKUP_BYTES:,}"
         raise BackupDamaged(too_long, next_step="name the backup itself")
-    if not content.startswith((BINARY, ARMORED)):
+    if not content.startswith((BINARY_HEADER, ARMOR_HEADER)):
         raise BackupDamaged("the file is not an age file", next_step="take another copy of the backup")
-    answer = await _age(AgeRequest("open", content, opener.passphrase, [], opener.identity, opener.shares))
+    answer = await _run_age(AgeRequest("open", content, opener.passphrase, [], opener.identity, opener.shares))
     if answer.failure == "bad-shares":
         raise SharesRefused(answer.detail, next_step=answer.next_step)
     if answer.failure == "bad-identity":
@@ -111,7 +111,7 @@ async def open_backup(content: bytes, opener: Opener) -> Keyring:
         )
     try:
         return Keyring.from_document(answer.content)
-    except BadKeyring as error:
+    except InvalidKeyring as error:
         raise BackupDamaged(f"the backup opens, and {error}", next_step="take another backup") from None
 
 

@@ -7,10 +7,10 @@ from typing import Any
 from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import Description
-from ssod.api.shapes import backup_document, noticed_documents, time_text
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import RouteSpec
+from ssod.api.shapes import backup_document, format_optional_time, noticed_documents
 from ssod.db.records import Environment
 from ssod.errors import (
     BackupDamaged,
@@ -30,26 +30,26 @@ from ssod.errors import (
 )
 from ssod.node.state import Node
 from ssod.schemas import secret as w
-from ssod.secret.backup import Opener
-from ssod.secret.service import Secret
+from ssod.secret.backup import BackupKey
+from ssod.secret.service import SecretService
 
 UNOPENED = (InvalidValue, WrongPassphrase, SharesRefused, BackupDamaged)
 BAD_BACKUP = (*UNOPENED, BackupOfAnotherEnvironment, BackupTooOld)
 
 
-def _opener(body: d.CompareBody) -> Opener:
-    return Opener(body.passphrase, body.identity, body.shares)
+def _opener(body: d.CompareBody) -> BackupKey:
+    return BackupKey(body.passphrase, body.identity, body.shares)
 
 
 class SecretRoutes:
-    def __init__(self, node: Node, secret: Secret) -> None:
+    def __init__(self, node: Node, secret: SecretService) -> None:
         self._node = node
         self._secret = secret
-        self._backup_body = body_as(d.BackupBody)
-        self._verify_body = body_as(d.VerifyBody)
-        self._compare_body = body_as(d.CompareBody)
-        self._restore_body = body_as(d.RestoreBody)
-        self._distribute_body = body_as(d.DistributeBody)
+        self._backup_body = body_decoder(d.BackupBody)
+        self._verify_body = body_decoder(d.VerifyBody)
+        self._compare_body = body_decoder(d.CompareBody)
+        self._restore_body = body_decoder(d.RestoreBody)
+        self._distribute_body = body_decoder(d.DistributeBody)
 
     def routes(self) -> list[Route]:
         return [
@@ -57,13 +57,13 @@ class SecretRoutes:
                 "GET",
                 "/v1/secret",
                 self.show,
-                Description("Show the key ids and the backup, never the secret", "manage secret", w.Secret),
+                RouteSpec("Show the key ids and the backup, never the secret", "manage secret", w.Secret),
             ),
             Route(
                 "POST",
                 "/v1/secret/generate",
                 self.generate,
-                Description(
+                RouteSpec(
                     "Generate the first master secret",
                     "manage secret",
                     w.Secret,
@@ -75,7 +75,7 @@ class SecretRoutes:
                 "POST",
                 "/v1/secret/backup",
                 self.backup,
-                Description(
+                RouteSpec(
                     "Make a backup of the keyring", "manage secret", a.Backup, d.BackupBody, problems=(NoSecret, InvalidValue)
                 ),
             ),
@@ -83,7 +83,7 @@ class SecretRoutes:
                 "POST",
                 "/v1/secret/backup/verify",
                 self.verify,
-                Description(
+                RouteSpec(
                     "Decrypt a backup, and compare its key ids",
                     "manage secret",
                     w.BackupVerified,
@@ -95,7 +95,7 @@ class SecretRoutes:
                 "POST",
                 "/v1/secret/backup/compare",
                 self.compare,
-                Description(
+                RouteSpec(
                     "Check whether a backup fits this database",
                     "manage secret",
                     w.BackupCompared,
@@ -107,7 +107,7 @@ class SecretRoutes:
                 "POST",
                 "/v1/secret/restore",
                 self.restore,
-                Description(
+                RouteSpec(
                     "Restore the keyring of a backup",
                     "manage secret",
                     w.Restored,
@@ -119,7 +119,7 @@ class SecretRoutes:
                 "POST",
                 "/v1/secret/distribute",
                 self.distribute,
-                Description(
+                RouteSpec(
                     "Make servers fetch the keyring, and wait for them",
                     "manage secret",
                     w.Distributed,
@@ -134,15 +134,15 @@ class SecretRoutes:
         keys = [
             {
                 "key_id": key.key_id.hex(),
-                "created_at": time_text(key.created_at),
-                "retired_at": time_text(key.retired_at),
+                "created_at": format_optional_time(key.created_at),
+                "retired_at": format_optional_time(key.retired_at),
                 "state": "current" if key.key_id == current else "retired",
             }
             for key in environment.keys
         ]
         coming = environment.next_key
         if coming is not None:
-            created = time_text(coming.created_at)
+            created = format_optional_time(coming.created_at)
             keys.append({"key_id": coming.key_id.hex(), "created_at": created, "retired_at": None, "state": "next"})
         return {
             "environment_id": environment.id,
@@ -156,21 +156,21 @@ class SecretRoutes:
         }
 
     async def show(self, request: Request) -> Response:
-        return answer(self._document(await self._secret.show(request.call)))
+        return json_response(self._document(await self._secret.read_environment(request.call)))
 
     async def generate(self, request: Request) -> Response:
-        body_as(d.Empty)(request.body)
-        return answer(self._document(await self._secret.generate(request.call)))
+        body_decoder(d.Empty)(request.body)
+        return json_response(self._document(await self._secret.generate(request.call)))
 
     async def backup(self, request: Request) -> Response:
         body = self._backup_body(request.body)
         content, about = await self._secret.backup(request.call, body.passphrase, body.recipients, body.reminder)
-        return answer({"backup": content, "about": about})
+        return json_response({"backup": content, "about": about})
 
     async def verify(self, request: Request) -> Response:
         body = self._verify_body(request.body)
         found = await self._secret.verify(request.call, body.backup, _opener(body), body.place, record=body.record)
-        return answer(
+        return json_response(
             {
                 "environment_id": found.keyring.environment,
                 "current_key_id": found.keyring.current.id.hex(),
@@ -182,7 +182,7 @@ class SecretRoutes:
     async def compare(self, request: Request) -> Response:
         body = self._compare_body(request.body)
         found = await self._secret.compare(request.call, body.backup, _opener(body))
-        return answer(
+        return json_response(
             {
                 "environment_id": found.keyring.environment,
                 "current_key_id": found.keyring.current.id.hex(),
@@ -197,7 +197,7 @@ class SecretRoutes:
     async def restore(self, request: Request) -> Response:
         body = self._restore_body(request.body)
         changed, keyring = await self._secret.restore(request.call, body.backup, _opener(body), dry_run=body.dry_run)
-        return answer(
+        return json_response(
             {
                 "changed": changed,
                 "current_key_id": keyring.current.id.hex(),
@@ -210,7 +210,7 @@ class SecretRoutes:
         noticed = await self._secret.distribute(request.call, body.servers, body.timeout)
         environment = self._node.environment
         coming = environment.next_key if environment else None
-        return answer(
+        return json_response(
             {
                 "key_id": self._node.key_id,
                 "next_key_id": coming.key_id.hex() if coming else None,

@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ssod.access.authorizer import Authority
-from ssod.common.executor import Offload
-from ssod.common.ports import Audit, Call, Noticed
-from ssod.core.crypto.keyring import Keyring, Random, generate
-from ssod.core.ha.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign
-from ssod.core.ha.rollback import ledger_of_keyring
+from ssod.access.authorizer import Authorizer
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import Audit, Call, NoticeResult
+from ssod.core.crypto.keyring import Keyring, RandomBytes, generate
+from ssod.core.ha.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_records
+from ssod.core.ha.rollback import ledger_from_keyring
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, KeyRecord
 from ssod.errors import (
@@ -26,22 +26,22 @@ from ssod.errors import (
     SecretExists,
     ServerNotFound,
 )
-from ssod.node.keyring_store import as_the_database_says
+from ssod.node.keyring_store import reconcile_keyring
 from ssod.node.state import Node
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 from ssod.secret import backup as backups
-from ssod.secret.backup import About, Opener
+from ssod.secret.backup import About, BackupKey
 from ssod.system import audit_barrier
 
-TRIALS_KEPT = 8
+MAX_TEST_IDENTITIES = 8
 
 
-class Verified(NamedTuple):
+class VerifyResult(NamedTuple):
     keyring: Keyring
     sha256: str
 
 
-class Compared(NamedTuple):
+class CompareResult(NamedTuple):
     """The result of comparing a backup with the database. `reasons` say why the backup does not fit. `recorded`: the database names
     this file as its verified backup.
     """
@@ -52,7 +52,7 @@ class Compared(NamedTuple):
     reasons: list[str]
 
 
-def _lacks(keyring: Keyring, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
+def _missing_secrets(keyring: Keyring, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
     """A sentence for each secret that the database needs and this keyring lacks."""
     if failed := keyring.failed_canaries(environment.canaries, pruned):
         return failed
@@ -60,21 +60,21 @@ def _lacks(keyring: Keyring, environment: Environment, pruned: Collection[bytes]
     return [] if is_current else ["its current key is not the database's current key"]
 
 
-def instant_text(moment: object) -> str:
+def instant_text(timestamp: object) -> str:
     """A time as text: RFC 3339, UTC, in whole seconds."""
-    return f"{moment:%Y-%m-%dT%H:%M:%SZ}"
+    return f"{timestamp:%Y-%m-%dT%H:%M:%SZ}"
 
 
-class Secret:
+class SecretService:
     def __init__(
         self,
         node: Node,
-        membership: Membership,
+        membership: NodeSync,
         repository: EnvironmentRepository,
-        authority: Authority,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
-        random: Random,
+        offload: BlockingExecutor,
+        random: RandomBytes,
     ) -> None:
         self._node = node
         self._membership = membership
@@ -83,23 +83,23 @@ class Secret:
         self._audit = audit
         self._offload = offload
         self._random = random
-        self._trials: OrderedDict[str, str] = OrderedDict()
-        self._one_at_a_time = asyncio.Lock()
+        self._test_identities: OrderedDict[str, str] = OrderedDict()
+        self._lock = asyncio.Lock()
 
     def _may(self, call: Call) -> None:
         self._authority.everywhere(call.caller, "manage secret")
 
-    async def show(self, call: Call) -> Environment:
+    async def read_environment(self, call: Call) -> Environment:
         self._may(call)
         return await self._offload(self._repository.read)
 
     async def generate(self, call: Call) -> Environment:
         """Generate the first master secret of the environment. Raises NotMaster, SecretExists."""
         self._may(call)
-        async with self._one_at_a_time:
+        async with self._lock:
             self._node.require_master()
-            await self._membership.observe_whole()
-            self._node.rollback.require_repair(self._node.keyring)
+            await self._membership.sync_and_wait()
+            self._node.rollback.raise_if_repair_needed(self._node.keyring)
             environment = await self._offload(self._repository.read)
             if environment.current_key_id is not None:
                 raise SecretExists(
@@ -111,19 +111,19 @@ class Secret:
             self._audit.record(call, "generate secret", "", secret.id.hex())
             # An earlier, interrupted attempt to generate a secret may have left one in the sealed copy. Keep that secret, because
             # the database may record it later.
-            sealed = await self._membership.sealing.read()
+            sealed = await self._membership.sealing.read_sealed()
             earlier = sealed.keys.values() if sealed is not None and sealed.environment == environment.id else ()
             keyring = Keyring(environment.id, self._node.state.epoch, secret, earlier, backed_up=False)
             # First store the secret on this host's disk, then record it in the database, and then distribute it. So a crash in
             # between loses no secret that the database names.
             await self._membership.sealing.seal(keyring)
-            key = KeyRecord(secret.id, secret.canary(self._random), now)
+            key = KeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._offload(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
             self._node.adopt(keyring)
-            await self._membership.observe()
+            await self._membership.sync()
             return await self._offload(self._repository.read)
 
-    def _held(self) -> Keyring:
+    def _require_keyring(self) -> Keyring:
         if self._node.keyring is None:
             raise NoSecret("this server holds no keyring", next_step="generate the secret first, or restore a backup")
         return self._node.keyring
@@ -131,18 +131,18 @@ class Secret:
     async def backup(self, call: Call, passphrase: str | None, recipients: list[str], reminder: str | None) -> tuple[bytes, About]:
         """Return the whole keyring as an encrypted age file. This file counts as a backup only after somebody has verified it."""
         self._may(call)
-        keyring = self._held()
+        keyring = self._require_keyring()
         if passphrase is not None and reminder is not None and passphrase in reminder:
             raise InvalidValue(
                 "the reminder holds the passphrase", next_step="the reminder is readable by everyone: hint, do not tell"
             )
         self._audit.record(call, "backup secret", "", keyring.current.id.hex())
-        content, identity = await backups.seal(keyring, passphrase, recipients)
+        content, identity = await backups.encrypt_backup(keyring, passphrase, recipients)
         digest = backups.sha256(content)
         if identity is not None:
-            self._trials[digest] = identity
-            while len(self._trials) > TRIALS_KEPT:
-                self._trials.popitem(last=False)
+            self._test_identities[digest] = identity
+            while len(self._test_identities) > MAX_TEST_IDENTITIES:
+                self._test_identities.popitem(last=False)
         return content, About(
             backups.FORMAT,
             keyring.environment,
@@ -155,18 +155,18 @@ class Secret:
             digest,
         )
 
-    async def verify(self, call: Call, content: bytes, opener: Opener, place: str, *, record: bool) -> Verified:
+    async def verify(self, call: Call, content: bytes, opener: BackupKey, place: str, *, record: bool) -> VerifyResult:
         """Verify a backup that was read back: decrypt it, and check that it has all secrets. With `record`, the database then
         counts it as verified.
         """
         self._may(call)
-        held = self._held()
+        held = self._require_keyring()
         digest = backups.sha256(content)
         protection = "passphrase" if opener.passphrase is not None else "recipients"
-        if opener == Opener() and digest in self._trials:
-            opener = Opener(identity=self._trials[digest])
+        if opener == BackupKey() and digest in self._test_identities:
+            opener = BackupKey(identity=self._test_identities[digest])
         self._audit.record(call, "verify backup", place, held.current.id.hex())
-        keyring = await backups.open_backup(content, opener)
+        keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != held.environment:
             raise BackupOfAnotherEnvironment(f"the backup belongs to environment {keyring.environment}, this is {held.environment}")
         missing = sorted(key.hex() for key in held.keys.keys() - keyring.keys.keys())
@@ -178,30 +178,32 @@ class Secret:
             )
         if record:
             self._node.require_master()
-            self._node.rollback.require_repair(held)
-            moment = self._node.clock.now().utc
-            entry = BackupRecord(digest, held.current.id, moment, place, protection)
+            self._node.rollback.raise_if_repair_needed(held)
+            timestamp = self._node.clock.now().utc
+            entry = BackupRecord(digest, held.current.id, timestamp, place, protection)
             await self._offload(
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
             )
-            await self._membership.observe()
-        return Verified(keyring, digest)
+            await self._membership.sync()
+        return VerifyResult(keyring, digest)
 
-    async def compare(self, call: Call, content: bytes, opener: Opener) -> Compared:
-        """Decrypt a backup, and check whether it has the secrets that this database needs. Raises the errors of `open_backup`."""
+    async def compare(self, call: Call, content: bytes, opener: BackupKey) -> CompareResult:
+        """Decrypt a backup, and check whether it has the secrets that this database needs. Raises the errors of
+        `decrypt_backup`.
+        """
         self._may(call)
         environment = await self._offload(self._repository.read)
         self._audit.record(call, "compare backup", "")
-        keyring = await backups.open_backup(content, opener)
+        keyring = await backups.decrypt_backup(content, opener)
         digest = backups.sha256(content)
         reasons = [f"it is of environment {keyring.environment}, and this is {environment.id}"]
         if keyring.environment == environment.id:
-            keyring = as_the_database_says(keyring, environment)
-            reasons = _lacks(keyring, environment)
+            keyring = reconcile_keyring(keyring, environment)
+            reasons = _missing_secrets(keyring, environment)
         recorded = environment.backup is not None and environment.backup.sha256 == digest
-        return Compared(keyring, digest, recorded, reasons)
+        return CompareResult(keyring, digest, recorded, reasons)
 
-    async def restore(self, call: Call, content: bytes, opener: Opener, *, dry_run: bool) -> tuple[bool, Keyring]:
+    async def restore(self, call: Call, content: bytes, opener: BackupKey, *, dry_run: bool) -> tuple[bool, Keyring]:
         """Let this server use the keyring from a backup, if it fits the database. Returns whether anything changed, and the
         keyring.
 
@@ -215,7 +217,7 @@ class Secret:
             )
         environment = await self._offload(self._repository.read)
         self._audit.record(call, "restore secret", "dry run" if dry_run else "")
-        keyring = await backups.open_backup(content, opener)
+        keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != environment.id:
             raise BackupOfAnotherEnvironment(
                 f"the backup belongs to environment {keyring.environment}; this database is environment {environment.id}",
@@ -225,45 +227,47 @@ class Secret:
         verified = LedgerBackup(
             self._node.clock.now().utc, backups.sha256(content), f"restored on {self._node.state.server}", protection
         )
-        rotation = ledger_of_keyring(
+        rotation = ledger_from_keyring(
             keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired}
         )
-        keyring, held = as_the_database_says(keyring, environment), self._node.keyring
+        keyring, held = reconcile_keyring(keyring, environment), self._node.keyring
         new = keyring.keys.keys() - (held.keys.keys() if held is not None else set())
-        whole, changed = as_the_database_says(keyring.with_secrets_of(held), environment), bool(new)
+        merged, changed = reconcile_keyring(keyring.with_secrets_of(held), environment), bool(new)
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
-        brings_back = new & (self._node.rollback.needed | self._node.ledger.pruned)
-        if lacks := _lacks(whole if brings_back else keyring, environment, self._node.ledger.pruned):
+        recovered = new & (self._node.rollback.needed | self._node.ledger.pruned)
+        if missing_secrets := _missing_secrets(merged if recovered else keyring, environment, self._node.ledger.pruned):
             raise BackupTooOld(
                 f"the backup was made on {keyring.current.created_at} or later, and lacks a key that the database needs",
                 next_step="restore a newer backup",
-                conditions=lacks,
+                conditions=missing_secrets,
             )
         if changed and not dry_run:
-            await self._adopt(whole.at(environment.epoch).with_backup(environment.backup is not None), keyring.keys, rotation)
+            await self._adopt(
+                merged.with_epoch(environment.epoch).with_backup(environment.backup is not None), keyring.keys, rotation
+            )
         return changed, keyring
 
     async def _adopt(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
         """Use the keyring. If one of the `restored` secrets was pruned, cancel the prune, so that no server drops it again."""
         await self._membership.sealing.update(keyring.with_secrets_of)
-        await self._membership.observe_whole()  # with the keyring, this server can check the records of prunes
+        await self._membership.sync_and_wait()  # with the keyring, this server can check the records of prunes
         prunes = [each for each in self._node.ledger.prunes if bytes.fromhex(each.subject) in restored]
         if records := [LedgerRecord(CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
-            await self._offload(self._repository.add_records, sign(records, self._held(), self._random))
+            await self._offload(self._repository.add_records, sign_records(records, self._require_keyring(), self._random))
         await self._membership.add_to_ledger(replace(rotation, records=tuple(records)))
         await self._membership.sealing.update(keyring.with_secrets_of)
         await self._membership.refresh()
 
-    async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[Noticed]:
+    async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[NoticeResult]:
         """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""
         self._may(call)
         self._node.require_master()
-        await self._membership.observe()
+        await self._membership.sync()
         enrolled = self._membership.enrolled
         unknown = sorted(set(names or ()) - enrolled.keys())
         if unknown:
             raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="enrol them, or name only enrolled servers")
         self._audit.record(call, "distribute secret", ",".join(names or ["all"]), self._node.key_id or "")
-        await audit_barrier.written()
-        wanted = names or sorted(enrolled)
-        return await self._membership.notices.ask(wanted, timeout)
+        await audit_barrier.wait_written()
+        targets = names or sorted(enrolled)
+        return await self._membership.notifier.notify_and_wait(targets, timeout)

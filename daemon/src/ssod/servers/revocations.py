@@ -5,27 +5,27 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.applications.service import check_name
-from ssod.common.executor import Offload
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
-from ssod.core.crypto.keyring import Random
-from ssod.core.ha.ledger import Ledger, LedgerRevocation, cancellation, sign
+from ssod.core.crypto.keyring import RandomBytes
+from ssod.core.ha.ledger import Ledger, LedgerRevocation, cancellation_record, sign_records
+from ssod.core.names import check_name
 from ssod.db.records import Certificate, Revocation
 from ssod.errors import InvalidValue, RevocationNotFound
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
 
-class Certificates:
+class RevocationService:
     def __init__(
         self,
-        membership: Membership,
+        membership: NodeSync,
         repository: CertificateRepository,
-        authority: Authority,
+        authority: Authorizer,
         audit: Audit,
-        offload: Offload,
-        random: Random,
+        offload: BlockingExecutor,
+        random: RandomBytes,
     ) -> None:
         self._membership = membership
         self._repository = repository
@@ -34,42 +34,42 @@ class Certificates:
         self._offload = offload
         self._random = random
 
-    def refused_here(self, call: Call) -> list[Revocation]:
+    def list_revocations(self, call: Call) -> list[Revocation]:
         """The revoked certificates that this server knows. This also works while the database is lost."""
         self._authority.everywhere(call.caller, "manage servers")
-        return self._authority.refused
+        return self._authority.revocations
 
     async def revoke(self, call: Call, certificate: Certificate) -> None:
         """Revoke a certificate. Raises InvalidValue, and LastCertificate if an enrolled server has no other one."""
         self._authority.everywhere(call.caller, "manage servers")
         now = self._membership.node.clock.now().utc
-        checked = _check(certificate, now)
+        checked = _validate(certificate, now)
         self._audit.record(call, "revoke certificate", f"{checked.name} {checked.key}")
         await self._offload(self._repository.revoke, checked, now)
-        await self._membership.observe_whole()
+        await self._membership.sync_and_wait()
         await self._authority.reload([])
 
     async def restore(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
         self._authority.everywhere(call.caller, "manage servers")
         self._audit.record(call, "restore certificate", key)
-        await self._membership.observe_whole()
+        await self._membership.sync_and_wait()
         await self._authority.reload([])
-        revocations = [LedgerRevocation(*each) for each in self._authority.refused if each.key == key]
+        revocations = [LedgerRevocation(*each) for each in self._authority.revocations if each.key == key]
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
         node = self._membership.node
         if node.removed is not None:
-            node.for_decryption()  # no other server listens to this one, so it must sign
-        records = {cancellation(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
+            node.keyring_for_decryption()  # no other server listens to this one, so it must sign
+        records = {cancellation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
         # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.
-        tags = sign(records, node.keyring, self._random) if node.keyring is not None else {}
+        tags = sign_records(records, node.keyring, self._random) if node.keyring is not None else {}
         await self._offload(self._repository.restore, revocations[0].name, key, tags)
         await self._membership.add_to_ledger(Ledger(node.ledger.environment, records=tuple(records)))
         await self._authority.reload([])
 
 
-def _check(certificate: Certificate, now: datetime) -> Certificate:
+def _validate(certificate: Certificate, now: datetime) -> Certificate:
     if not re.fullmatch("[0-9a-f]{64}", certificate.key):
         raise InvalidValue("the key is no SHA-256 of a public key in hex", next_step="use `ssoctl servers revoke FILE`")
     try:

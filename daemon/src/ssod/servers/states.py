@@ -8,38 +8,38 @@ from datetime import datetime, timedelta
 from typing import Literal, NamedTuple
 
 from ssod.core.alerts.candidates import Candidate
-from ssod.core.ha.staleness import AWAY_SECONDS, SILENT_SECONDS, Stands, is_silent
+from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS, ServerCondition, is_stale
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.db.records import Environment, ServerRecord
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 
 Position = Literal["master", "standby", "server"]
 
 
-class Standing(NamedTuple):
+class ServerStatus(NamedTuple):
     """The state of a server, as far as this server knows. `since` is when the state began, or when the server last reported it."""
 
     name: str
     position: Position
-    state: Stands
+    state: ServerCondition
     reason: str
     since: datetime | None
 
 
-class Standings:
-    def __init__(self, membership: Membership) -> None:
+class ServerStates:
+    def __init__(self, membership: NodeSync) -> None:
         self._node = membership.node
         self._membership = membership
 
     def read_at(self) -> datetime:
         """When this server last read the reports of the servers. Call this only if it has read them."""
         now = self._node.clock.now()
-        return now.utc - timedelta(seconds=now.monotonic - self._membership.reports_read)
+        return now.utc - timedelta(seconds=now.monotonic - self._membership.reports_read_at)
 
-    def all(self) -> list[Standing]:
-        return [self.of(server, self.read_at()) for server in self._membership.enrolled.values()]
+    def all(self) -> list[ServerStatus]:
+        return [self.status_of(server, self.read_at()) for server in self._membership.enrolled.values()]
 
-    def of(self, server: ServerRecord, read_at: datetime) -> Standing:
+    def status_of(self, server: ServerRecord, read_at: datetime) -> ServerStatus:
         """`read_at` is when `server` was read from the database. A newer report may exist that this server could not read."""
         node, state, environment = self._node, self._node.state, self._membership.last_known
         is_master = environment is not None and server.name == environment.master
@@ -47,37 +47,37 @@ class Standings:
         if server.name == state.server:
             lapsed = node.attachment is not state.attachment
             reason = node.removed or ("the master has not been heard of for too long" if lapsed else state.reason)
-            return Standing(server.name, position, node.attachment.value, reason, node.since.utc)
+            return ServerStatus(server.name, position, node.attachment.value, reason, node.since.utc)
         if server.name == state.master and node.attachment is Attachment.DETACHED:
-            return Standing(server.name, position, "lost", f"this server does not reach it: {state.reason}", node.since.utc)
-        if server.name == state.master and node.attached and state.last_seen is not None:
+            return ServerStatus(server.name, position, "lost", f"this server does not reach it: {state.reason}", node.since.utc)
+        if server.name == state.master and node.is_attached and state.last_seen is not None:
             # The connection to a frozen master stays open, so only the database shows that it does not act.
-            if node.misses_confirmation:
-                return Standing(server.name, position, "lost", "it does not confirm its mastership", state.last_seen.utc)
-            return Standing(server.name, position, "attached", "this server is attached to it", state.last_seen.utc)
-        return Standing(server.name, position, *self._as_reported(server, environment, read_at), server.last_seen)
+            if node.is_master_unconfirmed:
+                return ServerStatus(server.name, position, "lost", "it does not confirm its mastership", state.last_seen.utc)
+            return ServerStatus(server.name, position, "attached", "this server is attached to it", state.last_seen.utc)
+        return ServerStatus(server.name, position, *self._from_report(server, environment, read_at), server.last_seen)
 
-    def _as_reported(self, server: ServerRecord, environment: Environment | None, read_at: datetime) -> tuple[Stands, str]:
+    def _from_report(self, server: ServerRecord, environment: Environment | None, read_at: datetime) -> tuple[ServerCondition, str]:
         if server.attached is None or server.last_seen is None:
             return "unknown", "it has never said how it is"
-        if is_silent(server.last_seen, read_at):
-            said = "attached" if server.attached else "detached"
-            return "silent", f"it has said nothing for more than {SILENT_SECONDS:g} s; then it was {said}"
+        if is_stale(server.last_seen, read_at):
+            reported = "attached" if server.attached else "detached"
+            return "silent", f"it has said nothing for more than {STALE_AFTER_SECONDS:g} s; then it was {reported}"
         if not server.attached:
             return "detached", "it reports that it cannot reach the master; its own page shows the reason"
-        return self._doubt(server, environment) or ("attached", "it says so itself")
+        return self._contradiction(server, environment) or ("attached", "it says so itself")
 
-    def _doubt(self, server: ServerRecord, environment: Environment | None) -> tuple[Stands, str] | None:
+    def _contradiction(self, server: ServerRecord, environment: Environment | None) -> tuple[ServerCondition, str] | None:
         """What contradicts a recent report that says "attached"."""
         if environment is not None and (server.epoch or 0) < environment.epoch:
             return "behind", f"it last said that it follows epoch {server.epoch}, and this is epoch {environment.epoch}"
-        if self._node.mastership is Mastership.ACTIVE and self._membership.followers.away_seconds(server.name) > AWAY_SECONDS:
-            return "silent", f"it has not asked this master for more than {AWAY_SECONDS:g} s, and has not reported why"
+        if self._node.mastership is Mastership.ACTIVE and self._membership.followers.idle_seconds(server.name) > MAX_IDLE_SECONDS:
+            return "silent", f"it has not asked this master for more than {MAX_IDLE_SECONDS:g} s, and has not reported why"
         if environment is not None and environment.current_key_id is not None and server.key_id != environment.current_key_id.hex():
             return "behind", "it does not hold the current master secret"
         return None
 
-    def without_the_silent(self, candidates: list[Candidate]) -> list[Candidate]:
+    def mark_silent_unfit(self, candidates: list[Candidate]) -> list[Candidate]:
         """Mark silent standbys as not fit, although their last report in the database says that they are."""
         silent = {each.name: each.reason for each in self.all() if each.state == "silent"}
         return [

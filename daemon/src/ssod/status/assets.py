@@ -8,25 +8,25 @@ from importlib.resources import files
 from typing import Final
 
 
-def _text(name: str) -> str:
+def _read_asset(name: str) -> str:
     return files("ssod.status").joinpath(name).read_text("utf-8")
 
 
-def _source(text: str) -> str:
+def _csp_hash(text: str) -> str:
     return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"
 
 
-_STYLE, _SCRIPT = _text("page.css"), _text("page.js")
+_STYLE, _SCRIPT = _read_asset("page.css"), _read_asset("page.js")
 
-PAGE: Final = _text("page.html").replace("/* page.css */", _STYLE).replace("/* page.js */", _SCRIPT).encode()
+PAGE: Final = _read_asset("page.html").replace("/* page.css */", _STYLE).replace("/* page.js */", _SCRIPT).encode()
 
 # The browser may use only this style sheet and this script. Data may come only from this server, and scripts cannot insert a string
 # as HTML.
-_POLICY: Final = "; ".join(
+_CONTENT_SECURITY_POLICY: Final = "; ".join(
     [
         "default-src 'none'",
-        f"style-src {_source(_STYLE)}",
-        f"script-src {_source(_SCRIPT)}",
+        f"style-src {_csp_hash(_STYLE)}",
+        f"script-src {_csp_hash(_SCRIPT)}",
         "connect-src 'self'",
         "img-src data:",
         "base-uri 'none'",
@@ -38,7 +38,7 @@ _POLICY: Final = "; ".join(
 )
 
 HEADERS: Final = (
-    (b"content-security-policy", _POLICY.encode()),
+    (b"content-security-policy", _CONTENT_SECURITY_POLICY.encode()),
     (b"x-frame-options", b"DENY"),
     (b"x-content-type-options", b"nosniff"),
     (b"referrer-policy", b"no-referrer"),

@@ -13,10 +13,10 @@ from prometheus_client.registry import Collector
 
 from ssod import __version__
 from ssod.core.ha.health_messages import days_left
-from ssod.core.ha.takeover import news
+from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import SsodError
 from ssod.node.state import Node
-from ssod.rotation.progress import PHASES, Tally
+from ssod.rotation.progress import PHASES, ReEncryptionCounter
 
 
 class _NodeCollector(Collector):
@@ -28,10 +28,10 @@ class _NodeCollector(Collector):
         node, state = self._node, self._node.state
         now = node.clock.monotonic()
         for name, text, value in (
-            ("ssod_attached", "Whether this server reached the master within its last refresh.", node.attached),
+            ("ssod_attached", "Whether this server reached the master within its last refresh.", node.is_attached),
             ("ssod_can_encrypt", "Whether this server may encrypt now.", node.can_encrypt),
             ("ssod_can_decrypt", "Whether this server may decrypt now.", node.can_decrypt),
-            ("ssod_audit_writable", "Whether the audit log can be written: without it nothing is done.", not node.is_unaudited),
+            ("ssod_audit_writable", "Whether the audit log can be written: without it nothing is done.", not node.is_audit_down),
             ("ssod_may_become_master", "Whether this server may become the master.", node.may_become_master),
             (
                 "ssod_fit_as_master",
@@ -45,9 +45,13 @@ class _NodeCollector(Collector):
             ),
             ("ssod_master_active", "Whether this server is the active master.", node.mastership == "active"),
             ("ssod_epoch", "Newest epoch that this server has seen.", state.epoch),
-            ("ssod_database_reachable", "Whether the SSO database answered last.", state.database_lost is None),
+            ("ssod_database_reachable", "Whether the SSO database answered last.", state.database_error is None),
             ("ssod_database_losses", "How many changes the SSO database has lost in a rollback.", len(node.rollback.losses)),
-            ("ssod_secrets_missing", "How many master secrets this server lacks.", len(node.rollback.missing(node.keyring))),
+            (
+                "ssod_secrets_missing",
+                "How many master secrets this server lacks.",
+                len(node.rollback.missing_key_ids(node.keyring)),
+            ),
             (
                 "ssod_backed_up",
                 "Whether the current secret has a verified backup.",
@@ -71,7 +75,7 @@ class _NodeCollector(Collector):
             ("ssod_certificate_revoked", "Whether this server was removed: its certificate is refused.", node.removed is not None),
         ):
             yield GaugeMetricFamily(name, text, value=float(value))
-        yield from _of_takeovers(node)
+        yield from _takeover_metrics(node)
         if node.keyring is not None:
             yield GaugeMetricFamily(
                 "ssod_secret_created_timestamp_seconds",
@@ -89,15 +93,15 @@ class _NodeCollector(Collector):
             yield GaugeMetricFamily("ssod_last_refresh_age_seconds", "Seconds since the master last answered.", value=age)
         certificate = "Always 1. The label names the CA that expires before this server's certificate; it is empty if none does."
         yield InfoMetricFamily("ssod_certificate", certificate, {"expiring_authority": node.expiring_authority or ""})
-        this = {"server": state.server, "version": __version__, "key_id": node.key_id or "", "master": state.master or ""}
-        yield InfoMetricFamily("ssod", "This server: always 1.", this)
+        labels = {"server": state.server, "version": __version__, "key_id": node.key_id or "", "master": state.master or ""}
+        yield InfoMetricFamily("ssod", "This server: always 1.", labels)
 
 
-def _of_takeovers(node: Node) -> Iterator[GaugeMetricFamily]:
+def _takeover_metrics(node: Node) -> Iterator[GaugeMetricFamily]:
     # Data about takeovers is read regularly only on servers that can become the master. On other servers, it may be days old, so do
     # not show it.
     situation = node.situation if node.may_become_master else None
-    takeovers = news(situation)
+    takeovers = summarize_takeovers(situation)
     last = situation.takeovers[0] if situation is not None and situation.takeovers else None
     took_over = last is not None and last.server == node.state.server
     for name, text, value in (
@@ -123,7 +127,7 @@ class _ValuesCollector(Collector):
 
 
 class _RotationCollector(Collector):
-    def __init__(self, tally: Tally) -> None:
+    def __init__(self, tally: ReEncryptionCounter) -> None:
         self._tally = tally
 
     def collect(self) -> Iterator[GaugeMetricFamily | CounterMetricFamily]:
@@ -135,14 +139,16 @@ class _RotationCollector(Collector):
             for each in PHASES:
                 phase.add_metric([each], float(each == tally.phase))
             yield phase
-        if tally.left is not None:
-            yield GaugeMetricFamily("ssod_rotation_values_remaining", "Values under a retired master secret.", value=tally.left)
+        if tally.remaining is not None:
+            yield GaugeMetricFamily(
+                "ssod_rotation_values_remaining", "Values under a retired master secret.", value=tally.remaining
+            )
             damaged = "Values that did not open when this server last went through them, and were left as they were."
             yield GaugeMetricFamily("ssod_rotation_values_damaged", damaged, value=tally.damaged)
 
 
 class Metrics:
-    def __init__(self, node: Node, certificate_expires: Callable[[], float], tally: Tally) -> None:
+    def __init__(self, node: Node, certificate_expires: Callable[[], float], tally: ReEncryptionCounter) -> None:
         self._registry = CollectorRegistry()
         self._registry.register(_NodeCollector(node, certificate_expires))
         self._registry.register(_RotationCollector(tally))
@@ -150,39 +156,41 @@ class Metrics:
         self._values = {"encrypt": 0, "decrypt": 0}
         self._registry.register(_ValuesCollector(self._values))
         self._refusals = Counter("ssod_refusals", "Requests refused, by problem.", ["problem"], registry=self._registry)
-        self._sent = Counter("ssod_events_told", "Events delivered to the webhook or the program.", registry=self._registry)
-        self._failed = Counter("ssod_events_failed", "Events that could not be delivered.", registry=self._registry)
+        self._events_delivered = Counter(
+            "ssod_events_told", "Events delivered to the webhook or the program.", registry=self._registry
+        )
+        self._events_failed = Counter("ssod_events_failed", "Events that could not be delivered.", registry=self._registry)
 
-    def count(self, operation: str, values: int) -> None:
+    def count_values(self, operation: str, values: int) -> None:
         self._values[operation] += values
 
-    def observe(self, _path: str, error: SsodError | None) -> None:
+    def count_request(self, _path: str, error: SsodError | None) -> None:
         if error is not None:
             self._refusals.labels(error.problem).inc()
 
     def count_event(self, delivered: bool) -> None:
-        (self._sent if delivered else self._failed).inc()
+        (self._events_delivered if delivered else self._events_failed).inc()
 
-    def render(self, accepted: str) -> tuple[bytes, str]:
-        """The metrics as text, and their content type. `accepted` is the `Accept` header of the request."""
-        if prefers_openmetrics(accepted):
+    def render(self, accept_header: str) -> tuple[bytes, str]:
+        """The metrics as text, and their content type. `accept_header` is the `Accept` header of the request."""
+        if prefers_openmetrics(accept_header):
             content: bytes = openmetrics.generate_latest(self._registry)  # type: ignore[no-untyped-call]
             return content, openmetrics.CONTENT_TYPE_LATEST
         return generate_latest(self._registry), CONTENT_TYPE_PLAIN_0_0_4
 
 
-def prefers_openmetrics(accepted: str) -> bool:
+def prefers_openmetrics(accept_header: str) -> bool:
     """Whether the client wants the format OpenMetrics 1.0.0. Otherwise, it gets Prometheus' text format."""
     weights = {"application/openmetrics-text": 0.0, "text/plain": 0.0}
-    for each in accepted.lower().split(","):
+    for each in accept_header.lower().split(","):
         kind, *rest = (part.strip() for part in each.split(";"))
         parameters = dict(part.replace('"', "").split("=", 1) for part in rest if "=" in part)
         if kind in weights and (kind == "text/plain" or parameters.get("version", "1.0.0") == "1.0.0"):
-            weights[kind] = max(weights[kind], _weight(parameters.get("q", "1")))
+            weights[kind] = max(weights[kind], _parse_weight(parameters.get("q", "1")))
     return weights["application/openmetrics-text"] > 0 and weights["application/openmetrics-text"] >= weights["text/plain"]
 
 
-def _weight(text: str) -> float:
+def _parse_weight(text: str) -> float:
     try:
         return float(text)
     except ValueError:

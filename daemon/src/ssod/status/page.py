@@ -8,58 +8,58 @@ from collections.abc import Collection
 from datetime import datetime, timedelta
 from typing import Literal, NamedTuple
 
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.common.ports import Audit
 from ssod.core.access import Caller
 from ssod.core.audit import AuditLine
 from ssod.core.ha import health_messages
-from ssod.core.ha.hints import PROMOTIONS
-from ssod.core.ha.takeover import lasting, paused
+from ssod.core.ha.hints import PROMOTION_HINTS
+from ssod.core.ha.takeover import active_pauses, describe_pause
 from ssod.db.records import Environment
 from ssod.errors import DatabaseUnavailable, Forbidden
 from ssod.node.state import Node
-from ssod.node.sync import Membership
-from ssod.servers.states import Standing, Standings
+from ssod.node.sync import NodeSync
+from ssod.servers.states import ServerStates, ServerStatus
 
 Level = Literal["well", "warning", "alarm"]
 
 
-class Remembered(NamedTuple):
+class LastKnown(NamedTuple):
     """What this server last read from the database, if it cannot reach the database any more."""
 
     at: datetime
     environment: Environment
 
 
-class Page:
-    def __init__(self, node: Node, membership: Membership, authority: Authority, audit: Audit) -> None:
+class StatusPage:
+    def __init__(self, node: Node, membership: NodeSync, authority: Authorizer, audit: Audit) -> None:
         self._node = node
         self._membership = membership
         self._authority = authority
         self._audit = audit
 
-    def remembered(self) -> Remembered | None:
+    def last_known(self) -> LastKnown | None:
         """What this server last read from the database. None if the database can be reached, or if it was never read."""
         known = self._membership.last_known
         if self._node.environment is not None or known is None:
             return None
-        return Remembered(self._read_at(), known)
+        return LastKnown(self._read_at(), known)
 
     def _read_at(self) -> datetime:
         now = self._node.clock.now()
-        return now.utc - timedelta(seconds=now.monotonic - self._membership.looked)
+        return now.utc - timedelta(seconds=now.monotonic - self._membership.synced_at)
 
-    def standings(self) -> list[Standing]:
-        return Standings(self._membership).all()
+    def server_states(self) -> list[ServerStatus]:
+        return ServerStates(self._membership).all()
 
     def candidates(self, fit: Collection[str] = ()) -> list[str]:
         """If the next step is a promotion, return the standbys in `fit`. If `fit` has none, return all standbys that send reports,
         because promote_master.yml can restore a backup on them. Standbys with the current secret come first.
         """
         environment = self._membership.last_known
-        if self._node.next_step not in PROMOTIONS or environment is None:
+        if self._node.next_step not in PROMOTION_HINTS or environment is None:
             return []
-        reported = [each for each in self.standings() if each.position == "standby" and each.state not in {"silent", "unknown"}]
+        reported = [each for each in self.server_states() if each.position == "standby" and each.state not in {"silent", "unknown"}]
         enrolled, current = self._membership.enrolled, environment.current_key_id
         names = [each.name for each in reported]
         return sorted(
@@ -72,15 +72,15 @@ class Page:
         node, known = self._node, self._membership.last_known
         found = [
             f"{each.name} is {each.state}: {each.reason}"
-            for each in self.standings()
-            if each.state != "attached" and (each.state != "lost" or node.attached) and each.name != node.state.server
+            for each in self.server_states()
+            if each.state != "attached" and (each.state != "lost" or node.is_attached) and each.name != node.state.server
         ]
-        if node.state.database_lost is not None:
-            found.append(f"the SSO database cannot be reached: {node.state.database_lost}")
+        if node.state.database_error is not None:
+            found.append(f"the SSO database cannot be reached: {node.state.database_error}")
         if known is not None and known.current_key_id is not None and known.backup is None:
             found.append("the current master secret has no verified backup: run backup_secret.yml")
         if node.situation is not None and node.promotion.is_automatic:
-            found.extend(paused(each) for each in lasting(node.situation.pauses, node.situation.now))
+            found.extend(describe_pause(each) for each in active_pauses(node.situation.pauses, node.situation.now))
         if self._authority.disabled_at is not None:
             found.append(
                 f"SSO is disabled everywhere since {self._authority.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
@@ -90,16 +90,16 @@ class Page:
     def level(self, unfit: list[str]) -> Level:
         """How serious the worst problem is. `unfit` are the reasons why this server or a standby could not become the master."""
         node = self._node
-        if node.removed or not node.can_decrypt or not node.can_encrypt or not node.attached:
+        if node.removed or not node.can_decrypt or not node.can_encrypt or not node.is_attached:
             return "alarm"
-        old = health_messages.age_warning(node.keyring, node.clock.now())
-        warned = unfit or node.trouble or node.seal_problem or node.certificate_warning() or old
-        return "warning" if self.concerns() or warned else "well"
+        age_warning = health_messages.secret_age_warning(node.keyring, node.clock.now())
+        has_warning = unfit or node.audit_problem or node.seal_problem or node.certificate_warning() or age_warning
+        return "warning" if self.concerns() or has_warning else "well"
 
-    def acts(self, caller: Caller) -> tuple[list[AuditLine] | None, str | None]:
+    def recent_audit_lines(self, caller: Caller) -> tuple[list[AuditLine] | None, str | None]:
         """The last lines of this server's audit log, newest first. If the caller has no right to see them: None, and the reason."""
         try:
             self._authority.everywhere(caller, "read audit")
         except (Forbidden, DatabaseUnavailable) as refusal:
             return None, refusal.detail
-        return self._audit.newest[::-1], None
+        return self._audit.recent_lines[::-1], None

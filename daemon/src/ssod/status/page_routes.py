@@ -6,23 +6,23 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ssod.api.app import Request, Route
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ANYBODY, Description, Html
-from ssod.api.shapes import time_text
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ANYBODY, Html, RouteSpec
+from ssod.api.shapes import format_optional_time
 from ssod.core.audit import AuditLine
 from ssod.errors import WrongHost
-from ssod.failover.pauses import Pauses
+from ssod.failover.pauses import PauseService
 from ssod.node.state import Node
 from ssod.status import page_schemas as a
 from ssod.status.assets import HEADERS, PAGE
-from ssod.status.page import Page, Remembered
+from ssod.status.page import LastKnown, StatusPage
 from ssod.status.routes import StatusRoutes
 
 
 class PageRoutes:
     """The status page. Everybody can see it, but only callers who may read the audit log see its last lines there."""
 
-    def __init__(self, node: Node, page: Page, status: StatusRoutes, pauses: Pauses) -> None:
+    def __init__(self, node: Node, page: StatusPage, status: StatusRoutes, pauses: PauseService) -> None:
         self._node = node
         self._page = page
         self._status = status
@@ -30,12 +30,12 @@ class PageRoutes:
 
     def routes(self) -> list[Route]:
         return [
-            Route("GET", "/", self.html, Description("The status page", ANYBODY, Html, problems=(WrongHost,))),
+            Route("GET", "/", self.html, RouteSpec("The status page", ANYBODY, Html, problems=(WrongHost,))),
             Route(
                 "GET",
                 "/v1/page",
                 self.document,
-                Description("What the status page shows", ANYBODY, a.Page, problems=(WrongHost,)),
+                RouteSpec("What the status page shows", ANYBODY, a.Page, problems=(WrongHost,)),
             ),
         ]
 
@@ -45,22 +45,24 @@ class PageRoutes:
     async def document(self, request: Request) -> Response:
         status = await self._status.present_document()
         page, caller = self._page, request.call.caller
-        acts, refusal = page.acts(caller)
-        fit = await self._pauses.fit() if page.candidates() else ()  # browsers ask every two seconds, so query only if needed
+        acts, refusal = page.recent_audit_lines(caller)
+        fit = (
+            await self._pauses.eligible_names() if page.candidates() else ()
+        )  # browsers ask every two seconds, so query only if needed
         # The concerns already name the standbys that are not attached.
-        attached = {each.name for each in page.standings() if each.state == "attached"}
+        attached = {each.name for each in page.server_states() if each.state == "attached"}
         unfit = [
             f"{each['name']} could not become the master: {'; '.join(each['reasons'])}"
             for each in status["standbys"] or []
             if not each["fit"] and each["name"] in attached
         ]
-        return answer(
+        return json_response(
             {
-                "now": time_text(self._node.clock.now().utc),
+                "now": format_optional_time(self._node.clock.now().utc),
                 "level": page.level(status["server"]["unfit"] + unfit),
                 "status": status,
-                "remembered": self._remembered_document(page.remembered()),
-                "standings": [each._asdict() | {"since": time_text(each.since)} for each in page.standings()],
+                "remembered": self._remembered_document(page.last_known()),
+                "standings": [each._asdict() | {"since": format_optional_time(each.since)} for each in page.server_states()],
                 "concerns": page.concerns() + unfit,
                 "next": self._node.next_step,
                 "candidates": page.candidates(fit),
@@ -69,14 +71,14 @@ class PageRoutes:
             }
         )
 
-    def _remembered_document(self, remembered: Remembered | None) -> dict[str, Any] | None:
+    def _remembered_document(self, remembered: LastKnown | None) -> dict[str, Any] | None:
         return remembered and {
-            "at": time_text(remembered.at),
+            "at": format_optional_time(remembered.at),
             "environment": self._status.environment_document(remembered.environment),
             "servers": self._status.server_documents(),
         }
 
 
 def _act_document(line: AuditLine) -> dict[str, Any]:
-    at = time_text(datetime.fromtimestamp(line.time / 1e9, UTC))
+    at = format_optional_time(datetime.fromtimestamp(line.time / 1e9, UTC))
     return {"time": at, "caller": line.caller, "act": line.act, "object": line.subject, "outcome": line.outcome}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ssod.core.ha.staleness import Stands
+from ssod.core.ha.staleness import ServerCondition
 from ssod.schemas.base import Answer, Time
 from ssod.schemas.servers import Server
 from ssod.schemas.status import Environment, Status
@@ -13,7 +13,7 @@ from ssod.status.page import Level
 class Standing(Answer, frozen=True):
     name: str
     position: Position
-    state: Stands
+    state: ServerCondition
     reason: str
     since: Time | None
 

@@ -6,25 +6,25 @@ import asyncio
 from collections.abc import Callable, Mapping
 
 from ssod import __version__
-from ssod.applications.encryption import Encryption
-from ssod.common.ports import Call, Looked, PeerFailed, Peers, PeerTooOld
+from ssod.applications.encryption import EncryptionService
+from ssod.common.ports import Call, PeerFailed, Peers, PeerStatus, PeerTooOld
 from ssod.db.records import ServerRecord
 from ssod.errors import SsodError
 from ssod.node.state import Node
 
-LOOK_SECONDS = 5.0
+PEER_TIMEOUT = 5.0
 
 
-class Looks:
+class PeerStatusCollector:
     def __init__(
-        self, node: Node, encryption: Encryption, peers: Peers, enrolled: Callable[[], Mapping[str, ServerRecord]]
+        self, node: Node, encryption: EncryptionService, peers: Peers, enrolled: Callable[[], Mapping[str, ServerRecord]]
     ) -> None:
         self._node = node
         self._encryption = encryption
         self._peers = peers
         self._enrolled = enrolled
 
-    async def own(self, call: Call, *, selftest: bool) -> Looked:
+    async def get_local(self, call: Call, *, selftest: bool) -> PeerStatus:
         proved, problem = None, ""
         if selftest:
             try:
@@ -33,7 +33,7 @@ class Looks:
             except SsodError as error:
                 proved, problem = False, error.detail
         node = self._node
-        return Looked(
+        return PeerStatus(
             node.state.server,
             True,
             node.attachment,
@@ -41,26 +41,26 @@ class Looks:
             node.state.epoch,
             node.key_id,
             __version__,
-            node.sentence(),
+            node.health_summary(),
             proved,
             problem,
         )
 
-    async def all(self, call: Call, *, selftest: bool) -> list[Looked]:
+    async def collect(self, call: Call, *, selftest: bool) -> list[PeerStatus]:
         others = [server for name, server in self._enrolled().items() if name != self._node.state.server]
-        found = await asyncio.gather(
-            self.own(call, selftest=selftest), *(self._ask(server, selftest=selftest) for server in others)
+        statuses = await asyncio.gather(
+            self.get_local(call, selftest=selftest), *(self._query_peer(server, selftest=selftest) for server in others)
         )
-        return sorted(found)
+        return sorted(statuses)
 
-    async def _ask(self, server: ServerRecord, *, selftest: bool) -> Looked:
+    async def _query_peer(self, server: ServerRecord, *, selftest: bool) -> PeerStatus:
         try:
-            return await self._peers.look(server, LOOK_SECONDS, selftest=selftest)
+            return await self._peers.get_status(server, PEER_TIMEOUT, selftest=selftest)
         except PeerTooOld:
             state = self._node.state
-            noticed = await self._peers.notify(server, state.master or state.server, state.epoch, LOOK_SECONDS)
+            noticed = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_TIMEOUT)
             attached = "attached" if noticed.attached else "detached"
-            why = noticed.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
-            return Looked(server.name, noticed.reachable, attached, epoch=noticed.epoch, key_id=noticed.key_id, problem=why)
+            reason = noticed.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
+            return PeerStatus(server.name, noticed.reachable, attached, epoch=noticed.epoch, key_id=noticed.key_id, problem=reason)
         except PeerFailed as error:
-            return Looked(server.name, False, problem=str(error))
+            return PeerStatus(server.name, False, problem=str(error))

@@ -9,26 +9,26 @@ from typing import Any
 import msgspec
 
 from ssod import __version__
-from ssod.access.authorizer import Authority
+from ssod.access.authorizer import Authorizer
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
-from ssod.api.bodies import body_as
-from ssod.api.response import Response, answer
-from ssod.api.route_spec import ANYBODY, ENCRYPTING, Description
-from ssod.api.shapes import server_document, time_text
-from ssod.applications.encryption import Encryption
+from ssod.api.bodies import body_decoder
+from ssod.api.response import Response, json_response
+from ssod.api.route_spec import ANYBODY, ENCRYPT_ERRORS, RouteSpec
+from ssod.api.shapes import format_optional_time, server_document
+from ssod.applications.encryption import EncryptionService
 from ssod.common.ports import Audit
 from ssod.core.ha.health_messages import days_left
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
-from ssod.failover.eligibility import FRESH, Fitness
-from ssod.failover.pauses import Pauses
+from ssod.failover.eligibility import MAX_READ_AGE, EligibilityChecker
+from ssod.failover.pauses import PauseService
 from ssod.failover.takeover_routes import takeovers_document
 from ssod.node.state import Node
-from ssod.node.sync import Membership
+from ssod.node.sync import NodeSync
 from ssod.schemas import master as m
 from ssod.schemas.status import Health, SelfTest, Status
-from ssod.servers.states import Standings
+from ssod.servers.states import ServerStates
 from ssod.system.tls import Identity
 
 
@@ -36,16 +36,16 @@ class StatusRoutes:
     def __init__(
         self,
         node: Node,
-        membership: Membership,
-        encryption: Encryption,
-        fitness: Fitness,
+        membership: NodeSync,
+        encryption: EncryptionService,
+        fitness: EligibilityChecker,
         audit: Audit,
-        authority: Authority,
+        authority: Authorizer,
         database_kind: str,
         certificate: Callable[[], Identity],
         metrics: Callable[[str], tuple[bytes, str]],
         see_takeovers: Callable[[], Awaitable[None]],
-        pauses: Pauses,
+        pauses: PauseService,
     ) -> None:
         self._node = node
         self._membership = membership
@@ -58,7 +58,7 @@ class StatusRoutes:
         self._metrics = metrics
         self._see_takeovers = see_takeovers
         self._pauses = pauses
-        self._standings = Standings(membership)
+        self._standings = ServerStates(membership)
         self._started = node.clock.monotonic()
 
     def routes(self) -> list[Route]:
@@ -67,49 +67,49 @@ class StatusRoutes:
                 "GET",
                 "/v1/health",
                 self.health,
-                Description("One sentence on the health of this server", ANYBODY, Health, otherwise={503: Health}),
+                RouteSpec("One sentence on the health of this server", ANYBODY, Health, other_answers={503: Health}),
             ),
             Route(
                 "GET",
                 "/v1/status",
                 self.status,
-                Description("This server, the database, and every enrolled server", ANYBODY, Status),
+                RouteSpec("This server, the database, and every enrolled server", ANYBODY, Status),
             ),
-            Route("GET", "/v1/master", self.master, Description("What this server knows of the master", ANYBODY, m.Master)),
+            Route("GET", "/v1/master", self.master, RouteSpec("What this server knows of the master", ANYBODY, m.Master)),
             Route(
                 "GET",
                 "/v1/master/fitness",
                 self.fitness,
-                Description("Whether this server could be the master now", ANYBODY, m.Fitness),
+                RouteSpec("Whether this server could be the master now", ANYBODY, m.Fitness),
             ),
             Route(
                 "POST",
                 "/v1/refresh",
                 self.refresh,
-                Description("Read the database, and ask the master for the keyring", "manage servers", Status, d.Empty),
+                RouteSpec("Read the database, and ask the master for the keyring", "manage servers", Status, d.Empty),
             ),
             Route(
                 "POST",
                 "/v1/selftest",
                 self.selftest,
-                Description("Encrypt a random value, and decrypt it", "manage servers", SelfTest, d.Empty, problems=ENCRYPTING),
+                RouteSpec("Encrypt a random value, and decrypt it", "manage servers", SelfTest, d.Empty, problems=ENCRYPT_ERRORS),
             ),
-            Route("GET", "/metrics", self.metrics, Description("Prometheus metrics", ANYBODY, str)),
+            Route("GET", "/metrics", self.metrics, RouteSpec("Prometheus metrics", ANYBODY, str)),
         ]
 
     async def health(self, _request: Request) -> Response:
-        await self._audit.look()
+        await self._audit.check()
         status = 200 if self._node.can_decrypt else 503
-        body = {"state": self._node.attachment, "sentence": self._node.sentence()}
+        body = {"state": self._node.attachment, "sentence": self._node.health_summary()}
         return Response(msgspec.json.encode(body), status)
 
     async def metrics(self, request: Request) -> Response:
-        await self._audit.look()
+        await self._audit.check()
         content, content_type = self._metrics((request.header(b"accept") or b"").decode("latin-1"))
         return Response(content, content_type=content_type.encode())
 
     async def status_document(self) -> dict[str, Any]:
-        await self._audit.look()
+        await self._audit.check()
         unfit = await self._fitness.takeover_problems() if self._node.may_become_master else []
         standbys = await self._standby_documents()
         node, state, environment = self._node, self._node.state, self._node.environment
@@ -118,8 +118,8 @@ class StatusRoutes:
                 "name": state.server,
                 "version": __version__,
                 "state": node.attachment,
-                "since": time_text(node.since.utc),
-                "sentence": node.sentence(),
+                "since": format_optional_time(node.since.utc),
+                "sentence": node.health_summary(),
                 "next": node.next_step,
                 "key_id": node.key_id,
                 "sealed_key_id": node.sealed_key_id,
@@ -130,24 +130,26 @@ class StatusRoutes:
                 "mastership": node.mastership,
                 "managed_by": node.mandate.managed_by,
                 "promotion": _promotion(node),
-                "mandate": node.mandate.given(),
+                "mandate": node.mandate.is_granted(),
                 "may_become_master": node.may_become_master,
                 "unfit": unfit,
                 "can_encrypt": node.can_encrypt,
                 "can_decrypt": node.can_decrypt,
-                "audit_problem": node.trouble.what if node.trouble is not None else "",
-                "certificate_expires_at": time_text(self._certificate().expiry.at),
+                "audit_problem": node.audit_problem.message if node.audit_problem is not None else "",
+                "certificate_expires_at": format_optional_time(self._certificate().expiry.at),
                 "certificate": self._certificate_document(),
                 "uptime_seconds": round(node.clock.monotonic() - self._started),
             },
             "database": {
-                "reachable": state.database_lost is None and environment is not None,
+                "reachable": state.database_error is None and environment is not None,
                 "kind": self._database_kind,
-                "detail": state.database_lost,
+                "detail": state.database_error,
             },
             "environment": environment and self.environment_document(environment),
             "servers": self.server_documents() if environment else None,
-            "servers_read_at": time_text(self._standings.read_at()) if environment and self._membership.enrolled else None,
+            "servers_read_at": format_optional_time(self._standings.read_at())
+            if environment and self._membership.enrolled
+            else None,
             "standbys": standbys,
             "takeovers": takeovers_document(node),
             "rollback": self._rollback_document(),
@@ -155,8 +157,12 @@ class StatusRoutes:
 
     def _rollback_document(self) -> dict[str, Any] | None:
         rollback, keyring = self._node.rollback, self._node.keyring
-        sentence = rollback.sentence(keyring)
-        return {"lost": rollback.lost, "missing_key_ids": rollback.missing(keyring), "sentence": sentence} if sentence else None
+        sentence = rollback.describe(keyring)
+        return (
+            {"lost": rollback.loss_descriptions, "missing_key_ids": rollback.missing_key_ids(keyring), "sentence": sentence}
+            if sentence
+            else None
+        )
 
     def server_documents(self) -> list[dict[str, Any]]:
         return [server_document(each, self._standings, self._standings.read_at()) for each in self._membership.enrolled.values()]
@@ -164,9 +170,9 @@ class StatusRoutes:
     async def _standby_documents(self) -> list[dict[str, Any]] | None:
         """Only the master judges the standbys. If it could not read their reports a moment ago, it does not wait for them again."""
         node = self._node
-        is_read = node.environment is not None and node.clock.monotonic() - self._membership.reports_read <= FRESH
+        is_read = node.environment is not None and node.clock.monotonic() - self._membership.reports_read_at <= MAX_READ_AGE
         found = await self._pauses.standbys() if is_read and node.mastership is Mastership.ACTIVE else None
-        return None if found is None else [each._asdict() for each in self._standings.without_the_silent(found)]
+        return None if found is None else [each._asdict() for each in self._standings.mark_silent_unfit(found)]
 
     def environment_document(self, environment: Environment) -> dict[str, Any]:
         backup = environment.backup
@@ -174,32 +180,34 @@ class StatusRoutes:
             "id": environment.id,
             "master": environment.master,
             "epoch": environment.epoch,
-            "epoch_since": time_text(environment.epoch_since),
+            "epoch_since": format_optional_time(environment.epoch_since),
             "master_confirmed_seconds": self._master_confirmed_seconds(environment),
             "current_key_id": environment.current_key_id.hex() if environment.current_key_id else None,
-            "backup_verified_at": time_text(backup.verified_at) if backup else None,
+            "backup_verified_at": format_optional_time(backup.verified_at) if backup else None,
             "backup_place": backup.place if backup else None,
-            "disabled_at": time_text(self._authority.disabled_at),
+            "disabled_at": format_optional_time(self._authority.disabled_at),
         }
 
     def _master_confirmed_seconds(self, environment: Environment) -> float | None:
         """How many seconds ago the master last confirmed its mastership, by the database's clock. None if it has stepped down."""
         if environment.confirmed_ago is None:
             return None
-        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._membership.looked, 3)
+        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._membership.synced_at, 3)
 
     def _sealing_document(self) -> dict[str, Any]:
         node, sealing = self._node, self._membership.sealing
         cache = sealing.cache
         return {
-            "key": sealing.seals_with,
+            "key": sealing.sealing_key_name,
             "sealed_under": node.sealed_under,
             "problem": node.seal_problem,
             "cache": cache
             and {
                 "max_age_seconds": cache.max_age,
-                "vouched_at": time_text(datetime.fromtimestamp(cache.vouched.at, UTC)) if cache.vouched else None,
-                "used_until": time_text(node.borrowed_until),
+                "vouched_at": format_optional_time(datetime.fromtimestamp(cache.last_confirmed.at, UTC))
+                if cache.last_confirmed
+                else None,
+                "used_until": format_optional_time(node.borrowed_until),
                 "refusal": node.cache_refusal,
             },
         }
@@ -210,7 +218,7 @@ class StatusRoutes:
         return {
             "key": certificate.key,
             "serial": certificate.serial,
-            "expires_at": time_text(expires),
+            "expires_at": format_optional_time(expires),
             "days_left": days_left(expires, self._node.clock.now()),
             "expiring_authority": authority or "",
             "issuer": certificate.issuer,
@@ -220,33 +228,33 @@ class StatusRoutes:
 
     async def present_document(self) -> dict[str, Any]:
         # Read the database now: people assume that the status is current, even if it is seconds old.
-        await self._membership.look(reports=True)
+        await self._membership.sync_if_stale(reports=True)
         if self._node.environment is not None:  # do not wait a second time for a database that does not answer
             await self._see_takeovers()
         return await self.status_document()
 
     async def status(self, _request: Request) -> Response:
-        return answer(await self.present_document())
+        return json_response(await self.present_document())
 
     async def refresh(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
-        body_as(d.Empty)(request.body)
+        body_decoder(d.Empty)(request.body)
         await self._membership.refresh()
-        await self._membership.look(reports=True)
-        return answer(await self.status_document())
+        await self._membership.sync_if_stale(reports=True)
+        return json_response(await self.status_document())
 
     async def selftest(self, request: Request) -> Response:
         self._authority.everywhere(request.call.caller, "manage servers")
-        body_as(d.Empty)(request.body)
+        body_decoder(d.Empty)(request.body)
         key_id, seconds = await self._encryption.selftest(request.call)
-        return answer({"ok": True, "key_id": key_id, "micros": round(seconds * 1_000_000)})
+        return json_response({"ok": True, "key_id": key_id, "micros": round(seconds * 1_000_000)})
 
     async def fitness(self, _request: Request) -> Response:
-        return answer((await self._fitness.verdict())._asdict())
+        return json_response((await self._fitness.cluster_score())._asdict())
 
     def master(self, _request: Request) -> Response:
         node = self._node
-        return answer(
+        return json_response(
             {
                 "this_server": node.state.server,
                 "master": node.state.master,
@@ -255,7 +263,7 @@ class StatusRoutes:
                 "managed_by": node.mandate.managed_by,
                 "promotion": _promotion(node),
                 "may_become_master": node.may_become_master,
-                "sentence": node.sentence(),
+                "sentence": node.health_summary(),
             }
         )
 

@@ -2,8 +2,8 @@
 background loops of `ssod` wait in the same way.
 
 A thread writes the lines of several requests at once, as a *batch* (audit/async_log.py). `Offload` waits before it uses the
-database or the disk, and `transport` waits before it answers. Call `written` yourself only before other actions, for example before
-you ask another server.
+database or the disk, and `transport` waits before it answers. Call `wait_written` yourself only before other actions, for example
+before you ask another server.
 """
 
 from __future__ import annotations
@@ -17,32 +17,32 @@ from ssod.errors import AuditUnavailable
 # written.
 Batch = asyncio.Future[AuditUnavailable | None]
 
-_LINES: ContextVar[list[Batch] | None] = ContextVar("audit_lines", default=None)
+_BATCHES: ContextVar[list[Batch] | None] = ContextVar("audit_lines", default=None)
 
 
 def begin() -> list[Batch]:
-    """Call this at the beginning of a request. Returns a list to which `note` adds the batches that have audit lines of this
+    """Call this at the beginning of a request. Returns a list to which `track` adds the batches that have audit lines of this
     request.
     """
-    lines: list[Batch] = []
-    _LINES.set(lines)
-    return lines
+    batches: list[Batch] = []
+    _BATCHES.set(batches)
+    return batches
 
 
-def note(batch: Batch) -> None:
+def track(batch: Batch) -> None:
     """Remember that `batch` has an audit line of the present request."""
-    lines = _LINES.get()
-    if lines is None:
-        lines = begin()
-    if not lines or lines[-1] is not batch:
-        lines.append(batch)
+    batches = _BATCHES.get()
+    if batches is None:
+        batches = begin()
+    if not batches or batches[-1] is not batch:
+        batches.append(batch)
 
 
-async def written() -> None:
+async def wait_written() -> None:
     """Wait until all audit lines of this request are in the file. If one cannot be written, raise AuditUnavailable, now and at each
     later call.
     """
-    for batch in tuple(_LINES.get() or ()):
+    for batch in tuple(_BATCHES.get() or ()):
         if not batch.done():
             await asyncio.wait({batch})  # `wait` does not cancel the batch if this request is cancelled: others need it
         error = batch.result()
@@ -50,8 +50,8 @@ async def written() -> None:
             raise AuditUnavailable(error.detail, next_step=error.next_step)
 
 
-def forget() -> None:
+def clear() -> None:
     """Let this request continue, although one of its audit lines could not be written."""
-    lines = _LINES.get()
-    if lines is not None:
-        lines.clear()
+    batches = _BATCHES.get()
+    if batches is not None:
+        batches.clear()

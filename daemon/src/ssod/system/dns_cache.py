@@ -11,40 +11,40 @@ import time
 from collections.abc import Callable
 from ipaddress import ip_address
 
-LookUp = Callable[[str], list[str]]
+Resolver = Callable[[str], list[str]]
 
 
-def look_up(host: str) -> list[str]:
+def resolve_host(host: str) -> list[str]:
     """Ask the system for the addresses of a host. Blocks. Raises OSError."""
     return list(dict.fromkeys(str(found[4][0]) for found in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
 
 
-class _Asking:
+class _Lookup:
     """A running look-up. It has its own thread, because it cannot be cancelled."""
 
     def __init__(self) -> None:
-        self.began = time.monotonic()
+        self.started = time.monotonic()
         self.done = threading.Event()
         self.error: OSError | None = None
 
 
-class Names:
-    def __init__(self, look_up: LookUp = look_up, *, quick: float = 1.0, longest: float = 8.0) -> None:
-        """A look-up that takes more than `quick` seconds is slow: callers then get the addresses that were found earlier. If there
-        are none, callers wait up to `longest` seconds.
+class DnsCache:
+    def __init__(self, look_up: Resolver = resolve_host, *, slow_after: float = 1.0, timeout: float = 8.0) -> None:
+        """A look-up that takes more than `slow_after` seconds is slow: callers then get the addresses that were found earlier. If
+        there are none, callers wait up to `timeout` seconds.
 
         The look-up continues after that time, for later callers.
         """
-        self._look_up = look_up
-        self._quick = quick
-        self._longest = longest
+        self._resolve = look_up
+        self._slow_after = slow_after
+        self._timeout = timeout
         self._lock = threading.Lock()
-        self._known: dict[str, list[str]] = {}
-        self._asking: dict[str, _Asking] = {}
+        self._addresses: dict[str, list[str]] = {}
+        self._lookups: dict[str, _Lookup] = {}
         # Names whose last look-up was slow. If there is an earlier result for such a name, callers get it at once.
-        self._slow: set[str] = set()
+        self._slow_hosts: set[str] = set()
 
-    def slow(self, host: str) -> list[str] | None:
+    def addresses_if_slow(self, host: str) -> list[str] | None:
         """If the look-up of the host is slow, return the addresses to connect to. If it is quick, return None: then connect to the
         name itself.
 
@@ -57,37 +57,37 @@ class Names:
         else:
             return None
         with self._lock:
-            known, was_slow = self._known.get(host), host in self._slow
-            asking = self._asking.get(host)
-            if asking is None:
-                asking = self._asking[host] = _Asking()
-                threading.Thread(target=self._ask, args=(host, asking), daemon=True, name="ssod-name").start()
-        if known is not None and was_slow:
-            return known
-        asking.done.wait(self._longest if known is None else max(0.0, self._quick - (time.monotonic() - asking.began)))
+            cached, was_slow = self._addresses.get(host), host in self._slow_hosts
+            lookup = self._lookups.get(host)
+            if lookup is None:
+                lookup = self._lookups[host] = _Lookup()
+                threading.Thread(target=self._run_lookup, args=(host, lookup), daemon=True, name="ssod-name").start()
+        if cached is not None and was_slow:
+            return cached
+        lookup.done.wait(self._timeout if cached is None else max(0.0, self._slow_after - (time.monotonic() - lookup.started)))
         with self._lock:
-            known, was_slow = self._known.get(host), host in self._slow
-        if asking.done.is_set() and asking.error is not None:
-            raise asking.error
-        if known is None:
-            raise OSError(f"the name {host} was not found within {self._longest:g} s: see the nameservers in /etc/resolv.conf")
-        return known if was_slow or not asking.done.is_set() else None
+            cached, was_slow = self._addresses.get(host), host in self._slow_hosts
+        if lookup.done.is_set() and lookup.error is not None:
+            raise lookup.error
+        if cached is None:
+            raise OSError(f"the name {host} was not found within {self._timeout:g} s: see the nameservers in /etc/resolv.conf")
+        return cached if was_slow or not lookup.done.is_set() else None
 
-    def _ask(self, host: str, asking: _Asking) -> None:
+    def _run_lookup(self, host: str, lookup: _Lookup) -> None:
         try:
-            found = self._look_up(host)
+            found = self._resolve(host)
         except OSError as error:
-            found, asking.error = [], error
+            found, lookup.error = [], error
         with self._lock:
             if found:
-                self._known[host] = found
-            if time.monotonic() - asking.began > self._quick:
-                self._slow.add(host)
+                self._addresses[host] = found
+            if time.monotonic() - lookup.started > self._slow_after:
+                self._slow_hosts.add(host)
             else:
-                self._slow.discard(host)
-            del self._asking[host]
-        asking.done.set()
+                self._slow_hosts.discard(host)
+            del self._lookups[host]
+        lookup.done.set()
 
 
 # All parts of this process share these results.
-names = Names()
+shared_cache = DnsCache()

@@ -7,21 +7,21 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 
-class UnderWay:
+class InFlight:
     def __init__(self) -> None:
         self._count = 0
-        self._over = asyncio.Event()
+        self._finished = asyncio.Event()
 
     @contextmanager
-    def one(self) -> Iterator[None]:
+    def track(self) -> Iterator[None]:
         self._count += 1
         try:
             yield
         finally:
             self._count -= 1
-            self._over.set()
+            self._finished.set()
 
-    async def over(self) -> None:
+    async def wait_idle(self) -> None:
         while self._count:
-            self._over.clear()
-            await self._over.wait()
+            self._finished.clear()
+            await self._finished.wait()

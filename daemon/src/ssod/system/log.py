@@ -22,7 +22,7 @@ class _Output:
         self._ready.register(_STANDARD_ERROR, select.POLLOUT)
         self._dropped = 0
 
-    def say(self, line: str) -> None:
+    def write(self, line: str) -> None:
         if not self._ready.poll(0):
             self._dropped += 1
             return
@@ -35,22 +35,22 @@ class _Output:
 _output = _Output()
 
 
-class _Libraries(logging.Handler):
+class _LibraryHandler(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
-        _output.say(self.format(record))
+        _output.write(self.format(record))
 
 
 def quiet_libraries() -> None:
     """Hide messages of libraries, except those that may need an action. Also hide httpcore's messages about failed requests,
     because ssod reports these problems itself.
     """
-    logging.basicConfig(level=logging.WARNING, handlers=[_Libraries()], format="%(levelname)s %(name)s %(message)s")
+    logging.basicConfig(level=logging.WARNING, handlers=[_LibraryHandler()], format="%(levelname)s %(name)s %(message)s")
     logging.getLogger("httpcore").setLevel(logging.ERROR)
 
 
 def _write(level: str, event: str, fields: dict[str, object]) -> None:
     pairs = {"level": level, "event": event, **fields}
-    _output.say(" ".join(f"{name}={value!r}" for name, value in pairs.items()))
+    _output.write(" ".join(f"{name}={value!r}" for name, value in pairs.items()))
 
 
 def info(event: str, **fields: object) -> None:

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 _libc = ctypes.CDLL(None)
 # Enough for most entries; a group with many members needs more (bytes).
-_FIRST_SIZE = 4096
-_LARGEST_SIZE = 64 << 20
+_INITIAL_BUFFER_BYTES = 4096
+_MAX_BUFFER_BYTES = 64 << 20
 _ERANGE = 34
 
 
@@ -45,37 +45,37 @@ class User(NamedTuple):
     gid: int
 
 
-def user_of(uid: int) -> User | None:
+def get_user(uid: int) -> User | None:
     """None if the user does not exist. Raises OSError if the name service fails."""
     entry = _look_up(_libc.getpwuid_r, _Passwd(), uid)
     return User(*entry) if entry is not None else None
 
 
-def name_of_group(gid: int) -> str | None:
+def get_group_name(gid: int) -> str | None:
     """None if the group does not exist. Raises OSError if the name service fails."""
     entry = _look_up(_libc.getgrgid_r, _Group(), gid)
     return entry[0] if entry is not None else None
 
 
-def groups_of(user: str, gid: int) -> frozenset[int]:
+def get_group_ids(user: str, gid: int) -> frozenset[int]:
     """The groups that list the user as a member, and `gid`. Groups of a directory that is down are missing."""
-    room = 64
+    capacity = 64
     while True:
-        count, groups = ctypes.c_int(room), (ctypes.c_uint32 * room)()
+        count, groups = ctypes.c_int(capacity), (ctypes.c_uint32 * capacity)()
         if _libc.getgrouplist(os.fsencode(user), ctypes.c_uint32(gid), groups, ctypes.byref(count)) >= 0:
             return frozenset(groups[: count.value])
-        room = max(count.value, 2 * room)
+        capacity = max(count.value, 2 * capacity)
 
 
 def _look_up(function: Any, entry: Any, number: int) -> tuple[str, int] | None:
     """The name and the group of the entry."""
-    size, found = _FIRST_SIZE, ctypes.c_void_p()
+    size, result = _INITIAL_BUFFER_BYTES, ctypes.c_void_p()
     while True:
         buffer = ctypes.create_string_buffer(size)
-        failed = function(ctypes.c_uint32(number), ctypes.byref(entry), buffer, ctypes.c_size_t(size), ctypes.byref(found))
-        if failed != _ERANGE or size >= _LARGEST_SIZE:
+        failed = function(ctypes.c_uint32(number), ctypes.byref(entry), buffer, ctypes.c_size_t(size), ctypes.byref(result))
+        if failed != _ERANGE or size >= _MAX_BUFFER_BYTES:
             break
         size *= 4
     if failed:
         raise OSError(failed, os.strerror(failed))
-    return (os.fsdecode(entry.name), entry.gid) if found.value is not None else None
+    return (os.fsdecode(entry.name), entry.gid) if result.value is not None else None

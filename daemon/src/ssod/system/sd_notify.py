@@ -15,9 +15,9 @@ class SystemdNotifier:
         self._address = "\0" + path[1:] if path and path.startswith("@") else path
         microseconds = os.environ.pop("WATCHDOG_USEC", None)
         self.watchdog_seconds = int(microseconds) / 1_000_000 if microseconds else None
-        # The last message about ssod's state, if it could not be sent. `alive` sends it again, because without it, systemd could
-        # wait for ever for the end of a reload.
-        self._lost: str | None = None
+        # The last message about ssod's state, if it could not be sent. `ping_watchdog` sends it again, because without it, systemd
+        # could wait for ever for the end of a reload.
+        self._unsent: str | None = None
 
     def _send(self, message: str) -> bool:
         if self._address is None:
@@ -30,22 +30,22 @@ class SystemdNotifier:
             return False
         return True
 
-    def _state(self, message: str) -> None:
-        self._lost = None if self._send(message) else message
+    def _send_state(self, message: str) -> None:
+        self._unsent = None if self._send(message) else message
 
     def ready(self, status: str) -> None:
-        self._state(f"READY=1\nSTATUS={status}")
+        self._send_state(f"READY=1\nSTATUS={status}")
 
     def reloading(self) -> None:
-        self._state(f"RELOADING=1\nMONOTONIC_USEC={time.clock_gettime_ns(time.CLOCK_MONOTONIC) // 1000}")
+        self._send_state(f"RELOADING=1\nMONOTONIC_USEC={time.clock_gettime_ns(time.CLOCK_MONOTONIC) // 1000}")
 
     def status(self, status: str) -> bool:
         return self._send(f"STATUS={status}")
 
-    def alive(self) -> None:
+    def ping_watchdog(self) -> None:
         """Report that ssod is alive. Also repeat a message that could not be sent before."""
-        if self._lost is not None:
-            self._state(self._lost)
+        if self._unsent is not None:
+            self._send_state(self._unsent)
         self._send("WATCHDOG=1")
 
     def stopping(self) -> None:

@@ -14,14 +14,14 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from ssod.config import TlsConfig
-from ssod.core.crypto.cert_chain import Expiry, chain_of, name_problem, time_problem
-from ssod.core.crypto.x509 import key_of, serial_of
+from ssod.core.crypto.cert_chain import Expiry, build_chain, name_problem, validity_problem
+from ssod.core.crypto.x509 import public_key_hash, serial_hex
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls_files import load, read_certificates
+from ssod.system.tls_files import load_into_context, read_certificates
 
 # The time limit for a handshake, on both sides (seconds). After a restart of the master, all servers connect at once. If they gave
 # up early, they would reconnect, and the master would repeat the same work for nothing.
-HANDSHAKE_SECONDS = 30.0
+HANDSHAKE_TIMEOUT = 30.0
 
 
 def _context(protocol: int, files: TlsConfig) -> ssl.SSLContext:
@@ -30,7 +30,7 @@ def _context(protocol: int, files: TlsConfig) -> ssl.SSLContext:
     context.verify_mode = ssl.CERT_REQUIRED
     # Trust each CA in the file by itself, so that an issuing CA is enough without its root.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-    load(context, files)
+    load_into_context(context, files)
     return context
 
 
@@ -62,13 +62,13 @@ class Identity(NamedTuple):
     expiry: Expiry
 
 
-def identity(files: TlsConfig) -> Identity:
+def read_identity(files: TlsConfig) -> Identity:
     """Read the identity from the files. Raises ConfigurationRefused."""
-    own, sent, authorities = read_certificates(files)
-    chain = chain_of(own, sent, authorities)
+    own, intermediates, authorities = read_certificates(files)
+    chain = build_chain(own, intermediates, authorities)
     return Identity(
-        key_of(own),
-        serial_of(own),
+        public_key_hash(own),
+        serial_hex(own),
         own.not_valid_after_utc,
         _fingerprint(chain.anchor) if chain is not None else None,
         tuple(map(_fingerprint, authorities)),
@@ -76,7 +76,7 @@ def identity(files: TlsConfig) -> Identity:
     )
 
 
-class Loaded(NamedTuple):
+class TlsMaterial(NamedTuple):
     """The content of the files, for both ends of a connection."""
 
     server: ssl.SSLContext
@@ -84,20 +84,20 @@ class Loaded(NamedTuple):
     identity: Identity
 
 
-def read(files: TlsConfig) -> Loaded:
+def read_material(files: TlsConfig) -> TlsMaterial:
     """Blocks. Raises ConfigurationRefused."""
-    return Loaded(server_context(files), client_context(files), identity(files))
+    return TlsMaterial(server_context(files), client_context(files), read_identity(files))
 
 
-def certificate_of_peer(tls: ssl.SSLObject) -> x509.Certificate:
-    shown = tls.getpeercert(binary_form=True)
-    assert shown is not None  # noqa: S101  because of CERT_REQUIRED, there is no handshake without a certificate
-    return x509.load_der_x509_certificate(shown)
+def peer_certificate(tls: ssl.SSLObject) -> x509.Certificate:
+    der = tls.getpeercert(binary_form=True)
+    assert der is not None  # noqa: S101  because of CERT_REQUIRED, there is no handshake without a certificate
+    return x509.load_der_x509_certificate(der)
 
 
-def key_of_peer(tls: ssl.SSLObject) -> str:
+def peer_key_hash(tls: ssl.SSLObject) -> str:
     """The SHA-256 of the public key in the peer's verified certificate, in hex. Revocations use it."""
-    return key_of(certificate_of_peer(tls))
+    return public_key_hash(peer_certificate(tls))
 
 
 def _fingerprint(certificate: x509.Certificate) -> str:
@@ -107,41 +107,41 @@ def _fingerprint(certificate: x509.Certificate) -> str:
 def certificate_problem(files: TlsConfig, name: str) -> str | None:
     """Why other servers could not connect to this one over TLS, or None."""
     try:
-        own, sent, authorities = read_certificates(files)
+        own, intermediates, authorities = read_certificates(files)
         problem = name_problem(own, name)
     except (ConfigurationRefused, ValueError) as error:
         return f"its certificate cannot be read: {error}"
     if problem is not None:
         return problem
-    chain = chain_of(own, sent, authorities)
+    chain = build_chain(own, intermediates, authorities)
     if chain is None:
         return "its certificate was not issued by the CA of this environment"
-    return time_problem(chain, datetime.now(UTC)) or _refusals(files, name, _stamps(files)).as_server
+    return validity_problem(chain, datetime.now(UTC)) or _test_handshake(files, name, _stamps(files)).as_server
 
 
 def client_problem(files: TlsConfig, name: str) -> str | None:
     """Why other servers would refuse this one, or None."""
-    refusals = _refusals(files, name, _stamps(files))
-    return refusals.as_server or refusals.as_client
+    errors = _test_handshake(files, name, _stamps(files))
+    return errors.as_server or errors.as_client
 
 
 def _stamps(files: TlsConfig) -> tuple[tuple[int, int, int], ...]:
     """Values that change when one of the files is written or replaced."""
-    found = []
+    stamps = []
     for path in (files.certificate, files.key, files.ca):
         with suppress(OSError):
             status = Path(path).stat()
-            found.append((status.st_ino, status.st_mtime_ns, status.st_size))
-    return tuple(found)
+            stamps.append((status.st_ino, status.st_mtime_ns, status.st_size))
+    return tuple(stamps)
 
 
-class _Refusals(NamedTuple):
+class _HandshakeErrors(NamedTuple):
     as_server: str | None = None
     as_client: str | None = None
 
 
 @lru_cache(maxsize=1)
-def _refusals(files: TlsConfig, name: str, _stamps: tuple[tuple[int, int, int], ...]) -> _Refusals:
+def _test_handshake(files: TlsConfig, name: str, _stamps: tuple[tuple[int, int, int], ...]) -> _HandshakeErrors:
     """OpenSSL's errors when this server connects to itself. This takes some 10 ms, so the result is cached for the same files."""
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
     try:
@@ -151,16 +151,16 @@ def _refusals(files: TlsConfig, name: str, _stamps: tuple[tuple[int, int, int], 
             with suppress(ssl.SSLWantReadError):
                 side.do_handshake()
     except ssl.SSLCertVerificationError as error:
-        return _Refusals(as_server=_refusal(error, "serverAuth"))
+        return _HandshakeErrors(as_server=_describe_failure(error, "serverAuth"))
     except (ConfigurationRefused, OSError, ValueError) as error:  # ValueError: the name is not a valid DNS name
-        return _Refusals(as_server=f"its certificate cannot be used: {error}")
+        return _HandshakeErrors(as_server=f"its certificate cannot be used: {error}")
     try:
         server.do_handshake()
     except ssl.SSLError as error:
-        return _Refusals(as_client=_refusal(error, "clientAuth"))
-    return _Refusals()
+        return _HandshakeErrors(as_client=_describe_failure(error, "clientAuth"))
+    return _HandshakeErrors()
 
 
-def _refusal(error: ssl.SSLError, usage: str) -> str:
+def _describe_failure(error: ssl.SSLError, usage: str) -> str:
     reason = getattr(error, "verify_message", None) or str(error)
     return f"others refuse its certificate: {reason}{f'; it must allow {usage}' if 'purpose' in reason else ''}"

@@ -15,43 +15,43 @@ from ssod.core.text import ENCRYPTED, encoding_of
 from ssod.errors import ConfigurationRefused
 
 _INDENTED = re.compile(rb"^[ \t]+\S", re.MULTILINE)
-_BOUND = re.compile(rb"^-----(?:BEGIN|END) [^-\r\n]+-----[ \t]*\r?$", re.MULTILINE)
+_PEM_BOUNDARY = re.compile(rb"^-----(?:BEGIN|END) [^-\r\n]+-----[ \t]*\r?$", re.MULTILINE)
 
 
 class Certificates(NamedTuple):
-    """`own` is this side's certificate. `sent` holds the intermediate CAs that go to the peer with it."""
+    """`own` is this side's certificate. `intermediates` holds the intermediate CAs that go to the peer with it."""
 
     own: x509.Certificate
-    sent: list[x509.Certificate]
+    intermediates: list[x509.Certificate]
     authorities: list[x509.Certificate]
 
 
 def read_certificates(files: TlsConfig) -> Certificates:
     """Raises ConfigurationRefused."""
-    own, *sent = _read(files.certificate)
-    return Certificates(own, sent, _read(files.ca))
+    own, *intermediates = _read(files.certificate)
+    return Certificates(own, intermediates, _read(files.ca))
 
 
 def _read(path: str) -> list[x509.Certificate]:
     try:
         return x509.load_pem_x509_certificates(Path(path).read_bytes())
     except (OSError, ValueError) as error:
-        raise refusal(path, "CERTIFICATE", error) from None
+        raise file_error(path, "CERTIFICATE", error) from None
 
 
-def load(context: ssl.SSLContext, files: TlsConfig) -> None:
+def load_into_context(context: ssl.SSLContext, files: TlsConfig) -> None:
     """Load the files into `context`. Raises ConfigurationRefused."""
     try:
         context.load_verify_locations(files.ca)
     except OSError as error:  # this includes ssl.SSLError
-        raise refusal(files.ca, "CERTIFICATE", error) from None
+        raise file_error(files.ca, "CERTIFICATE", error) from None
     try:
         context.load_cert_chain(files.certificate, files.key, password=_no_passphrase)
     except (OSError, ValueError) as error:
         if getattr(error, "reason", None) == "KEY_VALUES_MISMATCH":
-            raise _refused(f"{files.key} is not the key of the first certificate in {files.certificate}") from None
-        of_key = _problem(files.key, "PRIVATE KEY")
-        raise _refused(of_key) if of_key else refusal(files.certificate, "CERTIFICATE", error) from None
+            raise _config_error(f"{files.key} is not the key of the first certificate in {files.certificate}") from None
+        key_problem = _find_problem(files.key, "PRIVATE KEY")
+        raise _config_error(key_problem) if key_problem else file_error(files.certificate, "CERTIFICATE", error) from None
 
 
 def _no_passphrase() -> str:
@@ -59,18 +59,18 @@ def _no_passphrase() -> str:
     return ""
 
 
-def refusal(path: str, block: str, error: Exception) -> ConfigurationRefused:
+def file_error(path: str, block: str, error: Exception) -> ConfigurationRefused:
     """Explain what is wrong with the file at `path`, which must contain a PEM `block`. `error` is used if no better reason is
     found.
     """
-    return _refused(_problem(path, block) or f"{path}: {getattr(error, 'reason', None) or error}")
+    return _config_error(_find_problem(path, block) or f"{path}: {getattr(error, 'reason', None) or error}")
 
 
-def _refused(problem: str) -> ConfigurationRefused:
+def _config_error(problem: str) -> ConfigurationRefused:
     return ConfigurationRefused(problem, conditions=[problem])
 
 
-def _problem(path: str, block: str) -> str | None:
+def _find_problem(path: str, block: str) -> str | None:
     try:
         content = Path(path).read_bytes()
     except OSError as error:
@@ -84,15 +84,17 @@ def _problem(path: str, block: str) -> str | None:
         return f"{path} {what}: convert it with openssl, so that it has a line -----BEGIN {block}-----"
     if f"{block}-----".encode() not in content:
         return f"{path} has no line -----BEGIN {block}-----"
-    return _problem_in_pem(path, content, block)
+    return _find_pem_problem(path, content, block)
 
 
-def _problem_in_pem(path: str, content: bytes, block: str) -> str | None:
+def _find_pem_problem(path: str, content: bytes, block: str) -> str | None:
     if b"ENCRYPTED" in content and block == "PRIVATE KEY":
         return f"{path} is protected by a passphrase, which ssod cannot be given: write it without one (openssl pkey)"
     is_indented = _INDENTED.search(content[content.index(b"-----BEGIN ") :])
     if is_indented:
         return f"{path} has spaces before some of its lines: remove them"
-    if len(_BOUND.findall(content.removeprefix(codecs.BOM_UTF8))) < content.count(b"-----BEGIN ") + content.count(b"-----END "):
+    if len(_PEM_BOUNDARY.findall(content.removeprefix(codecs.BOM_UTF8))) < content.count(b"-----BEGIN ") + content.count(
+        b"-----END "
+    ):
         return f"{path} has lost line breaks: write every -----BEGIN ...----- and -----END ...----- on a line of its own"
     return None

@@ -14,47 +14,47 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-class Worker:
+class WorkerThread:
     def __init__(self, name: str) -> None:
-        self._given: SimpleQueue[Callable[[], object] | None] = SimpleQueue()
+        self._queue: SimpleQueue[Callable[[], object] | None] = SimpleQueue()
         # Wake the thread through this descriptor, not through the queue. The queue would wake it while the caller still has
         # Python's global lock, and the thread would have to wait again. A write to the descriptor releases this lock.
-        self._bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_SEMAPHORE)
+        self._wakeup_fd = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_SEMAPHORE)
         # `daemon`: the process can end while this thread still waits for a disk.
-        Thread(target=self._work, name=name, daemon=True).start()
+        Thread(target=self._run, name=name, daemon=True).start()
 
-    def _work(self) -> None:
-        for act in iter(self._next, None):
-            act()
+    def _run(self) -> None:
+        for task in iter(self._next, None):
+            task()
 
     def _next(self) -> Callable[[], object] | None:
-        os.eventfd_read(self._bell)
-        return self._given.get()
+        os.eventfd_read(self._wakeup_fd)
+        return self._queue.get()
 
-    def _put(self, act: Callable[[], object] | None) -> None:
-        self._given.put(act)
-        os.eventfd_write(self._bell, 1)
+    def _put(self, task: Callable[[], object] | None) -> None:
+        self._queue.put(task)
+        os.eventfd_write(self._wakeup_fd, 1)
 
-    def give(self, act: Callable[[], object]) -> None:
-        """Run `act`, which must not raise an exception."""
-        self._put(act)
+    def submit(self, task: Callable[[], object]) -> None:
+        """Run `task`, which must not raise an exception."""
+        self._put(task)
 
-    async def ask(self, question: Callable[[], T]) -> T:
-        """Run `question` in the thread, and return its result or raise its exception. If the caller is cancelled before `question`
-        has begun, `question` does not run.
+    async def call(self, function: Callable[[], T]) -> T:
+        """Run `function` in the thread, and return its result or raise its exception. If the caller is cancelled before `function`
+        has begun, `function` does not run.
         """
-        answer: Future[T] = Future()
-        self.give(partial(_answer, answer, question))
-        return await asyncio.wrap_future(answer)
+        future: Future[T] = Future()
+        self.submit(partial(_run_into_future, future, function))
+        return await asyncio.wrap_future(future)
 
-    def end(self) -> None:
+    def stop(self) -> None:
         self._put(None)
 
 
-def _answer(answer: Future[T], question: Callable[[], T]) -> None:
-    if not answer.set_running_or_notify_cancel():
+def _run_into_future(future: Future[T], function: Callable[[], T]) -> None:
+    if not future.set_running_or_notify_cancel():
         return
     try:
-        answer.set_result(question())
+        future.set_result(function())
     except BaseException as error:  # the caller gets the exception
-        answer.set_exception(error)
+        future.set_exception(error)

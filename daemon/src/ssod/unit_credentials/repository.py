@@ -7,7 +7,7 @@ from typing import Any
 
 from sqlalchemy import Connection, delete, insert, select, update
 
-from ssod.core.units import meet
+from ssod.core.units import names_overlap
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
 from ssod.db.environment import Database, read_environment
@@ -15,7 +15,7 @@ from ssod.db.records import UnitCredential
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
 
-def _here(unit: str, credential: str) -> Any:
+def _matches(unit: str, credential: str) -> Any:
     return (t.unit_credential.c.unit == unit) & (t.unit_credential.c.credential == credential)
 
 
@@ -27,20 +27,20 @@ def _not_found(unit: str, credential: str) -> UnitCredentialNotFound:
     return UnitCredentialNotFound(f"unit {unit} is given no credential {credential}")
 
 
-def _refuse_what_another_gives(connection: Connection, wanted: UnitCredential) -> None:
+def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> None:
     """Raises UnitCredentialTaken if another application has already granted this credential to the unit, to its template, or to an
     instance of it. So an application cannot replace a credential of another application.
     """
-    alike = t.unit_credential.c.unit.startswith(wanted.unit.partition("@")[0], autoescape=True)
+    same_prefix = t.unit_credential.c.unit.startswith(grant.unit.partition("@")[0], autoescape=True)
     others = connection.execute(
         select(t.unit_credential.c.unit).where(
-            t.unit_credential.c.credential == wanted.credential, t.unit_credential.c.application != wanted.application, alike
+            t.unit_credential.c.credential == grant.credential, t.unit_credential.c.application != grant.application, same_prefix
         )
     )
-    taken = next((unit for unit in others.scalars() if meet(unit, wanted.unit)), None)
+    taken = next((unit for unit in others.scalars() if names_overlap(unit, grant.unit)), None)
     if taken is not None:
         raise UnitCredentialTaken(
-            f"unit {taken} is given credential {wanted.credential} by another application",
+            f"unit {taken} is given credential {grant.credential} by another application",
             next_step="choose another name for it here, or have it taken away there",
         )
 
@@ -51,44 +51,44 @@ class UnitCredentialRepository:
 
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
         """Return the grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound."""
-        here = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
-        with self._database.reads() as connection:
-            found = {row.unit: UnitCredential(*row) for row in connection.execute(select(t.unit_credential).where(here))}
+        condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
+        with self._database.read_only_connection() as connection:
+            grants = {row.unit: UnitCredential(*row) for row in connection.execute(select(t.unit_credential).where(condition))}
         for unit in units:
-            if unit in found:
-                return found[unit]
+            if unit in grants:
+                return grants[unit]
         raise _not_found(units[0], credential)
 
-    def of(self, application: str) -> list[UnitCredential]:
+    def list_grants(self, application: str) -> list[UnitCredential]:
         query = select(t.unit_credential).where(t.unit_credential.c.application == application)
-        with self._database.reads() as connection:
+        with self._database.read_only_connection() as connection:
             return [
                 UnitCredential(*row)
                 for row in connection.execute(query.order_by(t.unit_credential.c.unit, t.unit_credential.c.credential))
             ]
 
-    def put(self, wanted: UnitCredential, *, dry_run: bool) -> bool:
+    def put(self, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Add or change a grant. Returns whether this changes anything. Raises UnitCredentialTaken."""
-        here = _here(wanted.unit, wanted.credential)
+        condition = _matches(grant.unit, grant.credential)
         with self._database.transaction() as connection:
             read_environment(connection, lock=True)  # let requests run one after the other, to find conflicts
-            _refuse_what_another_gives(connection, wanted)
-            row = connection.execute(select(t.unit_credential).where(here).with_for_update()).one_or_none()
-            changed = row is None or UnitCredential(*row) != wanted
+            _reject_conflicting_grant(connection, grant)
+            row = connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
+            changed = row is None or UnitCredential(*row) != grant
             if changed and not dry_run:
-                statement = insert(t.unit_credential) if row is None else update(t.unit_credential).where(here)
-                connection.execute(statement.values(wanted._asdict()))
-                announce(connection, _change(wanted.application, wanted.unit, wanted.credential))
+                statement = insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)
+                connection.execute(statement.values(grant._asdict()))
+                announce(connection, _change(grant.application, grant.unit, grant.credential))
             return changed
 
     def delete(self, application: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
         """Delete a grant, and return it. Raises UnitCredentialNotFound."""
-        here = _here(unit, credential) & (t.unit_credential.c.application == application)
+        condition = _matches(unit, credential) & (t.unit_credential.c.application == application)
         with self._database.transaction() as connection:
-            row = connection.execute(select(t.unit_credential).where(here).with_for_update()).one_or_none()
+            row = connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
             if row is None:
                 raise _not_found(unit, credential)
             if not dry_run:
-                connection.execute(delete(t.unit_credential).where(here))
+                connection.execute(delete(t.unit_credential).where(condition))
                 announce(connection, _change(application, unit, credential))
             return UnitCredential(*row)

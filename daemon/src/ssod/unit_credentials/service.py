@@ -8,35 +8,35 @@ from __future__ import annotations
 
 import re
 
-from ssod.access.authorizer import Authority
-from ssod.applications.configs import Configurations
-from ssod.applications.repository import add_field
-from ssod.applications.service import check_name
+from ssod.access.authorizer import Authorizer
+from ssod.applications.configs import ConfigService
+from ssod.applications.repository import add_field_hint
 from ssod.common.cache import Cache
-from ssod.common.change_feed import Feed
-from ssod.common.executor import Offload
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.core.limits import UNIT_CHARACTERS
-from ssod.core.units import UNIT, template_of
+from ssod.core.names import check_name
+from ssod.core.units import UNIT_NAME, template_name
 from ssod.db.records import ApplicationType, UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.node.state import Node
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
-REMEMBERED_GRANTS = 2000
+CACHE_ENTRIES = 2000
 GRANT_BYTES = 1000
 
-CREDENTIAL = re.compile(r"(?!\.{1,2}\Z)[A-Za-z0-9_.-]+")
+CREDENTIAL_NAME = re.compile(r"(?!\.{1,2}\Z)[A-Za-z0-9_.-]+")
 
 
-def check_names(unit: str, credential: str) -> None:
+def check_unit_names(unit: str, credential: str) -> None:
     """Raises InvalidValue if systemd does not accept these names, or if they are too long."""
-    if not UNIT.fullmatch(unit):
+    if not UNIT_NAME.fullmatch(unit):
         raise InvalidValue(
             f"{unit!r} is no unit that starts processes",
             next_step="write its whole name: job.service, or job@.service for a template",
         )
-    if not CREDENTIAL.fullmatch(credential):
+    if not CREDENTIAL_NAME.fullmatch(credential):
         raise InvalidValue(f"credential {credential!r} is not allowed", next_step="use letters, digits, and . _ -")
     if len(unit) + len(credential) > UNIT_CHARACTERS:
         raise InvalidValue(
@@ -46,16 +46,16 @@ def check_names(unit: str, credential: str) -> None:
         )
 
 
-class UnitCredentials:
+class UnitCredentialService:
     def __init__(
         self,
         node: Node,
         repository: UnitCredentialRepository,
-        authority: Authority,
-        configurations: Configurations,
+        authority: Authorizer,
+        configurations: ConfigService,
         audit: Audit,
-        offload: Offload,
-        feed: Feed,
+        offload: BlockingExecutor,
+        feed: ChangeFeed,
     ) -> None:
         self._node = node
         self._repository = repository
@@ -63,80 +63,80 @@ class UnitCredentials:
         self._configurations = configurations
         self._audit = audit
         self._offload = offload
-        self._used: Cache[UnitCredential] = Cache(
+        self._cache: Cache[UnitCredential] = Cache(
             "unit-credential",
             feed,
             node.clock,
-            lambda: node.state.database_lost is not None,
+            lambda: node.state.database_error is not None,
             lambda _: GRANT_BYTES,
-            count=REMEMBERED_GRANTS,
-            room=REMEMBERED_GRANTS * 2 * GRANT_BYTES,
+            max_entries=CACHE_ENTRIES,
+            max_bytes=CACHE_ENTRIES * 2 * GRANT_BYTES,
         )
 
-    async def all(self, call: Call, application_name: str) -> list[UnitCredential]:
-        application = await self._authority.find(application_name)
+    async def list_grants(self, call: Call, application_name: str) -> list[UnitCredential]:
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "list configuration", application)
-        return await self._offload(self._repository.of, application.name)
+        return await self._offload(self._repository.list_grants, application.name)
 
-    async def show(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
-        for granted in await self.all(call, application_name):
-            if (granted.unit, granted.credential) == (unit, credential):
-                return granted
+    async def get(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
+        for grant in await self.list_grants(call, application_name):
+            if (grant.unit, grant.credential) == (unit, credential):
+                return grant
         raise UnitCredentialNotFound(f"application {application_name} gives unit {unit} no credential {credential}")
 
-    async def put(self, call: Call, wanted: UnitCredential, *, dry_run: bool) -> bool:
+    async def put(self, call: Call, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Create or change a grant. Returns whether this changes anything. The application must already have the field whose value
         the unit gets. The configuration that contains this value can be created later.
         """
-        application = await self._authority.find(wanted.application)
+        application = await self._authority.get_application(grant.application)
         self._authority.within(call.caller, "manage unit credentials", application)
-        check_names(wanted.unit, wanted.credential)
-        check_name("configuration", wanted.config)
+        check_unit_names(grant.unit, grant.credential)
+        check_name("configuration", grant.config)
         if application.type is not ApplicationType.CONFIG_STORE:
             raise InvalidValue(
                 f"application {application.name} is of the type {application.type} and keeps no configuration",
                 next_step="give units values of an application of the type config_store",
             )
-        if wanted.field not in {field.name for field in application.fields}:
+        if grant.field not in {field.name for field in application.fields}:
             raise InvalidValue(
-                f"application {application.name} has no field {wanted.field}",
-                next_step=add_field(application.name),
+                f"application {application.name} has no field {grant.field}",
+                next_step=add_field_hint(application.name),
             )
         if not dry_run:
-            self._audit.record(call, "change unit credential", self._subject(wanted))
-        return await self._offload(self._repository.put, wanted, dry_run=dry_run)
+            self._audit.record(call, "change unit credential", self._audit_subject(grant))
+        return await self._offload(self._repository.put, grant, dry_run=dry_run)
 
     async def delete(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
-        application = await self._authority.find(application_name)
+        application = await self._authority.get_application(application_name)
         self._authority.within(call.caller, "manage unit credentials", application)
         if not dry_run:
             self._audit.record(call, "delete unit credential", f"{application.name}: {credential} of {unit}")
         return await self._offload(self._repository.delete, application.name, unit, credential, dry_run=dry_run)
 
-    async def give(self, call: Call, unit: str, credential: str) -> bytes:
+    async def load(self, call: Call, unit: str, credential: str) -> bytes:
         """Return the value of the credential that a unit asks for. The unit itself is the caller. It needs a grant, but no role.
 
         Raises Forbidden if there is no grant, and the errors of Configurations.value.
         """
         try:
-            granted = await self._granted(unit, credential)
-        except UnitCredentialNotFound as refusal:
+            grant = await self._find_grant(unit, credential)
+        except UnitCredentialNotFound as error:
             raise Forbidden(
-                refusal.detail,
+                error.detail,
                 next_step=f"ssoctl unit-credential set APP {unit} {credential} NAME FIELD",
                 act="load unit credential",
                 subject=credential,
             ) from None
-        return await self._configurations.value(call, "load unit credential", granted.application, granted.config, granted.field)
+        return await self._configurations.get_value(call, "load unit credential", grant.application, grant.config, grant.field)
 
-    async def _granted(self, unit: str, credential: str) -> UnitCredential:
+    async def _find_grant(self, unit: str, credential: str) -> UnitCredential:
         """Return the grant for this credential. If the database is lost, use the copy from the last read."""
-        template = template_of(unit)
+        template = template_name(unit)
         units = [unit, template] if template else [unit]
         key = ("", tuple(f"{each}/{credential}" for each in units))
-        granted, _ = await self._used.read(key, lambda: self._offload(self._repository.find, units, credential))
-        return granted
+        grant, _ = await self._cache.read(key, lambda: self._offload(self._repository.find, units, credential))
+        return grant
 
     @staticmethod
-    def _subject(granted: UnitCredential) -> str:
-        return f"{granted.application}/{granted.config}/{granted.field}: {granted.credential} of {granted.unit}"
+    def _audit_subject(grant: UnitCredential) -> str:
+        return f"{grant.application}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}"

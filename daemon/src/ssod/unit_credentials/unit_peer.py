@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ssod.errors import Forbidden, Malformed
-from ssod.system.peer_process import began
+from ssod.system.peer_process import get_start_time
 
 # A random number in hexadecimal digits, without leading zeros.
 _ADDRESS = re.compile(rb"\x00[0-9a-f]{1,16}/unit/([\x21-\x2e\x30-\x7e]{1,255})/([\x21-\x2e\x30-\x7e]{1,255})")
@@ -28,7 +28,7 @@ _SO_PEERPIDFD = 77
 _DESCRIPTOR = struct.Struct("i")
 
 
-class Asked(NamedTuple):
+class CredentialRequest(NamedTuple):
     unit: str
     credential: str
 
@@ -44,15 +44,15 @@ class Peer(NamedTuple):
         return f"unit:{self.unit}" if self.uid == 0 and self.unit else f"uid:{self.uid}"
 
 
-def asked_in(address: bytes | str) -> Asked:
+def parse_address(address: bytes | str) -> CredentialRequest:
     """Parse systemd's address. Raises Malformed for every other address."""
     parts = _ADDRESS.fullmatch(address) if isinstance(address, bytes) else None
     if parts is None:
         raise Malformed("this is not how systemd asks for a credential", next_step="use LoadCredential= in a unit")
-    return Asked(parts[1].decode("ascii"), parts[2].decode("ascii"))
+    return CredentialRequest(parts[1].decode("ascii"), parts[2].decode("ascii"))
 
 
-def unit_in(control_groups: str) -> str | None:
+def unit_from_cgroup(control_groups: str) -> str | None:
     """The unit in the text of /proc/PID/cgroup: the first part below the slices. None if there is no unit."""
     for line in control_groups.splitlines():
         number, _, rest = line.partition(":")
@@ -65,24 +65,24 @@ def unit_in(control_groups: str) -> str | None:
     return None
 
 
-def peer_of(connection: socket.socket, since: float = float("inf")) -> Peer:
+def identify_peer(connection: socket.socket, since: float = float("inf")) -> Peer:
     """Identify the process that connected. `since` is when the connection was accepted, by CLOCK_BOOTTIME. Raises Forbidden if the
     kernel does not identify the process.
     """
     pid, uid, _ = _CREDENTIALS.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size))
     try:
         # A process in another PID namespace has no process id here, and belongs to no unit of this host.
-        unit = unit_in(Path(f"/proc/{pid}/cgroup").read_text("utf-8", "surrogateescape")) if pid > 0 else None
+        unit = unit_from_cgroup(Path(f"/proc/{pid}/cgroup").read_text("utf-8", "surrogateescape")) if pid > 0 else None
     except OSError as error:
         raise Forbidden(
             f"the control group of a process that asked cannot be read: {error.strerror}",
             next_step="ssod needs to see /proc/PID/cgroup: no hidepid= for /proc, no ProtectProc= in its unit",
         ) from None
     # The control group that was just read may belong to a later process with the same process id.
-    return Peer(uid, unit if unit is not None and _is_there_still(connection, pid, since) else None)
+    return Peer(uid, unit if unit is not None and _is_same_process(connection, pid, since) else None)
 
 
-def _is_there_still(connection: socket.socket, pid: int, since: float) -> bool:
+def _is_same_process(connection: socket.socket, pid: int, since: float) -> bool:
     """Whether the process id still belongs to the process that connected."""
     try:
         (descriptor,) = _DESCRIPTOR.unpack(connection.getsockopt(socket.SOL_SOCKET, _SO_PEERPIDFD, _DESCRIPTOR.size))
@@ -90,7 +90,7 @@ def _is_there_still(connection: socket.socket, pid: int, since: float) -> bool:
         if error.errno != errno.ENOPROTOOPT:
             return False  # Linux 6.5 to 6.15 have no descriptor for a process that has ended
         # On older kernels, compare start times: a later process with the same id also started later.
-        started = began(pid)
+        started = get_start_time(pid)
         return started is not None and started <= since
     try:
         lines = Path(f"/proc/self/fdinfo/{descriptor}").read_text("ascii").splitlines()

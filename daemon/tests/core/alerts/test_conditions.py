@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from ssod.core.alerts.conditions import Own, Reported, Seen, findings
+from ssod.core.alerts.conditions import EnvironmentView, LocalState, ServerView, evaluate_conditions
 from ssod.core.alerts.kinds import (
     AUDIT_UNAVAILABLE,
     CERTIFICATE_EXPIRES,
@@ -23,34 +23,34 @@ from ssod.core.alerts.kinds import (
     SERVER_DOWN,
     TAKEOVERS_PAUSED,
     TAKEOVERS_STOPPED,
-    Finding,
-    SentEvent,
+    Condition,
+    SentAlert,
     Thresholds,
 )
-from ssod.core.ha.staleness import REPORT_SECONDS, SILENT_SECONDS
+from ssod.core.ha.staleness import REPORT_INTERVAL, STALE_AFTER_SECONDS
 from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.core.ha.takeover import News, Said, Takeover
+from ssod.core.ha.takeover import StandbyReport, Takeover, TakeoverSummary
 
 NOW = datetime(2026, 7, 1, tzinfo=UTC)
 KEY, OTHER = "1" * 32, "2" * 32
-OWN = Own("m1", is_enrolled=True, attached=True, acts=True, lacks_keyring=False, certificate_days=100)
-PLAIN = OWN._replace(server="s1", acts=False)
-M1 = Reported("m1", True, KEY, KEY, NOW)
-M2 = Reported("m2", True, KEY, KEY, NOW)
-S1 = Reported("s1", False, KEY, None, NOW)
-SEEN = Seen(NOW.timestamp(), "m1", 3, NOW.timestamp() - 1, KEY, NOW - timedelta(days=10), True, (M1, M2, S1), ())
+OWN = LocalState("m1", is_enrolled=True, attached=True, is_master=True, lacks_keyring=False, certificate_days=100)
+PLAIN = OWN._replace(server="s1", is_master=False)
+M1 = ServerView("m1", True, KEY, KEY, NOW)
+M2 = ServerView("m2", True, KEY, KEY, NOW)
+S1 = ServerView("s1", False, KEY, None, NOW)
+SEEN = EnvironmentView(NOW.timestamp(), "m1", 3, NOW.timestamp() - 1, KEY, NOW - timedelta(days=10), True, (M1, M2, S1), ())
 ALONE = SEEN._replace(servers=None)
 
 
-def found(own: Own, seen: Seen | None) -> dict[tuple[str, str], Finding]:
-    all_of_them = findings(own, seen, Thresholds())
+def found(own: LocalState, seen: EnvironmentView | None) -> dict[tuple[str, str], Condition]:
+    all_of_them = evaluate_conditions(own, seen, Thresholds())
     by_key = {each.key: each for each in all_of_them}
     assert len(by_key) == len(all_of_them), "one finding an event"
     return by_key
 
 
-def holding(own: Own, seen: Seen | None) -> set[tuple[str, str]]:
-    return {key for key, each in found(own, seen).items() if each.holds}
+def holding(own: LocalState, seen: EnvironmentView | None) -> set[tuple[str, str]]:
+    return {key for key, each in found(own, seen).items() if each.is_active}
 
 
 def test_healthy_environment_has_no_active_events() -> None:
@@ -80,7 +80,7 @@ def test_healthy_environment_has_no_active_events() -> None:
 def test_takeover_is_reported_for_the_server_that_took_over() -> None:
     """The event names both servers, the time, the reason and the duration."""
     takeover = Takeover(3, "m1", "m2", "m2 was silent", SEEN.now - 22, SEEN.now - 12, SEEN.now - 11)
-    own = OWN._replace(takeovers=News(paused=True, replaced=takeover))
+    own = OWN._replace(takeovers=TakeoverSummary(paused=True, replaced=takeover))
     assert holding(own, SEEN) == {(TAKEOVERS_PAUSED, ""), (MASTER_REPLACED, "m1")}
     said = found(own, SEEN)[MASTER_REPLACED, "m1"].detail
     assert said.startswith("m1 took over from m2 at ")
@@ -94,15 +94,15 @@ def ago(seconds: float) -> datetime:
 @pytest.mark.parametrize(
     ("changed", "expected"),
     [
-        ({"servers": (M1, M2._replace(last_seen=ago(SILENT_SECONDS + 1)), S1)}, {(SERVER_DOWN, "m2"), (NO_STANDBY, "")}),
-        ({"servers": (M1, M2._replace(last_seen=ago(SILENT_SECONDS)), S1)}, set()),
+        ({"servers": (M1, M2._replace(last_seen=ago(STALE_AFTER_SECONDS + 1)), S1)}, {(SERVER_DOWN, "m2"), (NO_STANDBY, "")}),
+        ({"servers": (M1, M2._replace(last_seen=ago(STALE_AFTER_SECONDS)), S1)}, set()),
         ({"servers": (M1, M2._replace(epoch=2), S1)}, {(NO_STANDBY, "")}),
         ({"servers": (M1._replace(last_seen=ago(10_000)), M2, S1)}, set()),
         ({"servers": (M1, M2, S1._replace(last_seen=None, key_id=None))}, set()),
         ({"servers": (M1, M2._replace(sealed_key_id=OTHER), S1)}, {(NO_STANDBY, "")}),
         ({"servers": (M1._replace(sealed_key_id=None), M2, S1)}, set()),
-        ({"said": (Said("m2", 0, None, ("its disk is full",), SEEN.now),)}, {(NO_STANDBY, "")}),
-        ({"said": (Said("m2", 0, None, ("its disk is full",), SEEN.now - SILENT_SECONDS - 1),)}, set()),
+        ({"standby_reports": (StandbyReport("m2", 0, None, ("its disk is full",), SEEN.now),)}, {(NO_STANDBY, "")}),
+        ({"standby_reports": (StandbyReport("m2", 0, None, ("its disk is full",), SEEN.now - STALE_AFTER_SECONDS - 1),)}, set()),
         ({"servers": (M1, S1)}, set()),
         ({"servers": (M1, M2, S1._replace(key_id=OTHER))}, {(KEY_IDS_DIFFER, "")}),
         ({"servers": (M1, M2, S1._replace(key_id=OTHER, last_seen=ago(10_000)))}, {(SERVER_DOWN, "s1")}),
@@ -120,7 +120,7 @@ def test_only_the_master_reports_problems_of_the_environment(changed: dict[str, 
 
 
 def test_one_missed_report_does_not_make_a_server_count_as_down() -> None:
-    assert SILENT_SECONDS >= 2 * REPORT_SECONDS
+    assert STALE_AFTER_SECONDS >= 2 * REPORT_INTERVAL
 
 
 @pytest.mark.parametrize(
@@ -136,10 +136,10 @@ def test_one_missed_report_does_not_make_a_server_count_as_down() -> None:
     ids=["confirmed", "not confirmed", "the clock was set back", "stepped down", "none is named", "there never was one"],
 )
 @pytest.mark.parametrize("own", [OWN, PLAIN, PLAIN._replace(attached=False)], ids=["master", "attached", "detached"])
-def test_all_servers_agree_whether_the_master_is_lost(own: Own, changed: dict[str, Any], lost: bool, held: float) -> None:
+def test_all_servers_agree_whether_the_master_is_lost(own: LocalState, changed: dict[str, Any], lost: bool, held: float) -> None:
     """This depends on the database's clock, and not on which servers can reach each other."""
     finding = found(own, ALONE._replace(**changed))[MASTER_LOST, ""]
-    assert (finding.holds, finding.held) == (lost, pytest.approx(held))
+    assert (finding.is_active, finding.active_for) == (lost, pytest.approx(held))
 
 
 @pytest.mark.parametrize(
@@ -152,10 +152,12 @@ def test_all_servers_agree_whether_the_master_is_lost(own: Own, changed: dict[st
     ],
     ids=["attached", "detached", "there is no master", "it has not looked"],
 )
-def test_detached_server_reports_it_only_while_there_is_a_master(own: Own, seen: Seen | None, expected: bool | None) -> None:
+def test_detached_server_reports_it_only_while_there_is_a_master(
+    own: LocalState, seen: EnvironmentView | None, expected: bool | None
+) -> None:
     """Without a master, no server is attached, and this is reported only once."""
     finding = found(own, seen).get((SERVER_DETACHED, "s1"))
-    assert (finding.holds if finding else None) is expected
+    assert (finding.is_active if finding else None) is expected
 
 
 def test_server_reports_its_own_problems_without_the_database() -> None:
@@ -174,11 +176,11 @@ def test_master_ends_the_events_of_a_removed_server() -> None:
     """A removed server reports nothing any more, so the master ends its events. Events of enrolled servers and of the environment
     stay.
     """
-    told = [SentEvent(CERTIFICATE_EXPIRES, name, "3", 1.0, None) for name in ("gone", "s1")]
-    told.append(SentEvent("SsoOfANewerVersion", "gone", "", 1.0, None))
+    told = [SentAlert(CERTIFICATE_EXPIRES, name, "3", 1.0, None) for name in ("gone", "s1")]
+    told.append(SentAlert("SsoOfANewerVersion", "gone", "", 1.0, None))
     ended = found(OWN, SEEN._replace(sent=tuple(told)))
     assert ("SsoOfANewerVersion", "gone") not in ended
-    assert not ended[CERTIFICATE_EXPIRES, "gone"].holds
+    assert not ended[CERTIFICATE_EXPIRES, "gone"].is_active
     assert (CERTIFICATE_EXPIRES, "s1") not in ended
 
 

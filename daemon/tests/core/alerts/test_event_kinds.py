@@ -12,23 +12,23 @@ import yaml
 
 from ssod.core.alerts.kinds import (
     CERTIFICATE_EXPIRES,
-    HOLD_OFF,
+    HOLD_OFF_SECONDS,
     KINDS,
     MASTER_LOST,
     SECRET_OLD,
-    Finding,
-    SentEvent,
-    Since,
+    ActiveSince,
+    Condition,
+    SentAlert,
     Thresholds,
-    due,
+    debounce,
+    due_notifications,
     is_settled,
-    ripen,
 )
 
 ROLE = Path(__file__).parents[4] / "roles" / "monitoring"
 NOW = 1_000_000.0
-HOLDS, OVER = Finding(MASTER_LOST, "", True), Finding(MASTER_LOST, "", False)
-OPEN = SentEvent(MASTER_LOST, "", "", NOW - 100, None)
+HOLDS, OVER = Condition(MASTER_LOST, "", True), Condition(MASTER_LOST, "", False)
+OPEN = SentAlert(MASTER_LOST, "", "", NOW - 100, None)
 
 
 def rules() -> dict[str, Any]:
@@ -62,7 +62,7 @@ def test_events_match_the_prometheus_alerts() -> None:
         assert words(rule["annotations"]["summary"]) == kind.summary
         assert rule["annotations"]["description"] == kind.description
         assert rule["annotations"]["runbook_url"].endswith(f"/{kind.runbook}.md")
-        assert kind.held == seconds(rule["for"])
+        assert kind.min_duration == seconds(rule["for"])
     defaults = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
     assert Thresholds() == (
         defaults["sso_alert_master_lost_seconds"],
@@ -71,8 +71,8 @@ def test_events_match_the_prometheus_alerts() -> None:
     )
 
 
-def ripe(since: Since, finding: Finding, now: float) -> tuple[Since, bool]:
-    after, found = ripen(since, [finding], now, Thresholds())
+def ripe(since: ActiveSince, finding: Condition, now: float) -> tuple[ActiveSince, bool]:
+    after, found = debounce(since, [finding], now, Thresholds())
     return after, bool(found)
 
 
@@ -88,10 +88,10 @@ def test_event_starts_after_its_condition_has_lasted_long_enough() -> None:
 
 
 @pytest.mark.parametrize("broken", [[OVER], []], ids=["it did not hold", "it was not known"])
-def test_waiting_time_restarts_after_an_interruption(broken: list[Finding]) -> None:
+def test_waiting_time_restarts_after_an_interruption(broken: list[Condition]) -> None:
     """As in Prometheus, a condition must hold without interruption."""
     since, _ = ripe({}, HOLDS, 10.0)
-    since, _ = ripen(since, broken, 20.0, Thresholds())
+    since, _ = debounce(since, broken, 20.0, Thresholds())
     since, counts = ripe(since, HOLDS, 24.0)
     assert not counts
     assert ripe(since, HOLDS, 39.0)[1]
@@ -99,26 +99,26 @@ def test_waiting_time_restarts_after_an_interruption(broken: list[Finding]) -> N
 
 def test_event_starts_sooner_if_its_condition_is_known_to_be_old() -> None:
     """An event never starts at the first check. After a database outage, the master may confirm itself again at any moment."""
-    known = HOLDS._replace(held=1000.0)
+    known = HOLDS._replace(active_for=1000.0)
     since, counts = ripe({}, known, 10.0)
     assert not counts
     assert ripe(since, known, 10.1)[1]
-    assert not ripe({HOLDS.key: 10.0}, HOLDS._replace(held=14.9), 15.0)[1]
-    assert ripe({HOLDS.key: 10.0}, HOLDS._replace(held=15.0), 15.0)[1]
+    assert not ripe({HOLDS.key: 10.0}, HOLDS._replace(active_for=14.9), 15.0)[1]
+    assert ripe({HOLDS.key: 10.0}, HOLDS._replace(active_for=15.0), 15.0)[1]
 
 
 def test_waiting_time_is_measured_for_each_server() -> None:
-    first, second = Finding(CERTIFICATE_EXPIRES, "m1", True, value="3"), Finding(CERTIFICATE_EXPIRES, "m2", True, value="4")
-    since, _ = ripen({}, [first], 0.0, Thresholds())
-    _, counting = ripen(since, [first, second], 300.0, Thresholds())
+    first, second = Condition(CERTIFICATE_EXPIRES, "m1", True, value="3"), Condition(CERTIFICATE_EXPIRES, "m2", True, value="4")
+    since, _ = debounce({}, [first], 0.0, Thresholds())
+    _, counting = debounce(since, [first, second], 300.0, Thresholds())
     assert counting == (first,)
 
 
 def test_waiting_time_for_a_lost_master_is_configurable() -> None:
     for seconds_held, expected in ((15.9, 0), (16.0, 1)):
-        _, counting = ripen({HOLDS.key: 0.0}, [HOLDS], seconds_held, Thresholds(master_lost_after=16))
+        _, counting = debounce({HOLDS.key: 0.0}, [HOLDS], seconds_held, Thresholds(master_lost_after=16))
         assert len(counting) == expected
-    assert Thresholds(master_lost_after=16).held(SECRET_OLD) == 3600
+    assert Thresholds(master_lost_after=16).min_duration(SECRET_OLD) == 3600
 
 
 @pytest.mark.parametrize(
@@ -128,17 +128,17 @@ def test_waiting_time_for_a_lost_master_is_configurable() -> None:
         (OVER, None, False, True),
         (HOLDS, OPEN, False, True),
         (OVER, OPEN, True, False),
-        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF + 0.1), False, False),
-        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF), True, False),
+        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS + 0.1), False, False),
+        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS), True, False),
         (OVER, OPEN._replace(ended_at=NOW - 1), False, True),
         (HOLDS._replace(subject="m1"), OPEN, True, False),
         (OVER._replace(event=SECRET_OLD), OPEN, False, True),
     ],
 )
-def test_event_is_reported_when_it_begins_and_ends(finding: Finding, told: SentEvent | None, is_due: bool, settled: bool) -> None:
+def test_event_is_reported_when_it_begins_and_ends(finding: Condition, told: SentAlert | None, is_due: bool, settled: bool) -> None:
     """An event that returns soon after its end is reported later. It is settled only after that report."""
     known = [told] if told is not None else []
-    found = due([finding], known, NOW)
-    assert [each.finding for each in found] == ([finding] if is_due else [])
-    assert all(each.sent == (None if finding.holds else told) for each in found)
+    found = due_notifications([finding], known, NOW)
+    assert [each.condition for each in found] == ([finding] if is_due else [])
+    assert all(each.sent == (None if finding.is_active else told) for each in found)
     assert is_settled([finding], known) is settled

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from ssod.core.alerts.alertmanager import Occurrence, Origin, fingerprint, message
+from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message, fingerprint
 from ssod.core.alerts.kinds import KINDS
 
-ORIGIN = Origin("prod", "m1.example:7443", "https://wiki.example/runbooks/")
+ORIGIN = AlertSource("prod", "m1.example:7443", "https://wiki.example/runbooks/")
 BEGAN, ENDED = datetime(2026, 1, 2, 3, 4, 5, 600000, UTC), datetime(2026, 1, 2, 3, 5, tzinfo=UTC)
 
 # prometheus.io/docs/alerting/latest/configuration/#webhook_config
@@ -42,7 +42,7 @@ RFC3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z")
 
 
 def said(event: str, subject: str = "", *, value: str = "", ended: datetime | None = None) -> Any:
-    return json.loads(message(Occurrence(event, subject, value, BEGAN, ended), ORIGIN))
+    return json.loads(encode_message(AlertEvent(event, subject, value, BEGAN, ended), ORIGIN))
 
 
 @pytest.mark.parametrize("ended", [None, ENDED], ids=["firing", "resolved"])
@@ -89,7 +89,9 @@ def test_active_event_has_no_end_time() -> None:
 
 
 def test_environment_name_with_quotes_and_braces_is_kept() -> None:
-    document = json.loads(message(Occurrence("SsoMasterLost", "", "", BEGAN, None), ORIGIN._replace(environment='a"b{summary}')))
+    document = json.loads(
+        encode_message(AlertEvent("SsoMasterLost", "", "", BEGAN, None), ORIGIN._replace(environment='a"b{summary}'))
+    )
     assert document["groupKey"] == '{}:{alertname="SsoMasterLost", environment="a\\"b{summary}"}'
     assert document["commonAnnotations"]["summary"].startswith('a"b{summary} has no master')
 

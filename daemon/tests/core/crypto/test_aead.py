@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, TAG_BYTES, DoesNotOpen, Xaes256Gcm
+from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, TAG_BYTES, DecryptionFailed, Xaes256Gcm
 
 PUBLISHED = json.loads((Path(__file__).parents[2] / "vectors" / "xaes-256-gcm.json").read_text())
 VECTORS = [pytest.param(vector, id=vector["comment"]) for vector in PUBLISHED["vectors"]]
@@ -79,14 +79,14 @@ def test_nonce_with_wrong_length_is_refused(length: int) -> None:
     cipher = Xaes256Gcm(bytes(KEY_BYTES))
     with pytest.raises(ValueError, match="24 bytes"):
         cipher.seal(bytes(length), b"", b"")
-    with pytest.raises(DoesNotOpen):
+    with pytest.raises(DecryptionFailed):
         cipher.open(bytes(length), bytes(TAG_BYTES), b"")
 
 
 @pytest.mark.parametrize("length", range(TAG_BYTES))
 def test_input_shorter_than_the_tag_is_refused(length: int) -> None:
     """Input that is shorter than the tag fails like any other wrong input, and does not cause an internal error."""
-    with pytest.raises(DoesNotOpen):
+    with pytest.raises(DecryptionFailed):
         Xaes256Gcm(bytes(KEY_BYTES)).open(bytes(NONCE_BYTES), bytes(length), b"")
 
 

@@ -63,7 +63,7 @@ def test_an_envelope_is_laid_out_as_specified() -> None:
     """An envelope contains version, key id, nonce, ciphertext and tag, in this order and at these positions."""
     sealed = KEYRING.seal(PLACE, b"value", counting())
     assert sealed[0] == 1
-    assert sealed[1:17] == KEYRING.current.id == envelope.key_id_of(sealed)
+    assert sealed[1:17] == KEYRING.current.id == envelope.read_key_id(sealed)
     assert sealed[17:41] == counting()(24)
     assert len(sealed) == 41 + len(b"value") + 16
 

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 from keys import CREATED, counting, keyring_of, secret, secret_of
 
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import CANARY_TEXT, BadKeyring, Keyring, generate, key_id
+from ssod.core.crypto.keyring import CANARY_TEXT, InvalidKeyring, Keyring, generate, key_id
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.errors import UnknownKeyId
 
@@ -35,8 +35,8 @@ def test_keyring_can_be_restored_from_its_document(keys: list[bytes], epoch: int
     """The document contains every part of a keyring, and all can be read back."""
     current, *retired = (secret_of(key) for key in keys)
     keyring = Keyring(environment, epoch, current, retired, backed_up=backed_up)
-    again = Keyring.from_document(keyring.document())
-    assert again.document() == keyring.document()
+    again = Keyring.from_document(keyring.to_document())
+    assert again.to_document() == keyring.to_document()
     assert again.etag == keyring.etag
     assert (again.environment, again.epoch, again.backed_up) == (environment, epoch, backed_up)
     assert again.current.id == current.id
@@ -44,7 +44,7 @@ def test_keyring_can_be_restored_from_its_document(keys: list[bytes], epoch: int
 
 
 def changed(change: Callable[[dict[str, Any]], object]) -> bytes:
-    document = json.loads(keyring_of(1, 2).document())
+    document = json.loads(keyring_of(1, 2).to_document())
     change(document)
     return json.dumps(document).encode()
 
@@ -77,7 +77,7 @@ FAULTS: dict[str, Callable[[dict[str, Any]], object]] = {
 def test_faulty_document_is_refused_without_revealing_secrets(change: Callable[[dict[str, Any]], object]) -> None:
     """A single fault is enough, and the message does not contain any of the read values."""
     document = changed(change)
-    with pytest.raises(BadKeyring) as refusal:
+    with pytest.raises(InvalidKeyring) as refusal:
         Keyring.from_document(document)
     for number in (1, 2):
         assert encoded(secret(number).secret.reveal())[:8] not in str(refusal.value)
@@ -86,15 +86,15 @@ def test_faulty_document_is_refused_without_revealing_secrets(change: Callable[[
 @given(st.data())
 def test_truncated_document_is_refused(data: st.DataObject) -> None:
     """The beginning of a document is not a valid keyring."""
-    document = keyring_of(1, 2).document()
-    with pytest.raises(BadKeyring):
+    document = keyring_of(1, 2).to_document()
+    with pytest.raises(InvalidKeyring):
         Keyring.from_document(document[: data.draw(st.integers(0, len(document) - 1))])
 
 
 @given(st.binary(max_size=200))
 def test_random_bytes_are_refused(content: bytes) -> None:
     """Any bytes are refused without an internal error."""
-    with pytest.raises(BadKeyring):
+    with pytest.raises(InvalidKeyring):
         Keyring.from_document(content)
 
 
@@ -127,19 +127,19 @@ def test_retired_secrets_decrypt_and_only_the_current_one_encrypts() -> None:
 def test_canary_opens_only_with_its_own_secret() -> None:
     """The canary of another secret, an altered canary and an ordinary value are all refused."""
     mine, other = secret(1), secret(2)
-    canary = mine.canary(counting())
-    assert mine.opens_canary(canary)
-    assert not other.opens_canary(canary)
-    assert not mine.opens_canary(canary[:-1])
-    assert not mine.opens_canary(canary[:1] + other.id + canary[17:])
-    assert not mine.opens_canary(keyring_of(1).seal(Place("a", "value", "b", ""), CANARY_TEXT, counting()))
-    assert not mine.opens_canary(b"")
+    canary = mine.make_canary(counting())
+    assert mine.can_open_canary(canary)
+    assert not other.can_open_canary(canary)
+    assert not mine.can_open_canary(canary[:-1])
+    assert not mine.can_open_canary(canary[:1] + other.id + canary[17:])
+    assert not mine.can_open_canary(keyring_of(1).seal(Place("a", "value", "b", ""), CANARY_TEXT, counting()))
+    assert not mine.can_open_canary(b"")
 
 
 def test_failed_canaries_names_every_key_that_is_missing_or_wrong() -> None:
     """The keyring is compared with all canaries in the database. Each failure gets a message."""
-    good, wrong = secret(1).canary(counting()), secret(2).canary(counting())[:-1] + b"\0"
-    canaries = {secret(1).id: good, secret(2).id: wrong, secret(3).id: secret(3).canary(counting())}
+    good, wrong = secret(1).make_canary(counting()), secret(2).make_canary(counting())[:-1] + b"\0"
+    canaries = {secret(1).id: good, secret(2).id: wrong, secret(3).id: secret(3).make_canary(counting())}
     assert keyring_of(1, 2).failed_canaries({secret(1).id: good}) == []
     assert keyring_of(1, 2).failed_canaries(canaries) == [
         f"the canary of key id {secret(2).id.hex()} does not open",
@@ -151,7 +151,7 @@ def test_etag_changes_with_every_part_of_the_keyring() -> None:
     """These are the epoch, the current key, the retired keys, the state of the backup, and the environment."""
     keyring = keyring_of(1, 2)
     others = [
-        keyring.at(2),
+        keyring.with_epoch(2),
         keyring.with_backup(False),
         keyring_of(2, 1),
         keyring_of(1, 2, 3),

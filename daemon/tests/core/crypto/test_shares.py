@@ -8,7 +8,7 @@ import math
 
 import pytest
 
-from ssod.core.crypto.shares import join, name_of, split
+from ssod.core.crypto.shares import fingerprint, join, split
 from ssod.errors import InvalidValue, SharesRefused
 
 SECRET = b"AGE-SECRET-KEY-1" + b"Q" * 58
@@ -74,5 +74,5 @@ def test_split_refuses_an_invalid_threshold_or_duplicate_holders(threshold: int,
 
 def test_a_share_names_its_identity_and_holder() -> None:
     document = json.loads(split(SECRET, 2, HOLDERS)[1])
-    assert document["identity"] == name_of(SECRET)
+    assert document["identity"] == fingerprint(SECRET)
     assert (document["holder"], document["number"], document["threshold"], document["shares"]) == ("bob", 2, 2, 4)

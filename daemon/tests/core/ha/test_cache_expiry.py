@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from ssod.core.ha.cache_expiry import CLOCK_SLACK, TooOld, Vouched, aged, seconds_left, vouched_now
+from ssod.core.ha.cache_expiry import CLOCK_SLACK, CacheExpired, LastConfirmed, confirmed_now, seconds_left, with_age
 from ssod.core.ha.state import Instant
 
 HOUR = 3600.0
@@ -23,22 +23,22 @@ def at(seconds: float) -> Instant:
 )
 def test_cache_is_usable_for_its_remaining_time(seen: float, now: float, left: float) -> None:
     """The age is the larger one of two values: the age by the clock, and the recorded time of use."""
-    assert seconds_left(Vouched(AT, AT + seen), HOUR, at(now)) == left
+    assert seconds_left(LastConfirmed(AT, AT + seen), HOUR, at(now)) == left
 
 
 @pytest.mark.parametrize(("seen", "now"), [(0, HOUR), (0, 10 * HOUR), (HOUR, HOUR - 10)])
 def test_expired_cache_is_refused(seen: float, now: float) -> None:
-    with pytest.raises(TooOld, match=r"at 2027-01-15T08:00:00Z, and sealing\.cache_max_age is 3600 s"):
-        seconds_left(Vouched(AT, AT + seen), HOUR, at(now))
+    with pytest.raises(CacheExpired, match=r"at 2027-01-15T08:00:00Z, and sealing\.cache_max_age is 3600 s"):
+        seconds_left(LastConfirmed(AT, AT + seen), HOUR, at(now))
 
 
 def test_cache_is_refused_if_the_clock_was_set_back() -> None:
-    with pytest.raises(TooOld, match="set the clock"):
-        seconds_left(Vouched(AT, AT + 600), HOUR, at(600 - CLOCK_SLACK - 1))
+    with pytest.raises(CacheExpired, match="set the clock"):
+        seconds_left(LastConfirmed(AT, AT + 600), HOUR, at(600 - CLOCK_SLACK - 1))
 
 
 def test_age_of_the_cache_never_decreases() -> None:
-    fresh = vouched_now(at(0))
+    fresh = confirmed_now(at(0))
     assert fresh.age == 0
-    assert aged(fresh, 50).age == 50
-    assert aged(aged(fresh, 50), 20).age == 50
+    assert with_age(fresh, 50).age == 50
+    assert with_age(with_age(fresh, 50), 20).age == 50

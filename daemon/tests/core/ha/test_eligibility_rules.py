@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ssod.core.ha.eligibility import Copy, Facts, copy_problem, problems
+from ssod.core.ha.eligibility import EligibilityFacts, SealedCopyFacts, eligibility_problems, sealed_copy_problem
 
-FIT = Facts("m2", may_become_master=True, is_enrolled=True)
+FIT = EligibilityFacts("m2", may_become_master=True, is_enrolled=True)
 
 
 def test_fit_server_has_no_problems() -> None:
-    assert problems(FIT) == []
+    assert eligibility_problems(FIT) == []
 
 
 @pytest.mark.parametrize(
@@ -22,23 +22,30 @@ def test_fit_server_has_no_problems() -> None:
         (FIT._replace(host_problems=("its certificate has expired",)), "its certificate has expired"),
     ],
 )
-def test_each_problem_makes_a_server_unfit(facts: Facts, problem: str) -> None:
-    assert problems(facts) == [problem]
+def test_each_problem_makes_a_server_unfit(facts: EligibilityFacts, problem: str) -> None:
+    assert eligibility_problems(facts) == [problem]
 
 
 def test_all_problems_are_reported_together() -> None:
-    assert len(problems(Facts("m2", False, False, ("no keyring",), ("its certificate has expired", "the disk is full")))) == 5
+    assert (
+        len(
+            eligibility_problems(
+                EligibilityFacts("m2", False, False, ("no keyring",), ("its certificate has expired", "the disk is full"))
+            )
+        )
+        == 5
+    )
 
 
 @pytest.mark.parametrize(
     ("copy", "problem"),
     [
-        (Copy(None, None), None),
-        (Copy("a1", "a1"), None),
-        (Copy("a1", None), "the sealed copy on this host's disk is missing"),
-        (Copy("a1", "b2"), "the sealed copy on this host's disk is stale"),
-        (Copy("a1", None, "no space left"), "the sealed copy on this host's disk is missing (no space left)"),
+        (SealedCopyFacts(None, None), None),
+        (SealedCopyFacts("a1", "a1"), None),
+        (SealedCopyFacts("a1", None), "the sealed copy on this host's disk is missing"),
+        (SealedCopyFacts("a1", "b2"), "the sealed copy on this host's disk is stale"),
+        (SealedCopyFacts("a1", None, "no space left"), "the sealed copy on this host's disk is missing (no space left)"),
     ],
 )
-def test_sealed_copy_must_have_the_current_secret(copy: Copy, problem: str | None) -> None:
-    assert copy_problem(copy) == problem
+def test_sealed_copy_must_have_the_current_secret(copy: SealedCopyFacts, problem: str | None) -> None:
+    assert sealed_copy_problem(copy) == problem

@@ -11,10 +11,17 @@ from keys import keyring_of, secret
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha import hints
 from ssod.core.ha.events import EnvironmentRead
-from ssod.core.ha.health_messages import certificate_warning, encrypt_refusal, no_keyring, refused_by_database, sentence, since
-from ssod.core.ha.hints import PROMOTE, Context
-from ssod.core.ha.state import Attachment, Elsewhere, Instant, Mastership, State
-from ssod.core.ha.takeover import Promotion
+from ssod.core.ha.health_messages import (
+    certificate_warning,
+    database_revocation_message,
+    encrypt_refusal,
+    health_summary,
+    no_keyring_error,
+    state_since,
+)
+from ssod.core.ha.hints import HINT_PROMOTE, HintFacts
+from ssod.core.ha.state import Attachment, DuplicateInstance, Instant, Mastership, State
+from ssod.core.ha.takeover import PromotionPolicy
 from ssod.core.ha.transitions import step
 from ssod.errors import MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, Unavailable
 
@@ -31,9 +38,9 @@ ATTACHED = State("s1", 60, Attachment.ATTACHED, master="m1", epoch=3, since=at(1
 DETACHED = replace(ATTACHED, attachment=Attachment.DETACHED, since=at(100), reason="no answer from m1")
 STALE = replace(ATTACHED, last_seen=at(0))
 NOBODY = replace(DETACHED, master=None, reason="no server is the master")
-LEFT = replace(DETACHED, reason="m1 answered 409", left=at(170))
+LEFT = replace(DETACHED, reason="m1 answered 409", master_left_at=at(170))
 MASTER = replace(ATTACHED, server="m1", mastership=Mastership.ACTIVE)
-PAUSED = replace(MASTER, last_seen=at(100), database_lost="no route")
+PAUSED = replace(MASTER, last_seen=at(100), database_error="no route")
 DOUBTED = replace(PAUSED, mastership=Mastership.UNCONFIRMED, attachment=Attachment.DETACHED)
 STARTING = State("s1", 60, since=at(170))
 
@@ -156,9 +163,9 @@ ROWS = [
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.says)
 def test_situation_gives_the_expected_error_and_health_message(row: Row) -> None:
     """Encryption is refused with this error, or allowed. The health endpoint returns this message."""
-    refusal = encrypt_refusal(row.state, row.keyring, NOW, Context(), while_detached=row.while_detached)
+    refusal = encrypt_refusal(row.state, row.keyring, NOW, HintFacts(), while_detached=row.while_detached)
     assert type(refusal) is (row.refusal or type(None))
-    assert sentence(row.state, row.keyring, NOW, refusal) == row.sentence
+    assert health_summary(row.state, row.keyring, NOW, refusal) == row.sentence
     if refusal is not None:
         assert refusal.status == 503
         assert refusal.next_step
@@ -166,22 +173,22 @@ def test_situation_gives_the_expected_error_and_health_message(row: Row) -> None
 
 def test_error_about_a_lost_master_says_what_to_do() -> None:
     """The error contains the server, the time, the reason, and the playbook."""
-    refusal = encrypt_refusal(DETACHED, GOOD, NOW, Context(), while_detached=False)
+    refusal = encrypt_refusal(DETACHED, GOOD, NOW, HintFacts(), while_detached=False)
     assert isinstance(refusal, MasterLost)
     assert refusal.detail.startswith("master m1 not seen for 74 s, since 2026-01-02T03:05:45Z (no answer from m1)")
-    assert refusal.next_step == PROMOTE
-    assert "promote_master.yml" in PROMOTE
+    assert refusal.next_step == HINT_PROMOTE
+    assert "promote_master.yml" in HINT_PROMOTE
 
 
 def test_duration_is_zero_if_the_clock_was_set_back() -> None:
     """If the time of the last contact seems to be in the future, the duration is 0 s."""
-    assert "not seen for 0 s" in str(encrypt_refusal(DETACHED, GOOD, at(0), Context(), while_detached=False))
+    assert "not seen for 0 s" in str(encrypt_refusal(DETACHED, GOOD, at(0), HintFacts(), while_detached=False))
 
 
 def test_server_without_a_keyring_reports_the_matching_next_step() -> None:
     """Either there is no secret yet, or the server cannot get it. The next steps are different."""
-    assert "generate" in (no_keyring(ATTACHED, NOW, Context()).next_step or "")
-    assert no_keyring(DETACHED, NOW, Context()).next_step == PROMOTE
+    assert "generate" in (no_keyring_error(ATTACHED, NOW, HintFacts()).next_step or "")
+    assert no_keyring_error(DETACHED, NOW, HintFacts()).next_step == HINT_PROMOTE
 
 
 @pytest.mark.parametrize(
@@ -204,54 +211,62 @@ def test_overdue_certificate_renewal_causes_a_warning(left: timedelta, says: str
 def test_server_reports_its_removal_if_its_certificate_was_revoked() -> None:
     """The database refuses the certificate with a text that depends on the OpenSSL version. Other errors do not mean removal."""
     for alert in ("sslv3 alert certificate revoked", "ssl/tls alert certificate revoked"):
-        assert str(refused_by_database(replace(DETACHED, database_lost=f"SSL error: {alert}"))).startswith("REMOVED")
+        assert str(database_revocation_message(replace(DETACHED, database_error=f"SSL error: {alert}"))).startswith("REMOVED")
     for other in (None, "SSL error: ssl/tls alert certificate expired", "no route"):
-        assert refused_by_database(replace(DETACHED, database_lost=other)) is None
+        assert database_revocation_message(replace(DETACHED, database_error=other)) is None
 
 
-AUTOMATIC = Context(promotion=Promotion(is_automatic=True))
-CLUSTER = Context(is_cluster=True)
-NO_DATABASE = replace(DETACHED, database_lost="no route")
+AUTOMATIC = HintFacts(promotion=PromotionPolicy(is_automatic=True))
+CLUSTER = HintFacts(is_cluster=True)
+NO_DATABASE = replace(DETACHED, database_error="no route")
 NAMED = replace(DETACHED, server="m1")
 STEPS = {
-    "the master is lost": (DETACHED, Context(), PROMOTE),
-    "a standby takes over": (DETACHED, AUTOMATIC._replace(lost_seconds=15), hints.TAKEOVER),
-    "the takeover is overdue": (DETACHED, AUTOMATIC._replace(lost_seconds=31), hints.NO_TAKEOVER),
-    "takeovers are paused": (DETACHED, AUTOMATIC._replace(is_paused=True), hints.PAUSED),
-    "nobody takes over from a deactivated master": (NOBODY, AUTOMATIC, hints.ACTIVATE),
-    "a cluster replaces the master": (DETACHED, CLUSTER, hints.CLUSTER),
-    "a cluster has withdrawn the mandate": (NAMED, CLUSTER, hints.CLUSTER),
-    "there is no standby": (DETACHED, AUTOMATIC._replace(has_standby=False), hints.NO_STANDBY),
-    "only this server has lost the master": (DETACHED, CLUSTER._replace(master_runs=True), hints.REACH_MASTER),
-    "no promotion works without the database": (NO_DATABASE, Context(), hints.DATABASE_BACK),
-    "the database refuses the password": (NO_DATABASE, Context(database_step="correct it"), "correct it"),
-    "the error of the database is over": (DETACHED, Context(database_step="correct it"), PROMOTE),
-    "a master lacks the database": (DOUBTED, Context(database_step="correct it"), "correct it"),
-    "a master's confirmation is late": (replace(PAUSED, database_lost=None), Context(), hints.DATABASE_BACK),
-    "its own certificate has expired": (NO_DATABASE, Context(renewal=hints.RENEW), hints.RENEW),
+    "the master is lost": (DETACHED, HintFacts(), HINT_PROMOTE),
+    "a standby takes over": (DETACHED, AUTOMATIC._replace(lost_seconds=15), hints.HINT_TAKEOVER),
+    "the takeover is overdue": (DETACHED, AUTOMATIC._replace(lost_seconds=31), hints.HINT_NO_TAKEOVER),
+    "takeovers are paused": (DETACHED, AUTOMATIC._replace(is_paused=True), hints.HINT_PAUSED),
+    "nobody takes over from a deactivated master": (NOBODY, AUTOMATIC, hints.HINT_ACTIVATE),
+    "a cluster replaces the master": (DETACHED, CLUSTER, hints.HINT_CLUSTER),
+    "a cluster has withdrawn the mandate": (NAMED, CLUSTER, hints.HINT_CLUSTER),
+    "there is no standby": (DETACHED, AUTOMATIC._replace(has_standby=False), hints.HINT_NO_STANDBY),
+    "only this server has lost the master": (DETACHED, CLUSTER._replace(is_master_running=True), hints.HINT_CHECK_NETWORK),
+    "no promotion works without the database": (NO_DATABASE, HintFacts(), hints.HINT_FIX_DATABASE),
+    "the database refuses the password": (NO_DATABASE, HintFacts(database_hint="correct it"), "correct it"),
+    "the error of the database is over": (DETACHED, HintFacts(database_hint="correct it"), HINT_PROMOTE),
+    "a master lacks the database": (DOUBTED, HintFacts(database_hint="correct it"), "correct it"),
+    "a master's confirmation is late": (replace(PAUSED, database_error=None), HintFacts(), hints.HINT_FIX_DATABASE),
+    "its own certificate has expired": (NO_DATABASE, HintFacts(renewal_hint=hints.HINT_RENEW), hints.HINT_RENEW),
     "the master's certificate has expired": (
         replace(DETACHED, reason="certificate verify failed: certificate has expired"),
-        Context(master_runs=True),
-        hints.RENEW_MASTER,
+        HintFacts(is_master_running=True),
+        hints.HINT_RENEW_MASTER,
     ),
-    "it was removed": (NO_DATABASE, Context(is_removed=True), hints.RETURN),
-    "it is not enrolled": (DETACHED, Context(is_enrolled=False, master_runs=True), hints.SET_UP),
-    "there has never been a master": (replace(NOBODY, epoch=0), Context(), hints.SET_UP),
-    "it has not asked the database yet": (STARTING, Context(), hints.STARTS),
-    "the master has lost its secret": (NAMED, Context(lacks_secret=True), hints.RESTORE),
-    "the master has rebooted": (replace(NAMED, elsewhere=Elsewhere(None, is_copy=False)), Context(), hints.BEGINS),
-    "this machine is a clone": (replace(NAMED, elsewhere=Elsewhere(None, is_copy=True)), Context(), hints.SEPARATE),
-    "an older database was restored": (replace(DETACHED, older_epoch=1), Context(), hints.PROMOTE_RESTORED),
+    "it was removed": (NO_DATABASE, HintFacts(is_removed=True), hints.HINT_ADD_AGAIN),
+    "it is not enrolled": (DETACHED, HintFacts(is_enrolled=False, is_master_running=True), hints.HINT_SET_UP),
+    "there has never been a master": (replace(NOBODY, epoch=0), HintFacts(), hints.HINT_SET_UP),
+    "it has not asked the database yet": (STARTING, HintFacts(), hints.HINT_STARTING),
+    "the master has lost its secret": (NAMED, HintFacts(lacks_secret=True), hints.HINT_RESTORE),
+    "the master has rebooted": (
+        replace(NAMED, duplicate=DuplicateInstance(None, is_copy=False)),
+        HintFacts(),
+        hints.HINT_BECOMING_MASTER,
+    ),
+    "this machine is a clone": (
+        replace(NAMED, duplicate=DuplicateInstance(None, is_copy=True)),
+        HintFacts(),
+        hints.HINT_STOP_DUPLICATE,
+    ),
+    "an older database was restored": (replace(DETACHED, older_epoch=1), HintFacts(), hints.HINT_PROMOTE_RESTORED),
     "a master's database was restored": (
-        replace(DOUBTED, older_epoch=1, database_lost=None),
-        Context(),
-        hints.PROMOTE_RESTORED,
+        replace(DOUBTED, older_epoch=1, database_error=None),
+        HintFacts(),
+        hints.HINT_PROMOTE_RESTORED,
     ),
 }
 
 
 @pytest.mark.parametrize(("state", "context", "step"), STEPS.values(), ids=STEPS)
-def test_next_step_depends_on_the_cause_and_on_who_replaces_the_master(state: State, context: Context, step: str) -> None:
+def test_next_step_depends_on_the_cause_and_on_who_replaces_the_master(state: State, context: HintFacts, step: str) -> None:
     """Promoting a server is recommended only where that helps."""
     for keyring in (GOOD, None):
         refusal = encrypt_refusal(state, keyring, NOW, context, while_detached=False)
@@ -270,12 +285,12 @@ def test_next_step_depends_on_the_cause_and_on_who_replaces_the_master(state: St
     ],
 )
 def test_time_of_a_loss_is_the_best_one_that_is_known(state: State, silent_since: float | None, expected: float) -> None:
-    assert since(state, NOW, silent_since) == at(expected)
+    assert state_since(state, NOW, silent_since) == at(expected)
 
 
 def test_server_reports_why_the_master_is_unknown() -> None:
     """An example is a reboot while the database is still unavailable."""
-    refusal = no_keyring(replace(STARTING, database_lost="no route"), NOW, Context())
+    refusal = no_keyring_error(replace(STARTING, database_error="no route"), NOW, HintFacts())
     assert "the master is unknown, as the SSO database cannot be reached (no route)" in refusal.detail
 
 

@@ -18,10 +18,10 @@ from ssod.core.ha.ledger import (
     LedgerRecord,
     LedgerRevocation,
     LedgerSecret,
-    cancellation,
+    cancellation_record,
     is_authentic,
-    merge,
-    sign,
+    merge_ledgers,
+    sign_records,
 )
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)
@@ -45,15 +45,15 @@ LEDGERS = st.builds(
 
 @given(LEDGERS, LEDGERS, LEDGERS)
 def test_order_of_merges_does_not_matter(one: Ledger, two: Ledger, three: Ledger) -> None:
-    merged = merge(merge(one, two, NOW), three, NOW)
-    assert merged == merge(three, merge(two, one, NOW), NOW) == merge(merged, two, NOW)
+    merged = merge_ledgers(merge_ledgers(one, two, NOW), three, NOW)
+    assert merged == merge_ledgers(three, merge_ledgers(two, one, NOW), NOW) == merge_ledgers(merged, two, NOW)
     assert merged.retired == one.retired | two.retired | three.retired
     assert merged.epoch == max(one.epoch, two.epoch, three.epoch)
 
 
 def test_cancellation_does_not_apply_to_a_later_decision() -> None:
     again = LedgerRevocation("s1", REVOKED.key, "1f", REVOKED.expires_at, NOW + timedelta(microseconds=1))
-    assert Ledger(revocations=(REVOKED, again), records=(cancellation(REVOKED),)).revoked(NOW) == [again]
+    assert Ledger(revocations=(REVOKED, again), records=(cancellation_record(REVOKED),)).active_revocations(NOW) == [again]
     cancelled = (RECORD, LedgerRecord(CANCEL_PRUNE, RECORD.subject, RECORD.at))
     assert Ledger(records=cancelled).pruned == set()
     assert Ledger(records=(*cancelled, LedgerRecord(PRUNE, RECORD.subject, "later"))).pruned == {KEY}
@@ -61,25 +61,27 @@ def test_cancellation_does_not_apply_to_a_later_decision() -> None:
 
 def test_revocation_ends_with_its_certificate_and_is_forgotten_later() -> None:
     ledger = Ledger(revocations=(REVOKED,))
-    assert ledger.revoked(REVOKED.expires_at) == []
-    assert merge(ledger, Ledger(), REVOKED.expires_at).revocations == (REVOKED,)
-    assert merge(ledger, Ledger(), REVOKED.expires_at + KEEP_EXPIRED).revocations == ()
+    assert ledger.active_revocations(REVOKED.expires_at) == []
+    assert merge_ledgers(ledger, Ledger(), REVOKED.expires_at).revocations == (REVOKED,)
+    assert merge_ledgers(ledger, Ledger(), REVOKED.expires_at + KEEP_EXPIRED).revocations == ()
 
 
 def test_tag_has_the_specified_format() -> None:
-    """docs/envelope-format.md specifies the place. Records are stored for years, so this tag must stay valid."""
+    """docs/reference/formats.md specifies the place. Records are stored for years, so this tag must stay valid."""
     tag = "013ffaddbd8ec6be982cfdabe908bc6cb3f9fcdd9f9a6b212b9e1a79ec15dcb29f069d4aaf54aae541550642edad463d51e0b7f3362c6f3914"
-    assert sign([RECORD], keyring_of(2, 1), counting())[RECORD].hex() == tag
+    assert sign_records([RECORD], keyring_of(2, 1), counting())[RECORD].hex() == tag
     assert is_authentic(RECORD, bytes.fromhex(tag), keyring_of(2, 1), frozenset({KEY}))
 
 
 @pytest.mark.parametrize("field", ["kind", "subject", "at"])
 def test_tag_authenticates_only_its_own_record(field: str) -> None:
-    tag = sign([RECORD], keyring_of(2), counting())[RECORD]
+    tag = sign_records([RECORD], keyring_of(2), counting())[RECORD]
     other = LedgerRecord(**{"kind": RECORD.kind, "subject": RECORD.subject, "at": RECORD.at, field: "other"})
     assert not is_authentic(other, tag, keyring_of(2), frozenset())
 
 
-@pytest.mark.parametrize("tag", [b"", b"x" * 57, *(sign([RECORD], keyring_of(number), counting())[RECORD] for number in (1, 9))])
+@pytest.mark.parametrize(
+    "tag", [b"", b"x" * 57, *(sign_records([RECORD], keyring_of(number), counting())[RECORD] for number in (1, 9))]
+)
 def test_garbage_and_retired_or_unknown_secrets_authenticate_nothing(tag: bytes) -> None:
     assert not is_authentic(RECORD, tag, keyring_of(2, 1), frozenset({KEY}))

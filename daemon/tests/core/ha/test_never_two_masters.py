@@ -17,8 +17,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from ssod.core.ha.events import Activated, Deactivated, EnvironmentRead, MandateWithdrawn, ResumeMastership, SteppedDown
-from ssod.core.ha.lease import Claim, Holder, Instance, Tenure
-from ssod.core.ha.state import Elsewhere, Instant, Mastership, State, may_act_as_master, must_wait
+from ssod.core.ha.lease import Claim, Instance, LeaseHolder, LeaseOwnership
+from ssod.core.ha.state import DuplicateInstance, Instant, Mastership, State, may_act_as_master, takeover_wait_seconds
 from ssod.core.ha.transitions import step
 
 BEGAN = datetime(2026, 1, 1, tzinfo=UTC)
@@ -49,8 +49,8 @@ class Row:
     holder: str = ""
     held_at: float | None = None
 
-    def held(self, now: float) -> Holder:
-        return Holder(self.holder, self.held_at, now - self.held_at if self.held_at is not None else 0.0)
+    def held(self, now: float) -> LeaseHolder:
+        return LeaseHolder(self.holder, self.held_at, now - self.held_at if self.held_at is not None else 0.0)
 
     def name(self, server: str, instance: Instance, epoch: int, now: float) -> None:
         self.master, self.epoch, self.holder, self.held_at = server, epoch, instance.id, now
@@ -64,8 +64,8 @@ class Row:
     def earlier(self, now: float) -> float | None:
         return now - self.confirmed_at if self.confirmed_at is not None and self.confirmed_epoch < self.epoch else None
 
-    def hold(self, server: str, instance: Instance, epoch: int, now: float, over: Holder | None) -> bool:
-        free = self.holder in instance.ids or (over is not None and over.at == self.held_at)
+    def hold(self, server: str, instance: Instance, epoch: int, now: float, over: LeaseHolder | None) -> bool:
+        free = self.holder in instance.ids or (over is not None and over.confirmed_at == self.held_at)
         if (self.master, self.epoch) != (server, epoch) or not free:
             return False
         self.confirmed_at, self.confirmed_epoch, self.holder, self.held_at = now, epoch, instance.id, now
@@ -83,7 +83,7 @@ class Answer:
     master: str | None
     epoch: int
     earlier: float | None
-    holder: Holder
+    holder: LeaseHolder
     resuming: int | None = None
     confirmation: float | None = None
 
@@ -95,7 +95,7 @@ class Server:
     """
 
     state: State
-    tenure: Tenure
+    tenure: LeaseOwnership
     answers: deque[Answer] = field(default_factory=deque)
     mandated: bool = True
     confirmation: float | None = None
@@ -108,12 +108,12 @@ class World:
     def __init__(self) -> None:
         self.now = 100.0
         self.row = Row()
-        self.servers = {name: Server(State(name[0], 60), Tenure(Instance(f"{name} 0"))) for name in NAMES}
+        self.servers = {name: Server(State(name[0], 60), LeaseOwnership(Instance(f"{name} 0"))) for name in NAMES}
 
     def instant(self) -> Instant:
         return Instant(self.now, BEGAN)
 
-    def ask(self, server: Server, pause: float, resuming: int | None = None, over: Holder | None = None) -> None:
+    def ask(self, server: Server, pause: float, resuming: int | None = None, over: LeaseHolder | None = None) -> None:
         """Send a request now. The database handles it `pause` seconds later. The answer waits until it is delivered."""
         began = self.instant()
         self.now += pause
@@ -144,11 +144,11 @@ class World:
             return
         claim, elsewhere = Claim.OURS, None
         if answer.master == server.state.server:
-            claim = server.tenure.judge(answer.epoch, answer.holder, self.now)
-            elsewhere = None if claim in {Claim.OURS, Claim.FREE} else Elsewhere(None, is_copy=claim is Claim.TAKEN)
+            claim = server.tenure.evaluate(answer.epoch, answer.holder, self.now)
+            elsewhere = None if claim in {Claim.OURS, Claim.FREE} else DuplicateInstance(None, is_copy=claim is Claim.TAKEN)
         server.state, effects = step(server.state, EnvironmentRead(answer.master, answer.epoch, answer.began, elsewhere))
         for effect in effects:
-            if isinstance(effect, ResumeMastership) and server.mandated and must_wait(answer.earlier) == 0:
+            if isinstance(effect, ResumeMastership) and server.mandated and takeover_wait_seconds(answer.earlier) == 0:
                 self.ask(server, pause, resuming=answer.epoch, over=answer.holder if claim is Claim.FREE else None)
             elif isinstance(effect, SteppedDown):
                 server.owed = (effect.epoch, server.confirmation)
@@ -205,7 +205,7 @@ class World:
             self.row.stepped_down(server.state.epoch, server.confirmation)
         state, ended = State(server.state.server, 60, epoch=server.state.epoch), server.tenure.instance.id
         name, _, number = ended.partition(" ")
-        tenure = Tenure(Instance(f"{name} {int(number) + 1}", ended))
+        tenure = LeaseOwnership(Instance(f"{name} {int(number) + 1}", ended))
         self.servers[name] = Server(state, tenure, mandated=server.mandated, letters=server.letters)
 
     def acting(self) -> list[str]:

@@ -12,20 +12,20 @@ from hypothesis import strategies as st
 
 from ssod.core.ha.events import (
     Activated,
-    Announce,
     DatabaseLost,
     Deactivated,
     EnvironmentRead,
     EpochRemembered,
     Event,
+    LogMessage,
     MandateWithdrawn,
     MasterAnswered,
     MasterLeft,
     MasterLost,
-    NotifyOthers,
-    ReleaseWaiters,
+    NotifyPeers,
     ResumeMastership,
     SteppedDown,
+    WakeWaiters,
 )
 from ssod.core.ha.state import (
     ATTACHMENT_SLACK,
@@ -35,11 +35,11 @@ from ssod.core.ha.state import (
     Instant,
     Mastership,
     State,
-    awaits_successor,
     is_attached,
+    is_awaiting_successor,
     mastership_at,
     may_act_as_master,
-    must_wait,
+    takeover_wait_seconds,
 )
 from ssod.core.ha.transitions import TRANSITIONS, UnexpectedEvent, step
 
@@ -58,8 +58,8 @@ START = State("me", 60, since=at(0))
 FOLLOWER = replace(START, attachment=ATTACHED, master="m1", epoch=3, since=at(10), last_seen=NOW, reason="refreshed from m1")
 LOST = replace(FOLLOWER, attachment=DETACHED, since=NOW, reason="silence")
 MASTER = replace(FOLLOWER, mastership=ACTIVE, master="me", reason="this server is the master")
-LEFT = replace(LOST, master=None, left=NOW)
-DOUBTED = replace(MASTER, mastership=UNCONFIRMED, attachment=DETACHED, since=NOW, database_lost="no route")
+LEFT = replace(LOST, master=None, master_left_at=NOW)
+DOUBTED = replace(MASTER, mastership=UNCONFIRMED, attachment=DETACHED, since=NOW, database_error="no route")
 
 
 @dataclass(frozen=True)
@@ -82,19 +82,30 @@ ROWS = [
         "loses its master to none",
         FOLLOWER,
         EnvironmentRead(None, 4, LATER),
-        {"attachment": DETACHED, "epoch": 4, "since": LATER, "left": LATER},
+        {"attachment": DETACHED, "epoch": 4, "since": LATER, "master_left_at": LATER},
     ),
-    Row("goes on without a master", LEFT, EnvironmentRead(None, 4, LATER), {"attachment": DETACHED, "left": NOW}),
-    Row("waits for nobody whose master was lost", LOST, EnvironmentRead(None, 4, LATER), {"attachment": DETACHED, "left": None}),
+    Row("goes on without a master", LEFT, EnvironmentRead(None, 4, LATER), {"attachment": DETACHED, "master_left_at": NOW}),
+    Row(
+        "waits for nobody whose master was lost",
+        LOST,
+        EnvironmentRead(None, 4, LATER),
+        {"attachment": DETACHED, "master_left_at": None},
+    ),
     Row("hears of another master", FOLLOWER, EnvironmentRead("m2", 4, LATER), {"attachment": ATTACHED, "master": "m2", "epoch": 4}),
-    Row("is called the master", START, EnvironmentRead("me", 3, NOW), {"epoch": 3, "left": None}, (ResumeMastership,)),
-    Row("is to succeed its master", FOLLOWER, EnvironmentRead("me", 4, LATER), {"epoch": 4, "left": LATER}, (ResumeMastership,)),
+    Row("is called the master", START, EnvironmentRead("me", 3, NOW), {"epoch": 3, "master_left_at": None}, (ResumeMastership,)),
+    Row(
+        "is to succeed its master",
+        FOLLOWER,
+        EnvironmentRead("me", 4, LATER),
+        {"epoch": 4, "master_left_at": LATER},
+        (ResumeMastership,),
+    ),
     Row(
         "was master before it was away",
         replace(START, epoch=2),
         EnvironmentRead("m2", 3, NOW),
         {"mastership": PASSIVE, "epoch": 3, "master": "m2"},
-        (Announce,),
+        (LogMessage,),
         False,
     ),
     Row(
@@ -102,7 +113,7 @@ ROWS = [
         FOLLOWER,
         EnvironmentRead("me", 2, LATER),
         {"attachment": DETACHED, "master": "m1", "epoch": 3},
-        (Announce, ReleaseWaiters),
+        (LogMessage, WakeWaiters),
         True,
     ),
     Row(
@@ -113,9 +124,9 @@ ROWS = [
     ),
     Row(
         "finds the database again",
-        replace(FOLLOWER, database_lost="x"),
+        replace(FOLLOWER, database_error="x"),
         EnvironmentRead("m1", 3, LATER),
-        {"database_lost": None, "attachment": ATTACHED},
+        {"database_error": None, "attachment": ATTACHED},
     ),
     # the ledger has a higher epoch than the database
     Row("remembers a later master", START, EpochRemembered("m2", 4), {"master": "m2", "epoch": 4}),
@@ -128,7 +139,7 @@ ROWS = [
             master,
             EpochRemembered("m2", 4),
             {"mastership": PASSIVE, "master": "m2", "epoch": 4},
-            (SteppedDown, ReleaseWaiters),
+            (SteppedDown, WakeWaiters),
         )
         for master in (MASTER, DOUBTED)
     ),
@@ -137,34 +148,41 @@ ROWS = [
         "loses the database and nothing else",
         FOLLOWER,
         DatabaseLost("no route", LATER),
-        {"database_lost": "no route", "attachment": ATTACHED},
-        (Announce,),
+        {"database_error": "no route", "attachment": ATTACHED},
+        (LogMessage,),
         True,
     ),
     Row(
         "does not repeat that the database is lost",
-        replace(FOLLOWER, database_lost="x"),
+        replace(FOLLOWER, database_error="x"),
         DatabaseLost("no route", LATER),
-        {"database_lost": "no route"},
+        {"database_error": "no route"},
     ),
     Row(
         "attaches",
         START,
         MasterAnswered("m1", 3, NOW),
         {"attachment": ATTACHED, "master": "m1", "epoch": 3, "since": NOW, "last_seen": NOW},
-        (Announce,),
+        (LogMessage,),
         False,
     ),
     Row("is refreshed in silence", FOLLOWER, MasterAnswered("m1", 3, LATER), {"since": at(10), "last_seen": LATER}),
-    Row("attaches again", LOST, MasterAnswered("m1", 3, LATER), {"attachment": ATTACHED, "since": LATER}, (Announce,), False),
-    Row("finds the successor", LEFT, MasterAnswered("m2", 5, LATER), {"attachment": ATTACHED, "left": None}, (Announce,), False),
-    Row("moves to a newer master", FOLLOWER, MasterAnswered("m2", 4, LATER), {"master": "m2", "epoch": 4}, (Announce,), False),
+    Row("attaches again", LOST, MasterAnswered("m1", 3, LATER), {"attachment": ATTACHED, "since": LATER}, (LogMessage,), False),
+    Row(
+        "finds the successor",
+        LEFT,
+        MasterAnswered("m2", 5, LATER),
+        {"attachment": ATTACHED, "master_left_at": None},
+        (LogMessage,),
+        False,
+    ),
+    Row("moves to a newer master", FOLLOWER, MasterAnswered("m2", 4, LATER), {"master": "m2", "epoch": 4}, (LogMessage,), False),
     Row(
         "refuses an older epoch",
         FOLLOWER,
         MasterAnswered("m0", 2, LATER),
         {"attachment": DETACHED, "master": "m1", "epoch": 3, "since": LATER},
-        (Announce,),
+        (LogMessage,),
         True,
     ),
     Row(
@@ -172,27 +190,27 @@ ROWS = [
         FOLLOWER,
         MasterLost("silence", LATER),
         {"attachment": DETACHED, "since": LATER, "reason": "silence"},
-        (Announce,),
+        (LogMessage,),
         True,
     ),
     Row(
         "is told that its master has stepped down",
         FOLLOWER,
         MasterLeft("m1 answered 409", LATER),
-        {"attachment": DETACHED, "since": LATER, "left": LATER},
-        (Announce,),
+        {"attachment": DETACHED, "since": LATER, "master_left_at": LATER},
+        (LogMessage,),
         True,
     ),
-    Row("awaits a successor that is lost", LEFT, MasterLost("silence", LATER), {"attachment": DETACHED, "left": NOW}),
-    Row("is told late that its master has stepped down", LOST, MasterLeft("m1 answered 409", LATER), {"left": None}),
+    Row("awaits a successor that is lost", LEFT, MasterLost("silence", LATER), {"attachment": DETACHED, "master_left_at": NOW}),
+    Row("is told late that its master has stepped down", LOST, MasterLeft("m1 answered 409", LATER), {"master_left_at": None}),
     Row("goes on being lost", LOST, MasterLost("refused", LATER), {"attachment": DETACHED, "since": NOW, "reason": "refused"}),
-    Row("never saw a master", START, MasterLost("silence", NOW), {"attachment": DETACHED, "since": NOW}, (Announce,), True),
+    Row("never saw a master", START, MasterLost("silence", NOW), {"attachment": DETACHED, "since": NOW}, (LogMessage,), True),
     Row(
         "becomes the master",
         LOST,
         Activated(4, LATER),
         {"attachment": ATTACHED, "mastership": ACTIVE, "master": "me", "epoch": 4, "since": LATER, "last_seen": LATER},
-        (Announce, ReleaseWaiters, NotifyOthers),
+        (LogMessage, WakeWaiters, NotifyPeers),
         False,
     ),
     Row("keeps the newer epoch of a deactivation", START, Deactivated(3, NOW), {"mastership": PASSIVE, "epoch": 3}),
@@ -210,8 +228,8 @@ ROWS = [
         "steps down",
         MASTER,
         EnvironmentRead("m2", 4, LATER),
-        {"mastership": PASSIVE, "master": "m2", "epoch": 4, "attachment": DETACHED, "since": LATER, "left": LATER},
-        (Announce, SteppedDown, ReleaseWaiters),
+        {"mastership": PASSIVE, "master": "m2", "epoch": 4, "attachment": DETACHED, "since": LATER, "master_left_at": LATER},
+        (LogMessage, SteppedDown, WakeWaiters),
         True,
     ),
     Row(
@@ -219,7 +237,7 @@ ROWS = [
         MASTER,
         EnvironmentRead(None, 4, LATER),
         {"mastership": PASSIVE, "master": None, "epoch": 4},
-        (Announce, SteppedDown, ReleaseWaiters),
+        (LogMessage, SteppedDown, WakeWaiters),
         True,
     ),
     Row(
@@ -227,7 +245,7 @@ ROWS = [
         MASTER,
         EnvironmentRead("m2", 3, LATER),
         {"mastership": PASSIVE, "master": "m2"},
-        (Announce, SteppedDown, ReleaseWaiters),
+        (LogMessage, SteppedDown, WakeWaiters),
         True,
     ),
     Row(
@@ -235,15 +253,15 @@ ROWS = [
         MASTER,
         EnvironmentRead("me", 2, LATER),
         {"mastership": UNCONFIRMED, "epoch": 3, "attachment": DETACHED},
-        (Announce, ReleaseWaiters),
+        (LogMessage, WakeWaiters),
         True,
     ),
     Row(
         "acts for a while without the database",
         MASTER,
         DatabaseLost("no route", at(100 + CONFIRMATION_WINDOW)),
-        {"mastership": ACTIVE, "attachment": ATTACHED, "database_lost": "no route"},
-        (Announce,),
+        {"mastership": ACTIVE, "attachment": ATTACHED, "database_error": "no route"},
+        (LogMessage,),
         True,
     ),
     Row(
@@ -251,7 +269,7 @@ ROWS = [
         MASTER,
         DatabaseLost("no route", at(100.1 + CONFIRMATION_WINDOW)),
         {"mastership": UNCONFIRMED, "attachment": DETACHED, "since": NOW},
-        (Announce, Announce, ReleaseWaiters),
+        (LogMessage, LogMessage, WakeWaiters),
         True,
     ),
     Row("ignores a late answer", MASTER, MasterAnswered("m1", 2, LATER), {"mastership": ACTIVE, "master": "me"}),
@@ -262,23 +280,23 @@ ROWS = [
         MASTER,
         Activated(4, LATER),
         {"mastership": ACTIVE, "epoch": 4, "last_seen": LATER},
-        (Announce, ReleaseWaiters, NotifyOthers),
+        (LogMessage, WakeWaiters, NotifyPeers),
         False,
     ),
     Row(
         "is deactivated",
         MASTER,
         Deactivated(4, LATER),
-        {"mastership": PASSIVE, "master": None, "epoch": 4, "attachment": DETACHED, "left": LATER},
-        (Announce, SteppedDown, ReleaseWaiters),
+        {"mastership": PASSIVE, "master": None, "epoch": 4, "attachment": DETACHED, "master_left_at": LATER},
+        (LogMessage, SteppedDown, WakeWaiters),
         False,
     ),
     Row(
         "loses its mandate",
         MASTER,
         MandateWithdrawn(LATER),
-        {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": LATER, "left": LATER},
-        (Announce, SteppedDown, ReleaseWaiters),
+        {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": LATER, "master_left_at": LATER},
+        (LogMessage, SteppedDown, WakeWaiters),
         False,
     ),
     # unconfirmed
@@ -286,16 +304,16 @@ ROWS = [
         "loses its mandate in doubt",
         DOUBTED,
         MandateWithdrawn(LATER),
-        {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": NOW, "left": None},
-        (Announce, SteppedDown, ReleaseWaiters),
+        {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": NOW, "master_left_at": None},
+        (LogMessage, SteppedDown, WakeWaiters),
         False,
     ),
     Row(
         "is confirmed again",
         DOUBTED,
         EnvironmentRead("me", 3, LATER),
-        {"mastership": ACTIVE, "attachment": ATTACHED, "database_lost": None, "last_seen": LATER},
-        (Announce, ReleaseWaiters, NotifyOthers),
+        {"mastership": ACTIVE, "attachment": ATTACHED, "database_error": None, "last_seen": LATER},
+        (LogMessage, WakeWaiters, NotifyPeers),
         False,
     ),
     Row(
@@ -303,10 +321,10 @@ ROWS = [
         DOUBTED,
         EnvironmentRead("m2", 4, LATER),
         {"mastership": PASSIVE, "master": "m2", "epoch": 4},
-        (Announce, SteppedDown, ReleaseWaiters),
+        (LogMessage, SteppedDown, WakeWaiters),
         True,
     ),
-    Row("stays in doubt", DOUBTED, DatabaseLost("refused", LATER), {"mastership": UNCONFIRMED, "database_lost": "refused"}),
+    Row("stays in doubt", DOUBTED, DatabaseLost("refused", LATER), {"mastership": UNCONFIRMED, "database_error": "refused"}),
     Row("ignores a late answer in doubt", DOUBTED, MasterAnswered("m1", 2, LATER), {"mastership": UNCONFIRMED, "master": "me"}),
     Row("ignores a late loss in doubt", DOUBTED, MasterLost("silence", LATER), {"mastership": UNCONFIRMED}),
     Row("ignores a late farewell in doubt", DOUBTED, MasterLeft("m1 answered 409", LATER), {"mastership": UNCONFIRMED}),
@@ -314,8 +332,8 @@ ROWS = [
         "is activated out of its doubt",
         DOUBTED,
         Activated(4, LATER),
-        {"mastership": ACTIVE, "epoch": 4, "database_lost": None},
-        (Announce, ReleaseWaiters, NotifyOthers),
+        {"mastership": ACTIVE, "epoch": 4, "database_error": None},
+        (LogMessage, WakeWaiters, NotifyPeers),
         False,
     ),
     Row(
@@ -323,7 +341,7 @@ ROWS = [
         DOUBTED,
         Deactivated(4, LATER),
         {"mastership": PASSIVE, "master": None, "epoch": 4},
-        (Announce, SteppedDown, ReleaseWaiters),
+        (LogMessage, SteppedDown, WakeWaiters),
         False,
     ),
 ]
@@ -335,7 +353,7 @@ def test_event_causes_the_expected_state_and_effects(row: Row) -> None:
     after, effects = step(row.given, row.event)
     assert {name: getattr(after, name) for name in row.then} == row.then
     assert tuple(type(effect) for effect in effects) == row.effects
-    warnings = [effect.warning for effect in effects if isinstance(effect, Announce)]
+    warnings = [effect.is_warning for effect in effects if isinstance(effect, LogMessage)]
     assert row.warning is None or warnings[-1] is row.warning
     assert after.server == row.given.server
 
@@ -376,10 +394,10 @@ def test_server_awaits_a_new_master_for_a_limited_time() -> None:
     """A master that has left counts as lost if no other one has followed within the limit. For a lost master, no successor is
     expected.
     """
-    assert awaits_successor(LEFT, 99.9 + HANDOVER_LIMIT)
-    assert not awaits_successor(LEFT, 100 + HANDOVER_LIMIT)
-    assert not awaits_successor(LOST, 100)
-    assert not awaits_successor(FOLLOWER, 100)
+    assert is_awaiting_successor(LEFT, 99.9 + HANDOVER_LIMIT)
+    assert not is_awaiting_successor(LEFT, 100 + HANDOVER_LIMIT)
+    assert not is_awaiting_successor(LOST, 100)
+    assert not is_awaiting_successor(FOLLOWER, 100)
 
 
 def test_master_stops_acting_when_its_confirmation_expires() -> None:
@@ -395,7 +413,7 @@ def test_master_stops_acting_when_its_confirmation_expires() -> None:
 def test_step_down_message_names_both_epochs_and_the_new_master() -> None:
     """The message of an old master contains everything that a person needs to act."""
     _, effects = step(MASTER, EnvironmentRead("m2", 4, LATER))
-    (sentence,) = [effect.sentence for effect in effects if isinstance(effect, Announce)]
+    (sentence,) = [effect.text for effect in effects if isinstance(effect, LogMessage)]
     assert "master in epoch 3" in sentence
     assert "epoch 4 (master: m2)" in sentence
     assert "stepped down" in sentence
@@ -407,7 +425,7 @@ def test_new_master_waits_until_the_old_confirmation_expires(confirmed: float | 
     """There is no wait if the earlier master has stepped down or was never confirmed. Otherwise it lasts for the rest of that
     master's window.
     """
-    assert must_wait(confirmed) == wait
+    assert takeover_wait_seconds(confirmed) == wait
 
 
 class World:
@@ -456,7 +474,7 @@ def happen(world: World, state: State, choice: str, now: Instant, name: str | No
             return MasterAnswered("m0", world.epoch - 1, now)
         case "lost":
             return MasterLost("silence", now)
-        case "left":
+        case "master_left_at":
             return MasterLeft("it is not the master", now)
         case "withdraw":
             return MandateWithdrawn(now)
@@ -501,10 +519,10 @@ def test_invariants_hold_for_any_sequence_of_events(choices: list[tuple[str, flo
             assert state.mastership is PASSIVE
         if isinstance(event, MandateWithdrawn):
             assert state.mastership is PASSIVE
-        if awaits_successor(state, seconds):
+        if is_awaiting_successor(state, seconds):
             assert state.mastership is PASSIVE
             assert state.attachment is DETACHED
-            assert isinstance(before.left, Instant) or is_attached(before, seconds)
+            assert isinstance(before.master_left_at, Instant) or is_attached(before, seconds)
         if state.attachment is ATTACHED:
             assert state.last_seen is not None
             assert state.since.monotonic <= state.last_seen.monotonic

@@ -1,6 +1,6 @@
 """A real browser with real servers: Debian's Chromium, ssod processes, and a PostgreSQL server for the tests.
 
-With HOLDFAST_SCREENSHOTS=DIRECTORY, the tests write the pictures for docs/status-page.md to this directory.
+With HOLDFAST_SCREENSHOTS=DIRECTORY, the tests write the pictures for docs/operations/status-page.md to this directory.
 """
 
 from __future__ import annotations

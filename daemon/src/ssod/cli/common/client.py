@@ -13,38 +13,38 @@ from urllib.parse import quote, urlencode
 
 import msgspec
 
-from ssod.cli.common.errors import CliError, NotAllowed, NotUnderstood, ProblemAnswer, Unreachable, UsageRefused
+from ssod.cli.common.errors import CliError, NotAllowed, ProblemError, UnexpectedResponse, Unreachable, UsageError
 from ssod.cli.common.responses import Problem
-from ssod.cli.common.steps import Act, Journal
-from ssod.errors import UNREADABLE
+from ssod.cli.common.steps import Step, StepLog
+from ssod.errors import DECODE_ERRORS
 
 # The time limit for reading (seconds). It is longer than ssod's time limit for a lost database, and shorter than the time that
 # monitoring systems give ssoctl.
-READ_SECONDS = 15.0
+READ_TIMEOUT = 15.0
 # The time limit for a change (seconds). Even the slowest changes take much less: activating a master, which waits for other
 # servers, and encrypting a backup with a passphrase.
-ACT_SECONDS = 180.0
+CHANGE_TIMEOUT = 180.0
 # A whole batch of the largest values is smaller than this. A larger answer cannot come from ssod.
-LARGEST_ANSWER_BYTES = 256 * 1024 * 1024
+MAX_RESPONSE_BYTES = 256 * 1024 * 1024
 
 T = TypeVar("T")
 
 
 @dataclass(frozen=True)
-class Answer(Generic[T]):
+class Response(Generic[T]):
     """A document in two forms: exactly as ssod sent it (`raw`, for `--json`), and as a struct."""
 
     raw: bytes
     document: T
 
 
-def path_of(*segments: str, query: Mapping[str, object] | None = None) -> str:
+def api_path(*segments: str, query: Mapping[str, object] | None = None) -> str:
     """Build `/v1/...` from names, which may contain any character."""
     try:
         path = "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
         return f"{path}?{urlencode(query)}" if query else path
     except UnicodeEncodeError:
-        raise _no_text() from None
+        raise _encoding_error() from None
 
 
 class UnixConnection(http.client.HTTPConnection):
@@ -63,47 +63,47 @@ class UnixConnection(http.client.HTTPConnection):
 class Client:
     """Opens one connection for each request, because commands are short, and ssod may restart between two requests."""
 
-    def __init__(self, path: Path, journal: Journal) -> None:
+    def __init__(self, path: Path, steps: StepLog) -> None:
         self._path = path
-        self._journal = journal
+        self._steps = steps
 
-    def read(self, path: str, shape: type[T]) -> Answer[T]:
+    def get(self, path: str, response_type: type[T]) -> Response[T]:
         """Send a GET. Raises ProblemAnswer, Unreachable or NotAllowed."""
-        return self._request("GET", path, None, shape, seconds=READ_SECONDS)
+        return self._request("GET", path, None, response_type, timeout=READ_TIMEOUT)
 
-    def compute(self, path: str, body: Mapping[str, object] | None, shape: type[T], *, method: str = "POST") -> Answer[T]:
+    def query(self, path: str, body: Mapping[str, object] | None, response_type: type[T], *, method: str = "POST") -> Response[T]:
         """Send a request that changes nothing, such as a decryption or a dry run."""
-        return self._request(method, path, body, shape, seconds=ACT_SECONDS)
+        return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT)
 
-    def act(self, method: str, path: str, body: Mapping[str, object] | None, shape: type[T], act: Act) -> Answer[T]:
+    def change(self, method: str, path: str, body: Mapping[str, object] | None, response_type: type[T], step: Step) -> Response[T]:
         """Send a request that changes something. The journal records it as `act`."""
-        with self._journal.step(act):
-            return self._request(method, path, body, shape, seconds=ACT_SECONDS, act=act)
+        with self._steps.track(step):
+            return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT, step=step)
 
     def _request(
         self,
         method: str,
         path: str,
         body: Mapping[str, object] | None,
-        shape: type[T],
+        response_type: type[T],
         *,
-        seconds: float,
-        act: Act | None = None,
-    ) -> Answer[T]:
-        connection = UnixConnection(self._path, seconds)
+        timeout: float,
+        step: Step | None = None,
+    ) -> Response[T]:
+        connection = UnixConnection(self._path, timeout)
         try:
             self._connect(connection)
-            status, raw = self._exchange(connection, method, path, body, act)
+            status, raw = self._send(connection, method, path, body, step)
         finally:
             connection.close()
         if status >= 400:
-            raise problem_in(status, raw)
+            raise parse_problem(status, raw)
         if status != http.HTTPStatus.OK:
-            raise _not_understood(f"an answer with HTTP status {status}", act)
+            raise _unexpected_response_error(f"an answer with HTTP status {status}", step)
         try:
-            return Answer(raw, msgspec.json.decode(raw, type=shape))
-        except UNREADABLE as error:
-            raise _not_understood(f"a document of another shape ({error})", act) from None
+            return Response(raw, msgspec.json.decode(raw, type=response_type))
+        except DECODE_ERRORS as error:
+            raise _unexpected_response_error(f"a document of another shape ({error})", step) from None
 
     def _connect(self, connection: UnixConnection) -> None:
         try:
@@ -120,24 +120,24 @@ class Client:
             ) from None
         except OSError as error:
             if not isinstance(error, TimeoutError) and error.errno is None:
-                raise UsageRefused(f"{self._path} cannot be a socket: {error}", next_step="give --socket a shorter path") from None
+                raise UsageError(f"{self._path} cannot be a socket: {error}", next_step="give --socket a shorter path") from None
             raise Unreachable(
                 f"ssod cannot be reached on {self._path}: {error.strerror or error}",
                 next_step="see `systemctl status ssod`",
             ) from None
 
-    def _exchange(
+    def _send(
         self,
         connection: UnixConnection,
         method: str,
         path: str,
         body: Mapping[str, object] | None,
-        act: Act | None,
+        step: Step | None,
     ) -> tuple[int, bytes]:
         try:
             payload = None if body is None else msgspec.json.encode(body)
         except UnicodeEncodeError:
-            raise _no_text() from None
+            raise _encoding_error() from None
         headers = {"Accept": "application/json"}
         if payload is not None:
             headers["Content-Type"] = "application/json"
@@ -146,22 +146,22 @@ class Client:
             with suppress(BrokenPipeError, ConnectionResetError):
                 connection.request(method, path, payload, headers)
             response = connection.getresponse()
-            raw = response.read(LARGEST_ANSWER_BYTES + 1)
+            raw = response.read(MAX_RESPONSE_BYTES + 1)
         except TimeoutError:
-            raise _lost(f"ssod on {self._path} did not answer within {connection.timeout:.0f} s", act) from None
+            raise _no_response_error(f"ssod on {self._path} did not answer within {connection.timeout:.0f} s", step) from None
         except (OSError, http.client.HTTPException) as error:
-            raise _lost(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", act) from None
-        if len(raw) > LARGEST_ANSWER_BYTES:
-            raise _not_understood("an answer without an end", act)
+            raise _no_response_error(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", step) from None
+        if len(raw) > MAX_RESPONSE_BYTES:
+            raise _unexpected_response_error("an answer without an end", step)
         return response.status, raw
 
 
-def problem_in(status: int, raw: bytes) -> CliError:
+def parse_problem(status: int, raw: bytes) -> CliError:
     try:
         problem = msgspec.json.decode(raw, type=Problem)
-    except UNREADABLE:
-        return _not_understood(f"HTTP status {status} without a problem document", None)
-    return ProblemAnswer(
+    except DECODE_ERRORS:
+        return _unexpected_response_error(f"HTTP status {status} without a problem document", None)
+    return ProblemError(
         f"{problem.title}: {problem.detail}" if problem.detail and problem.detail != problem.title else problem.title,
         name=problem.type.rpartition(":")[2],
         status=status,
@@ -171,23 +171,21 @@ def problem_in(status: int, raw: bytes) -> CliError:
     )
 
 
-def _no_text() -> UsageRefused:
+def _encoding_error() -> UsageError:
     """The error for bytes on the command line that are not UTF-8. Python turns them into lone surrogates, which JSON refuses."""
-    return UsageRefused(
-        "a name or a value is not text in UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8"
-    )
+    return UsageError("a name or a value is not text in UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8")
 
 
-def _lost(what: str, act: Act | None) -> Unreachable:
+def _no_response_error(description: str, step: Step | None) -> Unreachable:
     """The error for a missing answer. ssod may have made the change, so the error names the command that shows whether it did."""
-    if act is None:
-        return Unreachable(what, next_step="see `systemctl status ssod`, then try again")
-    return Unreachable(f"{what}; perhaps done: {act.what}", next_step=f"look with: {act.look}")
+    if step is None:
+        return Unreachable(description, next_step="see `systemctl status ssod`, then try again")
+    return Unreachable(f"{description}; perhaps done: {step.description}", next_step=f"look with: {step.check_command}")
 
 
-def _not_understood(what: str, act: Act | None) -> NotUnderstood:
-    done = f"; perhaps done: {act.what}, look with: {act.look}" if act else ""
-    return NotUnderstood(
-        f"what listens there gave {what}, which this ssoctl does not understand{done}",
+def _unexpected_response_error(description: str, step: Step | None) -> UnexpectedResponse:
+    done = f"; perhaps done: {step.description}, look with: {step.check_command}" if step else ""
+    return UnexpectedResponse(
+        f"what listens there gave {description}, which this ssoctl does not understand{done}",
         next_step="see that ssoctl and ssod are of one version: /opt/ssod/current",
     )

@@ -23,19 +23,19 @@ class CliError(Exception):
     exit_code = ExitCode.REFUSED
     tracking_id = ""
 
-    def __init__(self, what: str, *, next_step: str = "", conditions: Sequence[str] = ()) -> None:
-        super().__init__(what)
-        self.what = what
+    def __init__(self, message: str, *, next_step: str = "", conditions: Sequence[str] = ()) -> None:
+        super().__init__(message)
+        self.message = message
         self.next_step = next_step
         self.conditions = tuple(conditions)
 
 
-class ProblemAnswer(CliError):
+class ProblemError(CliError):
     """A refusal by ssod. `name` is the last word of the problem's type, such as `stale-epoch`."""
 
     def __init__(
         self,
-        what: str,
+        message: str,
         *,
         name: str,
         status: int,
@@ -43,7 +43,7 @@ class ProblemAnswer(CliError):
         conditions: Sequence[str] = (),
         tracking_id: str = "",
     ) -> None:
-        super().__init__(what, next_step=next_step, conditions=conditions)
+        super().__init__(message, next_step=next_step, conditions=conditions)
         self.tracking_id = tracking_id
         self.name = name
         self.status = status
@@ -54,7 +54,7 @@ class Unreachable(CliError):
     exit_code = ExitCode.UNREACHABLE
 
 
-class NotUnderstood(Unreachable):
+class UnexpectedResponse(Unreachable):
     pass
 
 
@@ -62,7 +62,7 @@ class Refused(CliError):
     exit_code = ExitCode.REFUSED
 
 
-class UsageRefused(CliError):
+class UsageError(CliError):
     exit_code = ExitCode.USAGE
 
 
@@ -70,5 +70,5 @@ class NotAllowed(CliError):
     exit_code = ExitCode.NOT_ALLOWED
 
 
-class Temporary(CliError):
+class TemporaryError(CliError):
     exit_code = ExitCode.TEMPORARY

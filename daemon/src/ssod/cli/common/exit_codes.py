@@ -1,4 +1,4 @@
-"""The meaning of each exit code of `ssoctl`, as in docs/ssoctl.md and at the end of `--help`."""
+"""The meaning of each exit code of `ssoctl`, as in docs/reference/ssoctl.md and at the end of `--help`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class ExitCode(IntEnum):
     INTERRUPTED = 130
 
 
-MEANINGS: dict[ExitCode, str] = {
+DESCRIPTIONS: dict[ExitCode, str] = {
     ExitCode.OK: "done, or there was nothing to do",
     ExitCode.REFUSED: "ssod refused (409, 422), failed (500), or you answered no",
     ExitCode.USAGE: "an error in the command line, the configuration, or a local file",

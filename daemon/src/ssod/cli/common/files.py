@@ -11,30 +11,32 @@ from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import IO
 
-from ssod.cli.common.errors import UsageRefused
-from ssod.core.limits import SEALED_BODY_BYTES, size_text
+from ssod.cli.common.errors import UsageError
+from ssod.core.limits import SEALED_BODY_BYTES, format_size
 from ssod.core.text import NotText, line_of, text_of
 
-STANDARD_INPUT = Path("-")
+STDIN = Path("-")
 
 
-def read_input(path: Path, what: str, limit: int = SEALED_BODY_BYTES) -> bytes:
+def read_input(path: Path, description: str, limit: int = SEALED_BODY_BYTES) -> bytes:
     """Read a file, or standard input for `-`. Refuses more than `limit` bytes, by default the limit of a request.
 
-    `what` names the file in error messages.
+    `description` names the file in error messages.
     """
     try:
-        with nullcontext(sys.stdin.buffer) if path == STANDARD_INPUT else path.open("rb") as file:
-            size = size_of(file) or 0
+        with nullcontext(sys.stdin.buffer) if path == STDIN else path.open("rb") as file:
+            size = stream_size(file) or 0
             content = b"" if size > limit else file.read(limit + 1)
     except OSError as error:
-        raise UsageRefused(f"cannot read {what} {path}: {error.strerror}", next_step="name a file that you may read") from None
+        raise UsageError(f"cannot read {description} {path}: {error.strerror}", next_step="name a file that you may read") from None
     if max(size, len(content)) > limit:
-        raise UsageRefused(f"{what} {path} has more than {size_text(limit)}, which is the limit", next_step="nothing was sent")
+        raise UsageError(
+            f"{description} {path} has more than {format_size(limit)}, which is the limit", next_step="nothing was sent"
+        )
     return content
 
 
-def size_of(stream: IO[bytes]) -> int | None:
+def stream_size(stream: IO[bytes]) -> int | None:
     """The size of a stream, or None if it is not known yet, as for a pipe."""
     try:
         return os.fstat(stream.fileno()).st_size or None
@@ -42,17 +44,17 @@ def size_of(stream: IO[bytes]) -> int | None:
         return None
 
 
-def read_line_file(path: Path, what: str) -> str:
+def read_line_file(path: Path, description: str) -> str:
     """Read one line of text, such as a passphrase, and remove what an editor added around it."""
-    return line_in(read_input(path, what), f"{what} {path}")
+    return parse_line(read_input(path, description), f"{description} {path}")
 
 
-def line_in(content: bytes, what: str) -> str:
+def parse_line(content: bytes, description: str) -> str:
     """Like `read_line_file`, for bytes that were read already."""
     try:
         return line_of(text_of(content))
     except NotText as error:
-        raise UsageRefused(f"{what} cannot be used: {error}", next_step="write it with: printf '%s\\n' ...") from None
+        raise UsageError(f"{description} cannot be used: {error}", next_step="write it with: printf '%s\\n' ...") from None
 
 
 def is_readable_by_others(path: Path) -> bool:
@@ -61,38 +63,38 @@ def is_readable_by_others(path: Path) -> bool:
     return stat.S_ISREG(status.st_mode) and bool(status.st_mode & (stat.S_IRGRP | stat.S_IROTH))
 
 
-def refuse_bad_target(path: Path) -> None:
+def check_output_path(path: Path) -> None:
     """Check the target directory before anything is asked or created: it may be missing, or not writable."""
     if path.is_dir():
-        raise UsageRefused(f"{path} is a directory", next_step="name a file")
+        raise UsageError(f"{path} is a directory", next_step="name a file")
     if not os.access(path.parent, os.W_OK | os.X_OK):
-        raise UsageRefused(f"cannot write into {path.parent}", next_step="name a directory that exists and that you may write to")
+        raise UsageError(f"cannot write into {path.parent}", next_step="name a directory that exists and that you may write to")
 
 
 @contextmanager
-def prepared(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
+def staged_file(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
     """A private file (0600) beside `target`, written to the disk. It is deleted at the end, unless it was published."""
-    path = temporary_name(target)
+    path = temporary_path(target)
     try:
         _write(path, data)
         yield path
     except OSError as error:
-        raise UsageRefused(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is as it was") from None
+        raise UsageError(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is as it was") from None
     finally:
         path.unlink(missing_ok=True)
 
 
-def temporary_name(target: Path) -> Path:
+def temporary_path(target: Path) -> Path:
     return target.with_name(f".{target.name}.{secrets.token_hex(4)}.new")
 
 
 def publish(path: Path, target: Path) -> None:
     """Give a prepared file its final name in one step, and write the new name to the disk."""
     os.replace(path, target)
-    sync(target.parent)
+    fsync_path(target.parent)
 
 
-def sync(path: Path) -> None:
+def fsync_path(path: Path) -> None:
     descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
     try:
         os.fsync(descriptor)

@@ -10,18 +10,18 @@ import time
 from collections.abc import Callable, Collection, Iterable
 
 from ssod.cli.common.output import warn
-from ssod.core.access import canonical
+from ssod.core.access import normalize_principal
 
 # How many names a warning lists at most.
-NAMED = 10
+MAX_LISTED = 10
 # To check more principals than this, it is faster to read the host's complete lists of users and groups first.
-MANY = 1000
+BULK_LOOKUP_THRESHOLD = 1000
 
 
-def without(principals: Iterable[str], others: Iterable[str]) -> list[str]:
+def exclude_principals(principals: Iterable[str], others: Iterable[str]) -> list[str]:
     """The principals that are not among the others. The names of certificates are compared without regard to case."""
-    known = set(map(canonical, others))
-    return [each for each in principals if canonical(each) not in known]
+    known = set(map(normalize_principal, others))
+    return [each for each in principals if normalize_principal(each) not in known]
 
 
 def warn_of_unknown(principals: Iterable[str]) -> None:
@@ -31,21 +31,21 @@ def warn_of_unknown(principals: Iterable[str]) -> None:
         _warn(unknown)
 
 
-class LongLook:
+class BulkPrincipalCheck:
     """Checks a long list of principals. It stops after a few seconds, because the service that knows the users may be slow."""
 
     def __init__(self) -> None:
-        self._seconds = 5.0
+        self._seconds_left = 5.0
         self._unknown: list[str] = []
 
-    def take(self, principals: Iterable[str]) -> None:
+    def check(self, principals: Iterable[str]) -> None:
         for principal in principals:
-            if self._seconds <= 0:
+            if self._seconds_left <= 0:
                 return
-            began = time.monotonic()
+            started = time.monotonic()
             if not _is_known(principal):
                 self._unknown.append(principal)
-            self._seconds -= time.monotonic() - began
+            self._seconds_left -= time.monotonic() - started
 
     def warn(self) -> None:
         if self._unknown:
@@ -53,15 +53,15 @@ class LongLook:
 
 
 def _warn(unknown: list[str]) -> None:
-    others = f" and {len(unknown) - NAMED} others" if len(unknown) > NAMED else ""
-    names = ", ".join(unknown[:NAMED]) + others
+    others = f" and {len(unknown) - MAX_LISTED} others" if len(unknown) > MAX_LISTED else ""
+    names = ", ".join(unknown[:MAX_LISTED]) + others
     warn(f"this host does not know {names}: nobody here gets anything by that; look with `getent group` or `getent passwd`")
 
 
-def unknown_here(principals: Collection[str]) -> list[str]:
+def find_unknown(principals: Collection[str]) -> list[str]:
     """The principals that do not exist on this host. It checks all of them, however long that takes."""
     listed: set[str] = set()
-    if len(principals) > MANY:
+    if len(principals) > BULK_LOOKUP_THRESHOLD:
         listed = {f"user:{each.pw_name}" for each in pwd.getpwall()} | {f"group:{each.gr_name}" for each in grp.getgrall()}
     return [each for each in principals if each not in listed and not _is_known(each)]
 

@@ -10,32 +10,32 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 # Seconds between two lines if the output is not a terminal.
-PRINT_PAUSE = 10.0
+PRINT_INTERVAL = 10.0
 
 # Called with how much of the total is done, and how many items are counted.
-Advance = Callable[[int, int], None]
+ProgressCallback = Callable[[int, int], None]
 
 
 @contextmanager
-def progress(total: int | None, what: str, *, quiet: bool = False) -> Iterator[Advance]:
-    """`total` is the total of the bar, or None if it is unknown. `what` names the counted items."""
-    began = time.monotonic()
+def progress_bar(total: int | None, unit: str, *, quiet: bool = False) -> Iterator[ProgressCallback]:
+    """`total` is the total of the bar, or None if it is unknown. `unit` names the counted items."""
+    started = time.monotonic()
 
     def text(counted: int) -> str:
-        return f"{counted:,} {what}, {counted / max(time.monotonic() - began, 0.001):,.0f}/s"
+        return f"{counted:,} {unit}, {counted / max(time.monotonic() - started, 0.001):,.0f}/s"
 
     if quiet:
         yield lambda _done, _counted: None
         return
     if not sys.stderr.isatty():
-        printed = began
+        printed = started
 
         def say(done: int, counted: int) -> None:
             nonlocal printed
             now = time.monotonic()
-            if now - printed >= PRINT_PAUSE:
+            if now - printed >= PRINT_INTERVAL:
                 printed = now
-                remaining = f", {(total - done) * (now - began) / max(done, 1):.0f} s remaining" if total else ""
+                remaining = f", {(total - done) * (now - started) / max(done, 1):.0f} s remaining" if total else ""
                 print(text(counted) + remaining, file=sys.stderr, flush=True)
 
         yield say
@@ -44,6 +44,6 @@ def progress(total: int | None, what: str, *, quiet: bool = False) -> Iterator[A
     from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeRemainingColumn
 
     columns = [BarColumn(), TaskProgressColumn(), TextColumn("{task.fields[text]}, remaining"), TimeRemainingColumn()]
-    with Progress(*columns, console=Console(stderr=True)) as shown:
-        task = shown.add_task("", total=total, text="")
-        yield lambda done, counted: shown.update(task, completed=done, text=text(counted))
+    with Progress(*columns, console=Console(stderr=True)) as bar:
+        task = bar.add_task("", total=total, text="")
+        yield lambda done, counted: bar.update(task, completed=done, text=text(counted))

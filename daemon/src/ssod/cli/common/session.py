@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import Client
-from ssod.cli.common.steps import Journal
+from ssod.cli.common.steps import StepLog
 
 # Options that take a path, such as --socket, have readable=False. Otherwise typer would check the path first, and refuse with its
 # own exit code and message.
@@ -29,14 +29,14 @@ class Session:
     """The socket of ssod, and the journal of what this run has done."""
 
     socket: Path
-    journal: Journal
+    steps: StepLog
 
     @property
     def client(self) -> Client:
-        return Client(self.socket, self.journal)
+        return Client(self.socket, self.steps)
 
 
-def session_of(context: typer.Context) -> Session:
+def get_session(context: typer.Context) -> Session:
     """The session that main.py has stored in the context."""
     session: Session = context.obj
     return session

@@ -8,37 +8,37 @@ from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True)
-class Act:
+class Step:
     """A change: its description, and the command that shows whether it happened."""
 
-    what: str
-    look: str
+    description: str
+    check_command: str
 
 
 @dataclass
-class Journal:
+class StepLog:
     """The acts of one run of `ssoctl`, in order."""
 
-    done: list[Act] = field(default_factory=list)
-    under_way: Act | None = None
+    done: list[Step] = field(default_factory=list)
+    running: Step | None = None
 
     @contextmanager
-    def step(self, act: Act) -> Iterator[None]:
+    def track(self, step: Step) -> Iterator[None]:
         """Record the act when the context ends. After an ordinary exception, it was not done. After Ctrl-C, it may have been."""
-        self.under_way = act
+        self.running = step
         try:
             yield
         except Exception:
-            self.under_way = None
+            self.running = None
             raise
-        self.under_way = None
-        self.done.append(act)
+        self.running = None
+        self.done.append(step)
 
-    def story(self) -> list[str]:
+    def summary(self) -> list[str]:
         """The lines to print after an interruption."""
-        lines = [f"done: {act.what}" for act in self.done]
-        if self.under_way:
-            lines.append(f"under way, so perhaps done: {self.under_way.what}; look with: {self.under_way.look}")
+        lines = [f"done: {step.description}" for step in self.done]
+        if self.running:
+            lines.append(f"under way, so perhaps done: {self.running.description}; look with: {self.running.check_command}")
         elif lines:
             lines.append("not done: the rest")
         else:

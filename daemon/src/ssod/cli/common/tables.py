@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
-from ssod.cli.common.client import READ_SECONDS
-from ssod.cli.common.output import one_line
+from ssod.cli.common.client import READ_TIMEOUT
+from ssod.cli.common.output import escape_line
 from ssod.cli.common.responses import Application
 from ssod.core.ha import staleness
 from ssod.schemas.access import Role
@@ -25,64 +25,64 @@ MASKED = "(masked)"
 NONE = "-"
 
 
-def table(columns: Sequence[str], rows: Iterable[Sequence[str | None]]) -> Table:
+def build_table(columns: Sequence[str], rows: Iterable[Sequence[str | None]]) -> Table:
     """A table with a heading."""
     from rich import box
     from rich.table import Table
     from rich.text import Text
 
-    made = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
+    table = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
     for column in columns:
-        made.add_column(column, overflow="fold")
+        table.add_column(column, overflow="fold")
     for row in rows:
-        made.add_row(*(Text(one_line(NONE if cell is None else cell)) for cell in row))
-    return made
+        table.add_row(*(Text(escape_line(NONE if cell is None else cell)) for cell in row))
+    return table
 
 
-def facts(rows: Iterable[tuple[str, str | None]]) -> Table:
+def key_value_table(rows: Iterable[tuple[str, str | None]]) -> Table:
     """A table with names on the left and values on the right."""
     from rich.table import Table
     from rich.text import Text
 
-    made = Table(box=None, show_header=False, pad_edge=False)
-    made.add_column(no_wrap=True)
-    made.add_column(overflow="fold")
+    table = Table(box=None, show_header=False, pad_edge=False)
+    table.add_column(no_wrap=True)
+    table.add_column(overflow="fold")
     for name, value in rows:
-        made.add_row(Text(name), Text(one_line(NONE if value is None else value)))
-    return made
+        table.add_row(Text(name), Text(escape_line(NONE if value is None else value)))
+    return table
 
 
 def yes_no(value: bool | None) -> str | None:
     return None if value is None else "yes" if value else "no"
 
 
-def number(value: int | None) -> str | None:
+def format_number(value: int | None) -> str | None:
     return None if value is None else str(value)
 
 
-def compared(key_id: str | None, current: str | None) -> str:
+def format_key_id(key_id: str | None, current: str | None) -> str:
     """Compares complete ids. If an id is different, only its beginning is shown, so that a row fits on a terminal."""
     if key_id is None:
         return "none"
     return "current" if key_id == current else f"other: {key_id[:8]}"
 
 
-def status_facts(status: Status) -> Table:
+def status_table(status: Status) -> Table:
     server = status.server
     environment = status.environment
     database = status.database
-    may = "may become master" if server.may_become_master else "may not become master"
-    reach = "reachable" if database.reachable else "NOT reachable"
+    eligibility = "may become master" if server.may_become_master else "may not become master"
+    reachability = "reachable" if database.reachable else "NOT reachable"
     rows: list[tuple[str, str | None]] = [
-        ("this server", f"{server.name}, ssod {server.version}, {server.mastership}, {may}"),
+        ("this server", f"{server.name}, ssod {server.version}, {server.mastership}, {eligibility}"),
         ("state", server.state + (f" since {server.since}" if server.since else "")),
         ("encrypts / decrypts", f"{yes_no(server.can_encrypt)} / {yes_no(server.can_decrypt)}"),
         ("key id", server.key_id),
-        ("mastership", _managed(server)),
-        ("sealed copy", compared(server.sealed_key_id, server.key_id)),
+        ("mastership", _format_management(server)),
+        ("sealed copy", format_key_id(server.sealed_key_id, server.key_id)),
         *_sealing_rows(server.sealing),
-        ("certificate until", _certificate(server)),
-        ("database", ", ".join(part for part in (database.kind, reach, database.detail) if part)),
+        ("certificate until", _format_certificate(server)),
+        ("database", ", ".join(part for part in (database.kind, reachability, database.detail) if part)),
     ]
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
     if status.rollback is not None:
@@ -90,10 +90,10 @@ def status_facts(status: Status) -> Table:
         rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
     rows += _environment_rows(environment) + _takeover_rows(status)
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
-    return facts(rows)
+    return key_value_table(rows)
 
 
-def nobody_takes_over(status: Status) -> bool:
+def has_no_takeover_candidate(status: Status) -> bool:
     """Whether there are standbys, but none would take over by itself. Only the master knows this."""
     return bool(status.standbys) and all(each.after is None for each in status.standbys or [])
 
@@ -104,13 +104,13 @@ def _takeover_rows(status: Status) -> list[tuple[str, str | None]]:
         return []
     last = takeovers.last
     rows: list[tuple[str, str | None]] = [("NO TAKEOVER", reason) for reason in takeovers.prevented]
-    if not rows and nobody_takes_over(status):
+    if not rows and has_no_takeover_candidate(status):
         rows = [("NO TAKEOVER", "no standby is ready to take over")]
     if not rows:
         rows = [("takeover", f"by a standby, {takeovers.after:g} s after the master was last heard of")]
     if last is not None:
-        took = f", which took {last.seconds:.1f} s" if last.seconds is not None else ""
-        rows.append(("last takeover", f"{last.at}, by {last.server} from {last.earlier}{took}: {last.reason}"))
+        duration = f", which took {last.seconds:.1f} s" if last.seconds is not None else ""
+        rows.append(("last takeover", f"{last.at}, by {last.server} from {last.earlier}{duration}: {last.reason}"))
     return rows
 
 
@@ -124,20 +124,20 @@ def _sealing_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
     if sealing.cache is not None:
         cache = sealing.cache
         used = f"; IN USE without the master until {cache.used_until}" if cache.used_until else ""
-        vouched = f"confirmed by the master at {cache.vouched_at}" if cache.vouched_at else "not confirmed yet"
-        rows.append(("sealed cache", f"{vouched}, usable for {cache.max_age_seconds:.0f} s{used}"))
+        confirmed = f"confirmed by the master at {cache.vouched_at}" if cache.vouched_at else "not confirmed yet"
+        rows.append(("sealed cache", f"{confirmed}, usable for {cache.max_age_seconds:.0f} s{used}"))
     reasons = [sealing.problem, sealing.cache.refusal if sealing.cache is not None else None]
     return rows + [("SEALING", reason) for reason in reasons if reason is not None]
 
 
-def _certificate(server: ThisServer) -> str:
+def _format_certificate(server: ThisServer) -> str:
     left = f"{server.certificate.days_left} days left" if server.certificate.days_left >= 0 else "EXPIRED"
     authority = server.certificate.expiring_authority
     which = f" (the CA {authority})" if authority else ""
     return f"{server.certificate_expires_at}, {left}{which}{', REVOKED' if server.certificate.revoked else ''}"
 
 
-def _managed(server: ThisServer) -> str:
+def _format_management(server: ThisServer) -> str:
     if server.promotion == "automatic":
         return "automatic: a standby takes over from a lost master"
     if server.managed_by != "cluster" or not server.may_become_master:
@@ -152,7 +152,7 @@ def _environment_rows(environment: Environment | None) -> list[tuple[str, str | 
     return [
         ("environment", environment.id),
         *disabled,
-        ("master", f"{environment.master or 'none'}, epoch {environment.epoch}{_since(environment.epoch_since)}"),
+        ("master", f"{environment.master or 'none'}, epoch {environment.epoch}{_format_since(environment.epoch_since)}"),
         ("current key id", environment.current_key_id),
         (
             "backup",
@@ -164,28 +164,28 @@ def _environment_rows(environment: Environment | None) -> list[tuple[str, str | 
 
 
 def revocations_table(revocations: Iterable[Revocation]) -> Table:
-    return table(
+    return build_table(
         ["certificate of", "revoked", "would expire", "serial", "key"],
         [[each.name, each.revoked_at, each.expires_at, each.serial, each.key] for each in revocations],
     )
 
 
-def _since(moment: str | None) -> str:
-    return f", since {moment}" if moment else ""
+def _format_since(timestamp: str | None) -> str:
+    return f", since {timestamp}" if timestamp else ""
 
 
 def servers_table(servers: Iterable[Server], *, master: str | None, current_key_id: str | None) -> Table:
-    return table(
+    return build_table(
         ["server", "address", "role", "attached", "keyring", "sealed copy", "epoch", "version", "last heard of"],
         [
             [
                 server.name,
                 server.address,
-                _role(server, master),
-                _attached(server),
-                compared(server.key_id, current_key_id),
-                compared(server.sealed_key_id, current_key_id),
-                number(server.epoch),
+                _format_role(server, master),
+                _format_attached(server),
+                format_key_id(server.key_id, current_key_id),
+                format_key_id(server.sealed_key_id, current_key_id),
+                format_number(server.epoch),
                 server.version,
                 server.last_seen,
             ]
@@ -198,32 +198,32 @@ def is_silent(server: Server, now: datetime) -> bool:
     """Whether the last report of a server is too old to count. `now` is for an older ssod, which does not say this itself."""
     if server.standing is not None:
         return server.standing == "silent"
-    return staleness.is_silent(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
+    return staleness.is_stale(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
 
 
-def _attached(server: Server) -> str | None:
+def _format_attached(server: Server) -> str | None:
     """Whether a server is attached. If its last report cannot be trusted, one word that says why."""
     if (server.attached or server.standing) and is_silent(server, datetime.now(UTC)):
         return "SILENT"
     return server.standing.upper() if server.standing in {"behind", "lost"} else yes_no(server.attached)
 
 
-def outdated_reports(status: Status, now: datetime) -> str | None:
+def stale_reports_warning(status: Status, now: datetime) -> str | None:
     """A warning if ssod could not read the reports of the servers for this status."""
     read_at = status.servers_read_at
-    if read_at is None or (now - datetime.fromisoformat(read_at)).total_seconds() <= READ_SECONDS:
+    if read_at is None or (now - datetime.fromisoformat(read_at)).total_seconds() <= READ_TIMEOUT:
         return None
     return f"the reports of the servers are from {read_at}, because their table in the SSO database is locked"
 
 
-def _role(server: Server, master: str | None) -> str:
+def _format_role(server: Server, master: str | None) -> str:
     if server.name == master:
         return "master"
     return "standby" if server.may_become_master else "server"
 
 
 def notified_table(servers: Iterable[Noticed], *, title: str = "server") -> Table:
-    return table(
+    return build_table(
         [title, "reachable", "attached", "key id", "epoch", "seconds", "detail"],
         [
             [
@@ -231,7 +231,7 @@ def notified_table(servers: Iterable[Noticed], *, title: str = "server") -> Tabl
                 yes_no(server.reachable),
                 yes_no(server.attached),
                 server.key_id,
-                number(server.epoch),
+                format_number(server.epoch),
                 None if server.seconds is None else f"{server.seconds:.2f}",
                 server.detail,
             ]
@@ -240,11 +240,11 @@ def notified_table(servers: Iterable[Noticed], *, title: str = "server") -> Tabl
     )
 
 
-def master_facts(master: Master) -> Table:
-    return facts(
+def master_table(master: Master) -> Table:
+    return key_value_table(
         [
             ("master", master.master or "none"),
-            ("epoch", number(master.epoch)),
+            ("epoch", format_number(master.epoch)),
             ("this server", f"{master.this_server}, {master.mastership}"),
             ("may become master", yes_no(master.may_become_master)),
             ("managed by", "automatic takeover" if master.promotion == "automatic" else master.managed_by),
@@ -252,18 +252,18 @@ def master_facts(master: Master) -> Table:
     )
 
 
-def secret_facts(secret: Secret) -> Table:
+def secret_table(secret: Secret) -> Table:
     backup = secret.backup
-    return facts(
+    return key_value_table(
         [
             ("environment", secret.environment_id),
             ("current key id", secret.current_key_id or "none: not generated yet"),
             ("generated", secret.generated_at),
-            ("epoch", number(secret.epoch)),
-            ("sealed copy here", compared(secret.sealed_key_id, secret.current_key_id)),
+            ("epoch", format_number(secret.epoch)),
+            ("sealed copy here", format_key_id(secret.sealed_key_id, secret.current_key_id)),
             (
                 "backup",
-                f"{compared(backup.key_id, secret.current_key_id)}, verified {backup.verified_at}"
+                f"{format_key_id(backup.key_id, secret.current_key_id)}, verified {backup.verified_at}"
                 f" at {backup.place or 'an unnamed place'}"
                 if backup
                 else "NONE VERIFIED",
@@ -272,13 +272,13 @@ def secret_facts(secret: Secret) -> Table:
     )
 
 
-def rotation_facts(rotation: Rotation) -> Table:
-    coming = rotation.next
-    backed_up = "verified backup" if coming and coming.backup else "NO VERIFIED BACKUP YET"
-    return facts(
+def rotation_table(rotation: Rotation) -> Table:
+    next_key = rotation.next
+    backed_up = "verified backup" if next_key and next_key.backup else "NO VERIFIED BACKUP YET"
+    return key_value_table(
         [
             ("current key id", rotation.current_key_id or "none: not generated yet"),
-            ("next key id", f"{coming.key_id}, {backed_up}" if coming else "none: no rotation is being prepared"),
+            ("next key id", f"{next_key.key_id}, {backed_up}" if next_key else "none: no rotation is being prepared"),
             *((f"values under {key}", f"{count:,}") for key, count in rotation.values.items()),
             ("to re-encrypt", f"{rotation.left:,} values" if rotation.left else "nothing"),
         ]
@@ -286,15 +286,15 @@ def rotation_facts(rotation: Rotation) -> Table:
 
 
 def keys_table(keys: Iterable[Key], held: Iterable[str]) -> Table:
-    here = set(held)
-    return table(
+    held_ids = set(held)
+    return build_table(
         ["key id", "state", "created", "retired", "held here"],
-        [[key.key_id, key.state, key.created_at, key.retired_at or "-", yes_no(key.key_id in here)] for key in keys],
+        [[key.key_id, key.state, key.created_at, key.retired_at or "-", yes_no(key.key_id in held_ids)] for key in keys],
     )
 
 
 def applications_table(applications: Iterable[Application]) -> Table:
-    return table(
+    return build_table(
         ["application", "type", "enabled", "fields", "version", "description"],
         [
             [
@@ -302,7 +302,7 @@ def applications_table(applications: Iterable[Application]) -> Table:
                 application.type,
                 yes_no(application.enabled),
                 _field_names(application),
-                number(application.version),
+                format_number(application.version),
                 application.description,
             ]
             for application in applications
@@ -310,8 +310,8 @@ def applications_table(applications: Iterable[Application]) -> Table:
     )
 
 
-def application_facts(application: Application) -> Table:
-    return facts(
+def application_table(application: Application) -> Table:
+    return key_value_table(
         [
             ("application", application.name),
             ("description", application.description),
@@ -321,18 +321,18 @@ def application_facts(application: Application) -> Table:
             ("administrators", ", ".join(application.administrators)),
             ("users", ", ".join(application.users)),
             ("fields", _field_names(application)),
-            ("flags", ", ".join(f"{name} {_flag(value)}" for name, value in application.flags.items())),
-            ("version", number(application.version)),
+            ("flags", ", ".join(f"{name} {_format_flag(value)}" for name, value in application.flags.items())),
+            ("version", format_number(application.version)),
         ]
     )
 
 
-def _flag(value: bool | int) -> str:
+def _format_flag(value: bool | int) -> str:
     return ("yes" if value else "no") if isinstance(value, bool) else str(value)
 
 
 def roles_table(roles: Iterable[Role]) -> Table:
-    return table(
+    return build_table(
         ["role", "members", "by the file of this server"],
         [[role.role, ", ".join(role.members), ", ".join(role.configured)] for role in roles],
     )
@@ -343,54 +343,64 @@ def _field_names(application: Application) -> str:
 
 
 def configs_table(configs: Iterable[ConfigLine]) -> Table:
-    return table(
+    return build_table(
         ["configuration", "version", "changed", "fields"],
-        [[config.name, number(config.version), config.updated_at, ", ".join(config.fields)] for config in configs],
+        [[config.name, format_number(config.version), config.updated_at, ", ".join(config.fields)] for config in configs],
     )
 
 
 def config_table(config: Config) -> Table:
     hidden = [name for name in config.masked if name not in config.properties]
-    return table(
+    return build_table(
         ["field", "value"],
         sorted([*config.properties.items(), *((name, MASKED) for name in hidden)]),
     )
 
 
-def unit_credentials_table(given: Iterable[UnitCredential]) -> Table:
-    return table(
+def unit_credentials_table(credentials: Iterable[UnitCredential]) -> Table:
+    return build_table(
         ["unit", "credential", "configuration", "field"],
-        [[each.unit, each.credential, each.config, each.field] for each in given],
+        [[each.unit, each.credential, each.config, each.field] for each in credentials],
     )
 
 
 def mappings_table(mappings: Iterable[Mapping]) -> Table:
-    return table(
+    return build_table(
         ["principal", "account", "position", "enabled", "version", "fields"],
-        [[m.principal, m.external_id, number(m.position), _enabled(m), number(m.version), ", ".join(m.fields)] for m in mappings],
+        [
+            [
+                m.principal,
+                m.external_id,
+                format_number(m.position),
+                _format_enabled(m),
+                format_number(m.version),
+                ", ".join(m.fields),
+            ]
+            for m in mappings
+        ],
     )
 
 
-def mapping_facts(mapping: Mapping) -> Table:
-    return facts(
+def mapping_table(mapping: Mapping) -> Table:
+    return key_value_table(
         [
             ("principal", mapping.principal),
             ("account", mapping.external_id),
-            ("position", number(mapping.position)),
-            ("enabled", _enabled(mapping)),
+            ("position", format_number(mapping.position)),
+            ("enabled", _format_enabled(mapping)),
             ("fields", ", ".join(mapping.fields)),
             ("key id", mapping.key_id),
-            ("version", number(mapping.version)),
+            ("version", format_number(mapping.version)),
             ("changed", mapping.updated_at),
         ]
     )
 
 
-def _enabled(mapping: Mapping) -> str:
+def _format_enabled(mapping: Mapping) -> str:
     by = [("its user", mapping.disabled_by_user), ("an administrator", mapping.disabled_by_administrator)]
-    disabled = [who for who, is_so in by if is_so]
+    disabled = [who for who, is_disabled in by if is_disabled]
     return f"no: disabled by {' and by '.join(disabled)}" if disabled else "yes"
 
 
 def credentials_table(credentials: Credentials) -> Table:
-    return table(["field", "value"], sorted(credentials.credentials.items()))
+    return build_table(["field", "value"], sorted(credentials.credentials.items()))

@@ -8,48 +8,48 @@ from typing import Annotated
 import msgspec
 import typer
 
-from ssod.cli.common.client import Client, path_of
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.json_input import read_object
-from ssod.cli.common.output import say, show, show_document
-from ssod.cli.common.principals import warn_of_unknown, without
+from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.json_input import read_json_object
+from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.principals import exclude_principals, warn_of_unknown
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.responses import Application, Applications, ApplicationWritten
-from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import application_facts, applications_table
+from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import application_table, applications_table
 from ssod.schemas.applications import ApplicationDeleted
 
 app = typer.Typer(no_args_is_help=True, help="The applications, their users and their fields.")
 
-Name = Annotated[str, typer.Argument(metavar="APP")]
+ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 
 
 @app.command("list")
 def list_applications(context: typer.Context, as_json: AsJson = False) -> None:
     """List the applications that you may see."""
-    answer = session_of(context).client.read(path_of("applications"), Applications)
+    response = get_session(context).client.get(api_path("applications"), Applications)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        show(applications_table(answer.document.applications))
+        print_table(applications_table(response.document.applications))
 
 
 @app.command("show")
-def show_application(context: typer.Context, name: Name, as_json: AsJson = False) -> None:
+def show_application(context: typer.Context, name: ApplicationName, as_json: AsJson = False) -> None:
     """Show one application."""
-    answer = session_of(context).client.read(path_of("applications", name), Application)
+    response = get_session(context).client.get(api_path("applications", name), Application)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        show(application_facts(answer.document))
+        print_table(application_table(response.document))
 
 
 @app.command()
 def put(
     context: typer.Context,
     *,
-    name: Name,
+    name: ApplicationName,
     file: Annotated[
         Path,
         typer.Argument(
@@ -68,21 +68,21 @@ def put(
     """Create or replace an application. A `version` in the JSON works like --if-version: the application is replaced only if it
     still has this version.
     """
-    body = _body_of(read_object(file, "the application"), name)
+    body = _request_body(read_json_object(file, "the application"), name)
     if if_version is not None:
         body["if_version"] = if_version
     if accept_data_loss:
         body["data_loss"] = "accept"
-    _put(session_of(context).client, name, body, dry_run=dry_run, as_json=as_json)
+    _put(get_session(context).client, name, body, dry_run=dry_run, as_json=as_json)
 
 
-def _body_of(document: dict[str, object], name: str) -> dict[str, object]:
+def _request_body(document: dict[str, object], name: str) -> dict[str, object]:
     """Convert the output of `show --json`, which people may have edited, to a request body. Its `version` becomes `if_version`, so
     that ssod does not overwrite a newer version of the application.
     """
     body = dict(document)
     if body.pop("name", name) != name:
-        raise UsageRefused(
+        raise UsageError(
             f"the JSON describes another application than {name}; nothing was changed",
             next_step="remove its `name`, or name that application in the command",
         )
@@ -92,44 +92,44 @@ def _body_of(document: dict[str, object], name: str) -> dict[str, object]:
 
 
 def _put(client: Client, name: str, body: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
-    path = path_of("applications", name)
+    path = api_path("applications", name)
     if dry_run:
-        answer = client.compute(path + "?dry_run=true", body, ApplicationWritten, method="PUT")
+        response = client.query(path + "?dry_run=true", body, ApplicationWritten, method="PUT")
     else:
-        act = Act(f"application {name} was written", f"ssoctl application show {name}")
-        answer = client.act("PUT", path, body, ApplicationWritten, act)
-    warn_of_unknown([*answer.document.administrators, *answer.document.users])
+        step = Step(f"application {name} was written", f"ssoctl application show {name}")
+        response = client.change("PUT", path, body, ApplicationWritten, step)
+    warn_of_unknown([*response.document.administrators, *response.document.users])
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    application, plan = answer.document, answer.document.plan
+    application, plan = response.document, response.document.plan
     if not plan.changes:
-        say(f"application {application.name}, version {application.version}: nothing to change")
+        echo(f"application {application.name}, version {application.version}: nothing to change")
         return
-    say(f"application {application.name}, version {application.version}{' (only tried)' if dry_run else ''}")
+    echo(f"application {application.name}, version {application.version}{' (only tried)' if dry_run else ''}")
     for line in plan.changes:
-        say(f"  {line}")
+        echo(f"  {line}")
     for line in plan.destroys:
-        say(f"  {'LOST' if not dry_run else 'WOULD BE LOST'}: {line}")
+        echo(f"  {'LOST' if not dry_run else 'WOULD BE LOST'}: {line}")
 
 
 @app.command()
-def enable(context: typer.Context, *, name: Name, dry_run: DryRun = False, as_json: AsJson = False) -> None:
+def enable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
     """Enable an application. This is refused if nobody could use it."""
-    _change(session_of(context).client, name, {"enabled": True}, dry_run=dry_run, as_json=as_json)
+    _update(get_session(context).client, name, {"enabled": True}, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
-def disable(context: typer.Context, *, name: Name, dry_run: DryRun = False, as_json: AsJson = False) -> None:
+def disable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
     """Disable an application on every server. Nobody is given its data, but the data is kept."""
-    _change(session_of(context).client, name, {"enabled": False}, dry_run=dry_run, as_json=as_json)
+    _update(get_session(context).client, name, {"enabled": False}, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
 def users(
     context: typer.Context,
     *,
-    name: Name,
+    name: ApplicationName,
     add: Annotated[
         list[str] | None,
         typer.Option("--add", metavar="PRINCIPAL", help="Let this principal use the application; can be repeated."),
@@ -142,29 +142,29 @@ def users(
     as_json: AsJson = False,
 ) -> None:
     """Change who may use an application. Its own administrators may do this too."""
-    client = session_of(context).client
+    client = get_session(context).client
     if not add and not remove:
-        raise UsageRefused("nothing to change", next_step="give --add or --remove a principal")
-    found = client.read(path_of("applications", name), Application).document.users
-    absent = sorted(without(set(remove or []), found))
+        raise UsageError("nothing to change", next_step="give --add or --remove a principal")
+    current = client.get(api_path("applications", name), Application).document.users
+    absent = sorted(exclude_principals(set(remove or []), current))
     if absent:
-        raise UsageRefused(f"not among the users of {name}, and nothing was changed: {', '.join(absent)}")
-    wanted = [*without(found, remove or []), *without(add or [], found)]
-    _change(client, name, {"users": wanted}, dry_run=dry_run, as_json=as_json)
+        raise UsageError(f"not among the users of {name}, and nothing was changed: {', '.join(absent)}")
+    new_users = [*exclude_principals(current, remove or []), *exclude_principals(add or [], current)]
+    _update(client, name, {"users": new_users}, dry_run=dry_run, as_json=as_json)
 
 
-def _change(client: Client, name: str, members: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
+def _update(client: Client, name: str, members: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
     """Change these members of the application's JSON. ssod refuses this if somebody else has changed the application meanwhile."""
-    raw = client.read(path_of("applications", name), Application).raw
+    raw = client.get(api_path("applications", name), Application).raw
     document: dict[str, object] = msgspec.json.decode(raw)
-    _put(client, name, _body_of(document, name) | members, dry_run=dry_run, as_json=as_json)
+    _put(client, name, _request_body(document, name) | members, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
 def delete(
     context: typer.Context,
     *,
-    name: Name,
+    name: ApplicationName,
     with_data: Annotated[
         bool, typer.Option("--with-data", help="Also delete all its configurations and mappings. Their values are lost.")
     ] = False,
@@ -173,18 +173,18 @@ def delete(
     as_json: AsJson = False,
 ) -> None:
     """Delete an application. If it has configurations or mappings, this needs --with-data."""
-    client = session_of(context).client
-    query = [f"{option}=true" for option, given in (("with_data", with_data), ("dry_run", dry_run)) if given]
-    path = path_of("applications", name) + (f"?{'&'.join(query)}" if query else "")
+    client = get_session(context).client
+    query = [f"{option}=true" for option, is_set in (("with_data", with_data), ("dry_run", dry_run)) if is_set]
+    path = api_path("applications", name) + (f"?{'&'.join(query)}" if query else "")
     if dry_run:
-        answer = client.compute(path, None, ApplicationDeleted, method="DELETE")
+        response = client.query(path, None, ApplicationDeleted, method="DELETE")
     else:
         confirm(f"delete application {name}" + (" and all the data it has" if with_data else ""), yes=yes)
-        act = Act(f"application {name} was deleted", f"ssoctl application show {name}")
-        answer = client.act("DELETE", path, None, ApplicationDeleted, act)
+        step = Step(f"application {name} was deleted", f"ssoctl application show {name}")
+        response = client.change("DELETE", path, None, ApplicationDeleted, step)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    say(f"application {name} {'would be' if dry_run else 'is'} deleted")
-    for line in answer.document.destroys:
-        say(f"  {line}")
+    echo(f"application {name} {'would be' if dry_run else 'is'} deleted")
+    for line in response.document.destroys:
+        echo(f"  {line}")

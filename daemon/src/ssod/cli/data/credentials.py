@@ -9,43 +9,43 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import Answer, path_of
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.files import STANDARD_INPUT, read_line_file
-from ssod.cli.common.output import print_value, say, show, show_document, warn
-from ssod.cli.common.session import AsJson, session_of
+from ssod.cli.common.client import Response, api_path
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.files import STDIN, read_line_file
+from ssod.cli.common.output import echo, print_bytes, print_document, print_table, warn
+from ssod.cli.common.session import AsJson, get_session
 from ssod.cli.common.tables import credentials_table
 from ssod.schemas.mappings import Credentials, Ticket
 
 credentials_app = typer.Typer(no_args_is_help=True, help="Your own credentials.")
 ticket_app = typer.Typer(no_args_is_help=True, help="Tickets, with which a program can act for you.")
 
-Owner = Annotated[str, typer.Argument(metavar="APP")]
-OneField = Annotated[str | None, typer.Option("--field", metavar="FIELD", help="Print only this value, without a line end.")]
+ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
+FieldOption = Annotated[str | None, typer.Option("--field", metavar="FIELD", help="Print only this value, without a line end.")]
 
 
 @credentials_app.command()
-def get(context: typer.Context, application: Owner, field: OneField = None, as_json: AsJson = False) -> None:
+def get(context: typer.Context, application: ApplicationName, field: FieldOption = None, as_json: AsJson = False) -> None:
     """Show your credentials in an application. ssod audits this as a disclosure."""
-    answer = session_of(context).client.read(path_of("applications", application, "credentials"), Credentials)
-    _disclose(answer, field, as_json=as_json)
+    response = get_session(context).client.get(api_path("applications", application, "credentials"), Credentials)
+    _print_credentials(response, field, as_json=as_json)
 
 
 @ticket_app.command()
-def issue(context: typer.Context, application: Owner, as_json: AsJson = False) -> None:
+def issue(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """Print a ticket. Give it to a trusted program, which can exchange the ticket for your credentials within a few minutes."""
-    answer = session_of(context).client.compute(path_of("applications", application, "tickets"), {}, Ticket)
+    response = get_session(context).client.query(api_path("applications", application, "tickets"), {}, Ticket)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say(answer.document.ticket)
+        echo(response.document.ticket)
 
 
 @ticket_app.command()
 def redeem(
     context: typer.Context,
     *,
-    application: Owner,
+    application: ApplicationName,
     sender: Annotated[
         str | None,
         typer.Option(
@@ -55,27 +55,27 @@ def redeem(
     file: Annotated[
         Path,
         typer.Option("--file", metavar="FILE", readable=False, help="Read the ticket from this file. Default: standard input."),
-    ] = STANDARD_INPUT,
-    field: OneField = None,
+    ] = STDIN,
+    field: FieldOption = None,
     as_json: AsJson = False,
 ) -> None:
     """Redeem a ticket and print the credentials of its holder. Only trusted programs may do this."""
     body = {"ticket": read_line_file(file, "the ticket"), "sender": sender}
-    path = path_of("applications", application, "tickets", "redeem")
-    _disclose(session_of(context).client.compute(path, body, Credentials), field, as_json=as_json)
+    path = api_path("applications", application, "tickets", "redeem")
+    _print_credentials(get_session(context).client.query(path, body, Credentials), field, as_json=as_json)
 
 
-def _disclose(answer: Answer[Credentials], field: str | None, *, as_json: bool) -> None:
-    document = answer.document
+def _print_credentials(response: Response[Credentials], field: str | None, *, as_json: bool) -> None:
+    document = response.document
     if document.cached_at:
         warn(f"the SSO database cannot be reached; this was read at {document.cached_at} and may have changed since")
     if field is not None:
         if field not in document.credentials:
-            raise UsageRefused(f"{document.application}/{document.principal} has no {field}", next_step="see which there are")
-        print_value(document.credentials[field].encode())
+            raise UsageError(f"{document.application}/{document.principal} has no {field}", next_step="see which there are")
+        print_bytes(document.credentials[field].encode())
     elif as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say(f"{document.application}/{document.principal} is {document.external_id}")
-        say("")
-        show(credentials_table(document))
+        echo(f"{document.application}/{document.principal} is {document.external_id}")
+        echo("")
+        print_table(credentials_table(document))

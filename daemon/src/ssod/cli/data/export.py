@@ -11,17 +11,17 @@ from urllib.parse import urlencode
 import msgspec
 import typer
 
-from ssod.cli.common.client import Client, path_of
-from ssod.cli.common.errors import CliError, ProblemAnswer
-from ssod.cli.common.files import prepared, publish, refuse_bad_target, size_of
-from ssod.cli.common.output import say, show_document
-from ssod.cli.common.progress import progress
+from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.errors import CliError, ProblemError
+from ssod.cli.common.files import check_output_path, publish, staged_file, stream_size
+from ssod.cli.common.output import echo, print_document
+from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.responses import Counts, Imported
-from ssod.cli.common.session import AsJson, DryRun, Session, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.formats.export_reader import StoreEntries, opened
-from ssod.cli.formats.export_writer import Page, lines
-from ssod.cli.formats.import_batches import Part, parts
+from ssod.cli.common.session import AsJson, DryRun, Session, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.formats.export_reader import ExportFile, open_seekable
+from ssod.cli.formats.export_writer import Page, render_export
+from ssod.cli.formats.import_batches import ImportBatch, split_batches
 
 
 def export(
@@ -34,20 +34,20 @@ def export(
     ] = None,
 ) -> None:
     """Export the whole store as YAML: applications, roles, configurations and mappings, with ciphertexts instead of values."""
-    pages = _pages(session_of(context).client)
+    pages = _fetch_pages(get_session(context).client)
     if output is None:
-        sys.stdout.buffer.writelines(line.encode() for line in lines(pages))
+        sys.stdout.buffer.writelines(line.encode() for line in render_export(pages))
         return
-    refuse_bad_target(output)
-    with prepared(output, (line.encode() for line in lines(pages))) as new:
+    check_output_path(output)
+    with staged_file(output, (line.encode() for line in render_export(pages))) as new:
         publish(new, output)
-    say(f"the store is exported to {output}")
+    echo(f"the store is exported to {output}")
 
 
-def _pages(client: Client) -> Iterator[Page]:
+def _fetch_pages(client: Client) -> Iterator[Page]:
     query = ""
     while True:
-        page: Page = client.read(path_of("export") + query, dict).document
+        page: Page = client.get(api_path("export") + query, dict).document
         after = page["next"]
         yield page
         if after is None:
@@ -55,7 +55,7 @@ def _pages(client: Client) -> Iterator[Page]:
         query = "?" + urlencode({"after": after})
 
 
-def take(
+def import_store(
     context: typer.Context,
     *,
     file: Annotated[
@@ -65,72 +65,72 @@ def take(
     as_json: AsJson = False,
 ) -> None:
     """Import an exported store. Existing entries are left alone if they are equal; if one is different, the import is refused."""
-    session = session_of(context)
-    with opened(file) as stream:
-        with progress(size_of(stream), "entries read", quiet=as_json) as advance:
-            entries = StoreEntries(file, stream, advance)
-        run = Import(session, str(file), dry_run=dry_run)
-        with progress(entries.counts.total(), "entries", quiet=as_json) as advance:
-            for part in parts(entries, run.is_there if dry_run else None):
-                run.take(part)
-                advance(run.done, run.done)
+    session = get_session(context)
+    with open_seekable(file) as stream:
+        with progress_bar(stream_size(stream), "entries read", quiet=as_json) as advance:
+            entries = ExportFile(file, stream, advance)
+        importer = Importer(session, str(file), dry_run=dry_run)
+        with progress_bar(entries.counts.total(), "entries", quiet=as_json) as advance:
+            for batch in split_batches(entries, importer.application_exists if dry_run else None):
+                importer.import_batch(batch)
+                advance(importer.done, importer.done)
     if as_json:
-        show_document(msgspec.json.encode({"created": run.created, "unchanged": run.unchanged}))
+        print_document(msgspec.json.encode({"created": importer.created, "unchanged": importer.unchanged}))
         return
-    for name, count in run.created.items():
-        if count or run.unchanged[name]:
+    for name, count in importer.created.items():
+        if count or importer.unchanged[name]:
             verb = "would be added" if dry_run else "added"
-            say(f"{name.replace('_', ' ')}: {count} {verb}, {run.unchanged[name]} there already")
-    if not run.done:
-        say("there is nothing in it")
+            echo(f"{name.replace('_', ' ')}: {count} {verb}, {importer.unchanged[name]} there already")
+    if not importer.done:
+        echo("there is nothing in it")
 
 
-class Import:
+class Importer:
     """The progress of an import."""
 
     def __init__(self, session: Session, source: str, *, dry_run: bool) -> None:
         self._client = session.client
-        self._journal = session.journal
+        self._steps = session.steps
         self._source = source
         self._dry_run = dry_run
         self.created, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _ in range(2))
-        self._known: dict[str, bool] = {}
+        self._exists: dict[str, bool] = {}
 
     @property
     def done(self) -> int:
         return sum(self.created.values()) + sum(self.unchanged.values())
 
-    def is_there(self, application: str) -> bool:
-        if application not in self._known:
+    def application_exists(self, application: str) -> bool:
+        if application not in self._exists:
             try:
-                self._client.read(path_of("applications", application), dict)
-                self._known[application] = True
-            except ProblemAnswer as problem:
+                self._client.get(api_path("applications", application), dict)
+                self._exists[application] = True
+            except ProblemError as problem:
                 if problem.name != "application-not-found":
                     raise
-                self._known[application] = False
-        return self._known[application]
+                self._exists[application] = False
+        return self._exists[application]
 
-    def take(self, part: Part) -> None:
+    def import_batch(self, batch: ImportBatch) -> None:
         try:
-            answer = self._answer(part)
+            response = self._send(batch)
         except CliError as error:
             added = sum(self.created.values())
             if added and not self._dry_run:
-                error.what += f" (imported before that: {added} entries; they stay, and the same command continues from there)"
+                error.message += f" (imported before that: {added} entries; they stay, and the same command continues from there)"
             raise
-        if part.section:
-            self.created[part.section] += getattr(answer.created, part.section)
-            self.unchanged[part.section] += getattr(answer.unchanged, part.section)
+        if batch.section:
+            self.created[batch.section] += getattr(response.created, batch.section)
+            self.unchanged[batch.section] += getattr(response.unchanged, batch.section)
 
-    def _answer(self, part: Part) -> Imported:
-        path = path_of("import")
+    def _send(self, batch: ImportBatch) -> Imported:
+        path = api_path("import")
         if self._dry_run:
-            return self._client.compute(path + "?dry_run=true", part.body, Imported).document
-        look = "ssoctl export"
-        act = Act(f"{part.section.replace('_', ' ') or 'a part'} of the store were imported", look)
-        imported = self._client.act("POST", path, part.body, Imported, act).document
+            return self._client.query(path + "?dry_run=true", batch.body, Imported).document
+        check_command = "ssoctl export"
+        step = Step(f"{batch.section.replace('_', ' ') or 'a part'} of the store were imported", check_command)
+        imported = self._client.change("POST", path, batch.body, Imported, step).document
         # After an interruption, report one line for all parts together.
-        imported_so_far = f"{self.done + part.size} entries of {self._source} are imported; the same command continues from there"
-        self._journal.done[:] = [Act(imported_so_far, look)]
+        imported_so_far = f"{self.done + batch.size} entries of {self._source} are imported; the same command continues from there"
+        self._steps.done[:] = [Step(imported_so_far, check_command)]
         return imported

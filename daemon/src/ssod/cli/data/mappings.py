@@ -9,16 +9,16 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import Client, path_of
-from ssod.cli.common.errors import ProblemAnswer, UsageRefused
-from ssod.cli.common.json_input import read_object
-from ssod.cli.common.output import say, show, show_document, warn
+from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.errors import ProblemError, UsageError
+from ssod.cli.common.json_input import read_json_object
+from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.principals import warn_of_unknown
-from ssod.cli.common.prompts import ask_value, confirm, confirm_loss, somebody_is_there, somebody_watches
+from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
 from ssod.cli.common.responses import Application
-from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import mapping_facts, mappings_table
+from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import mapping_table, mappings_table
 from ssod.cli.data.mapping_load import load
 from ssod.schemas.base import Deleted
 from ssod.schemas.mappings import Mapping, Mappings, MappingWritten
@@ -28,7 +28,7 @@ app = typer.Typer(no_args_is_help=True, help="Credential mappings: which externa
 # Used instead of a principal: the user who runs ssoctl.
 OWN = "own"
 
-Owner = Annotated[str, typer.Argument(metavar="APP")]
+ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 Principal = Annotated[
     str, typer.Argument(metavar="PRINCIPAL", help="user:NAME, group:NAME or certificate:NAME; `own` for your own mapping.")
 ]
@@ -38,7 +38,7 @@ Principal = Annotated[
 def list_mappings(
     context: typer.Context,
     *,
-    application: Owner,
+    application: ApplicationName,
     external_id: Annotated[
         str | None, typer.Option("--external-id", metavar="ACCOUNT", help="List only mappings to this external account.")
     ] = None,
@@ -47,30 +47,30 @@ def list_mappings(
     as_json: AsJson = False,
 ) -> None:
     """List the mappings of an application, ordered by principal, without values."""
-    answer = session_of(context).client.read(_query(application, after, limit, external_id), Mappings)
+    response = get_session(context).client.get(_list_path(application, after, limit, external_id), Mappings)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    show(mappings_table(answer.document.mappings))
-    if answer.document.next is not None:
-        warn(f"there are more: --after {answer.document.next}")
+    print_table(mappings_table(response.document.mappings))
+    if response.document.next is not None:
+        warn(f"there are more: --after {response.document.next}")
 
 
 @app.command("show")
-def show_mapping(context: typer.Context, application: Owner, principal: Principal, as_json: AsJson = False) -> None:
+def show_mapping(context: typer.Context, application: ApplicationName, principal: Principal, as_json: AsJson = False) -> None:
     """Show one mapping: which fields are set, but no values."""
-    answer = session_of(context).client.read(_path(application, principal), Mapping)
+    response = get_session(context).client.get(_mapping_path(application, principal), Mapping)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        show(mapping_facts(answer.document))
+        print_table(mapping_table(response.document))
 
 
 @app.command()
 def put(
     context: typer.Context,
     *,
-    application: Owner,
+    application: ApplicationName,
     principal: Principal,
     external_id: Annotated[
         str | None, typer.Option("--external-id", metavar="ACCOUNT", help="The name of the external account. Default: unchanged.")
@@ -99,9 +99,9 @@ def put(
     as_json: AsJson = False,
 ) -> None:
     """Create or change a mapping. When it gets its first credentials, it is enabled."""
-    client = session_of(context).client
+    client = get_session(context).client
     if ask and credentials is not None:
-        raise UsageRefused("--ask and --credentials are two ways to say the same", next_step="give one of them")
+        raise UsageError("--ask and --credentials are two ways to say the same", next_step="give one of them")
     body: dict[str, object] = {}
     if external_id is not None:
         body["external_id"] = external_id
@@ -110,22 +110,22 @@ def put(
     if if_version is not None:
         body["if_version"] = if_version
     if principal == OWN and (position is not None or if_version is not None):
-        raise UsageRefused("--position and --if-version cannot be used for your own mapping")
+        raise UsageError("--position and --if-version cannot be used for your own mapping")
     if principal != OWN:
-        body = _as_it_is(client, application, principal) | body
+        body = _read_current(client, application, principal) | body
     if credentials is not None:
-        body["credentials"] = _texts(read_object(credentials, "the credentials"))
+        body["credentials"] = _require_strings(read_json_object(credentials, "the credentials"))
     elif ask:
-        body["credentials"] = _asked(client, application)
-    is_there = principal == OWN or body.get("if_version") != 0
-    if credentials is not None and is_there and not dry_run and not yes and somebody_watches():
+        body["credentials"] = _prompt_credentials(client, application)
+    exists = principal == OWN or body.get("if_version") != 0
+    if credentials is not None and exists and not dry_run and not yes and is_output_on_terminal():
         _confirm_removals(client, application, principal, body)
     _put(context, application, principal, body, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
 def enable(
-    context: typer.Context, application: Owner, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
+    context: typer.Context, application: ApplicationName, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
 ) -> None:
     """Enable a disabled mapping. Users enable what they have disabled, and administrators what administrators have disabled."""
     _set_enabled(context, application, principal, enabled=True, dry_run=dry_run, as_json=as_json)
@@ -133,7 +133,7 @@ def enable(
 
 @app.command()
 def disable(
-    context: typer.Context, application: Owner, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
+    context: typer.Context, application: ApplicationName, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
 ) -> None:
     """Disable a mapping on every server. Nobody is given its credentials, but they are kept."""
     _set_enabled(context, application, principal, enabled=False, dry_run=dry_run, as_json=as_json)
@@ -143,51 +143,51 @@ def disable(
 def delete(
     context: typer.Context,
     *,
-    application: Owner,
+    application: ApplicationName,
     principal: Principal,
     dry_run: DryRun = False,
     yes: Yes = False,
     as_json: AsJson = False,
 ) -> None:
     """Delete a mapping and its credentials."""
-    client = session_of(context).client
-    path = _path(application, principal)
+    client = get_session(context).client
+    path = _mapping_path(application, principal)
     if dry_run:
-        answer = client.compute(path + "?dry_run=true", None, Deleted, method="DELETE")
+        response = client.query(path + "?dry_run=true", None, Deleted, method="DELETE")
     else:
         confirm(f"delete mapping {application}/{principal}: its credentials are lost", yes=yes)
-        answer = client.act("DELETE", path, None, Deleted, _act(application, principal, "deleted"))
+        response = client.change("DELETE", path, None, Deleted, _step(application, principal, "deleted"))
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say(f"{application}/{principal}, version {answer.document.version}, {'would be' if dry_run else 'is'} deleted")
+        echo(f"{application}/{principal}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted")
 
 
 app.command("load")(load)
 
 
-def _path(application: str, principal: str) -> str:
+def _mapping_path(application: str, principal: str) -> str:
     if principal == OWN:
-        return path_of("applications", application, "mapping")
-    return path_of("applications", application, "mappings", principal)
+        return api_path("applications", application, "mapping")
+    return api_path("applications", application, "mappings", principal)
 
 
-def _query(application: str, after: str, limit: int, external_id: str | None) -> str:
+def _list_path(application: str, after: str, limit: int, external_id: str | None) -> str:
     query: dict[str, object] = {"after": after, "limit": limit}
     if external_id is not None:
         query["external_id"] = external_id
-    return path_of("applications", application, "mappings", query=query)
+    return api_path("applications", application, "mappings", query=query)
 
 
-def _act(application: str, principal: str, done: str) -> Act:
-    return Act(f"mapping {application}/{principal} was {done}", f"ssoctl mapping show {application} {principal}")
+def _step(application: str, principal: str, verb: str) -> Step:
+    return Step(f"mapping {application}/{principal} was {verb}", f"ssoctl mapping show {application} {principal}")
 
 
-def _as_it_is(client: Client, application: str, principal: str) -> dict[str, object]:
+def _read_current(client: Client, application: str, principal: str) -> dict[str, object]:
     """The present settings and version of a mapping, for a request that changes it. Version 0 if the mapping does not exist yet."""
     try:
-        mapping = client.read(_path(application, principal), Mapping).document
-    except ProblemAnswer as problem:
+        mapping = client.get(_mapping_path(application, principal), Mapping).document
+    except ProblemError as problem:
         if problem.name != "mapping-not-found":
             raise
         return {"if_version": 0}
@@ -198,8 +198,8 @@ def _set_enabled(context: typer.Context, application: str, principal: str, *, en
     if principal == OWN:
         body: dict[str, object] = {"enabled": enabled}
     else:
-        client = session_of(context).client
-        mapping = client.read(_path(application, principal), Mapping).document
+        client = get_session(context).client
+        mapping = client.get(_mapping_path(application, principal), Mapping).document
         body = {
             "external_id": mapping.external_id,
             "position": mapping.position,
@@ -211,32 +211,34 @@ def _set_enabled(context: typer.Context, application: str, principal: str, *, en
 
 def _confirm_removals(client: Client, application: str, principal: str, body: dict[str, object]) -> None:
     """Ask before credentials are removed: people often give one field, and expect to keep the others."""
-    tried = client.compute(_path(application, principal) + "?dry_run=true", body, MappingWritten, method="PUT").document
-    if tried.changes.removed:
-        confirm_loss(f"remove {', '.join(tried.changes.removed)} from {application}/{principal}, because you gave only the others")
+    preview = client.query(_mapping_path(application, principal) + "?dry_run=true", body, MappingWritten, method="PUT").document
+    if preview.changes.removed:
+        confirm_on_tty(
+            f"remove {', '.join(preview.changes.removed)} from {application}/{principal}, because you gave only the others"
+        )
 
 
 def _put(
     context: typer.Context, application: str, principal: str, body: dict[str, object], *, dry_run: bool, as_json: bool
 ) -> None:
     if principal != OWN and "external_id" not in body:
-        raise UsageRefused(
+        raise UsageError(
             f"{application} has no mapping of {principal} yet", next_step="name the external account with --external-id"
         )
-    client = session_of(context).client
-    path = _path(application, principal)
+    client = get_session(context).client
+    path = _mapping_path(application, principal)
     if dry_run:
-        answer = client.compute(path + "?dry_run=true", body, MappingWritten, method="PUT")
+        response = client.query(path + "?dry_run=true", body, MappingWritten, method="PUT")
     else:
-        answer = client.act("PUT", path, body, MappingWritten, _act(application, principal, "written"))
-    warn_of_unknown([answer.document.principal])
+        response = client.change("PUT", path, body, MappingWritten, _step(application, principal, "written"))
+    warn_of_unknown([response.document.principal])
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        _show_written(application, answer.document, dry_run=dry_run)
+        _print_result(application, response.document, dry_run=dry_run)
 
 
-def _show_written(application: str, written: MappingWritten, *, dry_run: bool) -> None:
+def _print_result(application: str, written: MappingWritten, *, dry_run: bool) -> None:
     changes = written.changes
     lines = [
         f"  {verb}: {', '.join(names)}"
@@ -250,29 +252,29 @@ def _show_written(application: str, written: MappingWritten, *, dry_run: bool) -
     ]
     name = f"{application}/{written.principal}, version {written.version}"
     if not lines:
-        say(f"{name}: nothing to change")
+        echo(f"{name}: nothing to change")
         return
-    say(f"{name}{' (only tried)' if dry_run else ''}: {'enabled' if written.enabled else 'disabled'}")
+    echo(f"{name}{' (only tried)' if dry_run else ''}: {'enabled' if written.enabled else 'disabled'}")
     for line in lines:
-        say(line)
+        echo(line)
 
 
-def _texts(document: dict[str, object]) -> dict[str, str]:
+def _require_strings(document: dict[str, object]) -> dict[str, str]:
     texts = {field: value for field, value in document.items() if isinstance(value, str)}
     others = sorted(document.keys() - texts.keys())
     if others:
-        raise UsageRefused(
+        raise UsageError(
             f"these credentials are not text, and nothing was changed: {', '.join(others)}",
             next_step='put numbers and the rest in quotes: {"pin": "0815"}',
         )
     return texts
 
 
-def _asked(client: Client, application: str) -> dict[str, str]:
-    if not somebody_is_there():
-        raise UsageRefused("standard input is not a terminal, so nobody can be asked", next_step="give --credentials FILE")
-    fields = client.read(path_of("applications", application), Application).document.fields
+def _prompt_credentials(client: Client, application: str) -> dict[str, str]:
+    if not is_interactive():
+        raise UsageError("standard input is not a terminal, so nobody can be asked", next_step="give --credentials FILE")
+    fields = client.get(api_path("applications", application), Application).document.fields
     answers = {
-        field.name: ask_value(f"{field.label or field.name} (nothing: not set): ", "give --credentials FILE") for field in fields
+        field.name: prompt_value(f"{field.label or field.name} (nothing: not set): ", "give --credentials FILE") for field in fields
     }
     return {name: value for name, value in answers.items() if value}

@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import NoReturn
 
-from ssod.cli.common.errors import UsageRefused
+from ssod.cli.common.errors import UsageError
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -28,16 +28,16 @@ _SET_STRING, _CREATE = 1, 6
 _NOSUID_NODEV_NOEXEC = 0x2 | 0x4 | 0x8
 
 
-def make_directory(files: Mapping[str, bytes]) -> int:
+def create_ramfs(files: Mapping[str, bytes]) -> int:
     """Return a descriptor of a directory with these files. An executed program inherits it. Raises UsageRefused."""
     try:
-        directory = _empty_directory()
+        directory = _create_empty_ramfs()
         for name, content in files.items():
             with open(os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o400, dir_fd=directory), "wb") as file:
                 file.write(content)
         os.chmod(f"/proc/self/fd/{directory}", 0o500)
     except OSError as error:
-        raise UsageRefused(
+        raise UsageError(
             f"this host does not let you create files in memory: {error.strerror}",
             next_step="leave out --files, to get the values as variables",
         ) from None
@@ -45,13 +45,13 @@ def make_directory(files: Mapping[str, bytes]) -> int:
     return directory
 
 
-def _empty_directory() -> int:
+def _create_empty_ramfs() -> int:
     """A helper process creates the directory, because a process cannot leave a user namespace."""
     ours, theirs = socket.socketpair()
     with ours, theirs:
         helper = os.fork()
         if helper == 0:
-            _help(theirs)
+            _run_helper(theirs)
         theirs.close()
         try:
             message, descriptors, _, _ = socket.recv_fds(ours, 16, 1)
@@ -63,17 +63,17 @@ def _empty_directory() -> int:
     return descriptors[0]
 
 
-def _help(answer: socket.socket) -> NoReturn:
+def _run_helper(channel: socket.socket) -> NoReturn:
     try:
         try:
             directory = _mount()
         except PermissionError:
             _enter_namespaces()
             directory = _mount()
-        socket.send_fds(answer, [b"0"], [directory])
+        socket.send_fds(channel, [b"0"], [directory])
     except OSError as error:
         with suppress(OSError):
-            answer.send(b"%d" % (error.errno or 0))
+            channel.send(b"%d" % (error.errno or 0))
     finally:
         os._exit(0)
 
@@ -81,20 +81,20 @@ def _help(answer: socket.socket) -> NoReturn:
 def _enter_namespaces() -> None:
     """Enter new namespaces, in which this user keeps its uid and may mount."""
     user, group = os.geteuid(), os.getegid()
-    _checked(_libc.unshare(_CLONE_NEWUSER | _CLONE_NEWNS))
+    _check_errno(_libc.unshare(_CLONE_NEWUSER | _CLONE_NEWNS))
     for name, text in (("setgroups", "deny"), ("uid_map", f"{user} {user} 1"), ("gid_map", f"{group} {group} 1")):
         with open(f"/proc/self/{name}", "w") as file:
             file.write(text)
 
 
 def _mount() -> int:
-    system = _checked(_libc.syscall(_FSOPEN, b"ramfs", _CLOSE_ON_EXEC))
-    _checked(_libc.syscall(_FSCONFIG, system, _SET_STRING, b"mode", b"0700", 0))
-    _checked(_libc.syscall(_FSCONFIG, system, _CREATE, None, None, 0))
-    return _checked(_libc.syscall(_FSMOUNT, system, _CLOSE_ON_EXEC, _NOSUID_NODEV_NOEXEC))
+    filesystem = _check_errno(_libc.syscall(_FSOPEN, b"ramfs", _CLOSE_ON_EXEC))
+    _check_errno(_libc.syscall(_FSCONFIG, filesystem, _SET_STRING, b"mode", b"0700", 0))
+    _check_errno(_libc.syscall(_FSCONFIG, filesystem, _CREATE, None, None, 0))
+    return _check_errno(_libc.syscall(_FSMOUNT, filesystem, _CLOSE_ON_EXEC, _NOSUID_NODEV_NOEXEC))
 
 
-def _checked(result: int) -> int:
+def _check_errno(result: int) -> int:
     if result < 0:
         number = ctypes.get_errno()
         raise OSError(number, os.strerror(number))

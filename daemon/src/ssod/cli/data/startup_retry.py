@@ -6,41 +6,41 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-from ssod.cli.common.client import Client, path_of
-from ssod.cli.common.errors import CliError, ProblemAnswer
+from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.errors import CliError, ProblemError
 from ssod.cli.common.output import warn
-from ssod.core.units import START_SECONDS
+from ssod.core.units import STARTUP_WAIT_SECONDS
 from ssod.errors import DatabaseUnavailable, NoKeyring
 from ssod.schemas.status import Status
 
 # Seconds between two attempts.
-PAUSE = 0.5
-_AT_A_START = frozenset({NoKeyring.problem, DatabaseUnavailable.problem})
+RETRY_INTERVAL = 0.5
+_STARTUP_PROBLEMS = frozenset({NoKeyring.problem, DatabaseUnavailable.problem})
 
 T = TypeVar("T")
 
 
-def after_start(client: Client, ask: Callable[[], T]) -> T:
-    """Return the result of `ask`. If ssod refuses because it is not ready yet, repeat `ask` for up to START_SECONDS."""
-    deadline, waits = time.monotonic() + START_SECONDS, False
+def retry_during_startup(client: Client, request: Callable[[], T]) -> T:
+    """Return the result of `request`. If ssod refuses because it is not ready yet, repeat `request` for up to START_SECONDS."""
+    deadline, is_waiting = time.monotonic() + STARTUP_WAIT_SECONDS, False
     while True:
         try:
-            return ask()
-        except ProblemAnswer as refusal:
-            if refusal.name not in _AT_A_START or time.monotonic() >= deadline:
+            return request()
+        except ProblemError as refusal:
+            if refusal.name not in _STARTUP_PROBLEMS or time.monotonic() >= deadline:
                 raise
-            if not waits:
+            if not is_waiting:
                 if not _is_starting(client):
                     break
-                warn(f"{refusal}; waiting for up to {START_SECONDS:g} s")
-                waits = True
-        time.sleep(PAUSE)  # nothing reports that ssod is ready
-    return ask()  # ssod may have become ready between the two requests
+                warn(f"{refusal}; waiting for up to {STARTUP_WAIT_SECONDS:g} s")
+                is_waiting = True
+        time.sleep(RETRY_INTERVAL)  # nothing reports that ssod is ready
+    return request()  # ssod may have become ready between the two requests
 
 
 def _is_starting(client: Client) -> bool:
     """A server that can decrypt has completed its start, so a refusal then means an outage."""
     try:
-        return not client.read(path_of("status"), Status).document.server.can_decrypt
+        return not client.get(api_path("status"), Status).document.server.can_decrypt
     except CliError:
         return False

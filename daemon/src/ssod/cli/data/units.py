@@ -6,17 +6,17 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.output import say, show, show_document
+from ssod.cli.common.client import api_path
+from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Yes, session_of
-from ssod.cli.common.steps import Act
+from ssod.cli.common.session import AsJson, DryRun, Yes, get_session
+from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import unit_credentials_table
 from ssod.schemas.applications import UnitCredential, UnitCredentials, UnitCredentialWritten
 
 app = typer.Typer(no_args_is_help=True, help="The values that systemd units load with LoadCredential=.")
 
-Owner = Annotated[str, typer.Argument(metavar="APP")]
+ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 Unit = Annotated[
     str, typer.Argument(metavar="UNIT", help="The full name of the unit: job.service, or job@.service for all instances.")
 ]
@@ -24,20 +24,20 @@ Credential = Annotated[str, typer.Argument(metavar="CREDENTIAL", help="The name 
 
 
 @app.command("list")
-def list_credentials(context: typer.Context, application: Owner, as_json: AsJson = False) -> None:
+def list_credentials(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """List what an application gives to units: names, but no values."""
-    answer = session_of(context).client.read(path_of("applications", application, "unit-credentials"), UnitCredentials)
+    response = get_session(context).client.get(api_path("applications", application, "unit-credentials"), UnitCredentials)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        show(unit_credentials_table(answer.document.unit_credentials))
+        print_table(unit_credentials_table(response.document.unit_credentials))
 
 
 @app.command("set")
 def set_credential(
     context: typer.Context,
     *,
-    application: Owner,
+    application: ApplicationName,
     unit: Unit,
     credential: Credential,
     name: Annotated[str, typer.Argument(metavar="NAME", help="The configuration.")],
@@ -46,24 +46,24 @@ def set_credential(
     as_json: AsJson = False,
 ) -> None:
     """Give a unit one field of a configuration. The unit file must contain LoadCredential=CREDENTIAL:/run/ssod/credentials.sock."""
-    client = session_of(context).client
-    path, body = _path(application, unit, credential), {"config": name, "field": field}
+    client = get_session(context).client
+    path, body = _credential_path(application, unit, credential), {"config": name, "field": field}
     if dry_run:
-        answer = client.compute(path + "?dry_run=true", body, UnitCredentialWritten, method="PUT")
+        response = client.query(path + "?dry_run=true", body, UnitCredentialWritten, method="PUT")
     else:
-        answer = client.act("PUT", path, body, UnitCredentialWritten, _act(application, unit, credential, "given"))
+        response = client.change("PUT", path, body, UnitCredentialWritten, _step(application, unit, credential, "given"))
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    done = "would be given" if dry_run else "is given"
-    say(f"{unit} {done if answer.document.changed else 'is given already'}: {credential} = {application}/{name}/{field}")
+    verb = "would be given" if dry_run else "is given"
+    echo(f"{unit} {verb if response.document.changed else 'is given already'}: {credential} = {application}/{name}/{field}")
 
 
 @app.command()
 def delete(
     context: typer.Context,
     *,
-    application: Owner,
+    application: ApplicationName,
     unit: Unit,
     credential: Credential,
     dry_run: DryRun = False,
@@ -71,22 +71,22 @@ def delete(
     as_json: AsJson = False,
 ) -> None:
     """Stop giving a unit a value. The unit cannot start until you remove the LoadCredential= line for that value."""
-    client = session_of(context).client
-    path = _path(application, unit, credential)
+    client = get_session(context).client
+    path = _credential_path(application, unit, credential)
     if dry_run:
-        answer = client.compute(path + "?dry_run=true", None, UnitCredential, method="DELETE")
+        response = client.query(path + "?dry_run=true", None, UnitCredential, method="DELETE")
     else:
         confirm(f"stop giving {credential} to {unit}, which cannot start while it loads that credential", yes=yes)
-        answer = client.act("DELETE", path, None, UnitCredential, _act(application, unit, credential, "taken away"))
+        response = client.change("DELETE", path, None, UnitCredential, _step(application, unit, credential, "taken away"))
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say(f"{credential} {'would be' if dry_run else 'is'} taken away from {unit}")
+        echo(f"{credential} {'would be' if dry_run else 'is'} taken away from {unit}")
 
 
-def _path(application: str, unit: str, credential: str) -> str:
-    return path_of("applications", application, "unit-credentials", unit, credential)
+def _credential_path(application: str, unit: str, credential: str) -> str:
+    return api_path("applications", application, "unit-credentials", unit, credential)
 
 
-def _act(application: str, unit: str, credential: str, done: str) -> Act:
-    return Act(f"credential {credential} of {unit} was {done}", f"ssoctl unit-credential list {application}")
+def _step(application: str, unit: str, credential: str, verb: str) -> Step:
+    return Step(f"credential {credential} of {unit} was {verb}", f"ssoctl unit-credential list {application}")

@@ -11,19 +11,19 @@ from typing import TypeVar
 
 import typer
 
-from ssod.cli.common.client import Client, path_of
-from ssod.cli.common.errors import ProblemAnswer, Unreachable, UsageRefused
-from ssod.cli.common.output import one_line, warn
+from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.errors import ProblemError, Unreachable, UsageError
+from ssod.cli.common.output import escape_line, warn
 from ssod.cli.common.responses import Watched
-from ssod.cli.common.session import session_of
-from ssod.cli.data.execute import PROGRAM
-from ssod.cli.data.startup_retry import after_start
+from ssod.cli.common.session import get_session
+from ssod.cli.data.execute import PROGRAM_KEY
+from ssod.cli.data.startup_retry import retry_during_startup
 from ssod.schemas.applications import Config
 
 # How many seconds one request waits for a change. This is shorter than the client's time limit.
-WAIT = 10
+LONG_POLL_SECONDS = 10
 # Seconds between two requests while ssod cannot answer.
-PAUSE = 1.0
+RETRY_INTERVAL = 1.0
 
 T = TypeVar("T")
 
@@ -33,70 +33,70 @@ Version = tuple[str | None, int] | None
 
 def watch(context: typer.Context, application: str, name: str) -> None:
     """Report each change of a configuration until interrupted. With `-- PROGRAM`, run that program at each change."""
-    program: list[str] = context.meta[PROGRAM]
-    client = session_of(context).client
-    path = path_of("applications", application, "config", name)
-    cursor = after_start(client, partial(_changes, client, application, None)).cursor
+    program: list[str] = context.meta[PROGRAM_KEY]
+    client = get_session(context).client
+    path = api_path("applications", application, "config", name)
+    cursor = retry_during_startup(client, partial(_poll_changes, client, application, None)).cursor
     # Refuse a missing configuration, so that nobody waits for a misspelled name.
-    first = after_start(client, partial(client.read, path, Config)).document
+    first = retry_during_startup(client, partial(client.get, path, Config)).document
     known: Version = (first.updated_at, first.version)
-    _say_now(f"{application}/{name}, version {first.version}: watching")
+    _print_flushed(f"{application}/{name}, version {first.version}: watching")
     while True:
-        answer = _patiently(partial(_changes, client, application, cursor))
-        cursor = answer.cursor
-        if not answer.lost and not any(change.name in ("", name) for change in answer.changes if change.kind == "config"):
+        response = _retry_until_available(partial(_poll_changes, client, application, cursor))
+        cursor = response.cursor
+        if not response.lost and not any(change.name in ("", name) for change in response.changes if change.kind == "config"):
             continue
-        found = _patiently(partial(_version, client, path))
-        if found == known:
+        version = _retry_until_available(partial(_read_version, client, path))
+        if version == known:
             continue
-        known = found
-        _say_now(f"{application}/{name}, version {found[1]}" if found else f"{application}/{name} is deleted")
-        _run(program, application, name, found)
+        known = version
+        _print_flushed(f"{application}/{name}, version {version[1]}" if version else f"{application}/{name} is deleted")
+        _run_program(program, application, name, version)
 
 
-def _say_now(line: str) -> None:
+def _print_flushed(line: str) -> None:
     # Flush, because a program that reads from a pipe needs the line now. Do not use `say`: if that program ends, this
     # command must end too.
-    print(one_line(line), flush=True)
+    print(escape_line(line), flush=True)
 
 
-def _changes(client: Client, application: str, cursor: str | None) -> Watched:
-    query = {"application": application} | ({"after": cursor, "wait": str(WAIT)} if cursor is not None else {})
-    return client.read(path_of("watch", query=query), Watched).document
+def _poll_changes(client: Client, application: str, cursor: str | None) -> Watched:
+    query = {"application": application} | ({"after": cursor, "wait": str(LONG_POLL_SECONDS)} if cursor is not None else {})
+    return client.get(api_path("watch", query=query), Watched).document
 
 
-def _version(client: Client, path: str) -> Version:
+def _read_version(client: Client, path: str) -> Version:
     try:
-        config = client.read(path, Config).document
-    except ProblemAnswer as problem:
+        config = client.get(path, Config).document
+    except ProblemError as problem:
         if problem.name != "config-not-found":
             raise
         return None
     return config.updated_at, config.version
 
 
-def _patiently(ask: Callable[[], T]) -> T:
+def _retry_until_available(request: Callable[[], T]) -> T:
     """Repeat the request until ssod can answer. During a watch, ssod may restart, or the database may be lost."""
     warned = False
     while True:
         try:
-            return ask()
-        except (ProblemAnswer, Unreachable) as error:
-            if isinstance(error, ProblemAnswer) and error.status != 503:
+            return request()
+        except (ProblemError, Unreachable) as error:
+            if isinstance(error, ProblemError) and error.status != 503:
                 raise
             if not warned:
                 warn(f"{error}; watching continues afterwards")
             warned = True
-        time.sleep(PAUSE)  # nothing reports that ssod is back
+        time.sleep(RETRY_INTERVAL)  # nothing reports that ssod is back
 
 
-def _run(program: Sequence[str], application: str, name: str, found: Version) -> None:
+def _run_program(program: Sequence[str], application: str, name: str, version: Version) -> None:
     if not program:
         return
-    more = {"SSO_APPLICATION": application, "SSO_CONFIG": name, "SSO_VERSION": str(found[1]) if found else ""}
+    variables = {"SSO_APPLICATION": application, "SSO_CONFIG": name, "SSO_VERSION": str(version[1]) if version else ""}
     try:
-        code = subprocess.run(program, env=os.environ | more, check=False).returncode  # noqa: S603  what the caller named
+        code = subprocess.run(program, env=os.environ | variables, check=False).returncode  # noqa: S603  what the caller named
     except OSError as error:
-        raise UsageRefused(f"{program[0]} cannot be run: {error.strerror}") from None
+        raise UsageError(f"{program[0]} cannot be run: {error.strerror}") from None
     if code:
         warn(f"{program[0]} ended with status {code}; watching continues")

@@ -8,40 +8,42 @@ from typing import Annotated
 import msgspec
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.files import prepared, publish, refuse_bad_target
-from ssod.cli.common.output import say, show_document, warn
-from ssod.cli.common.progress import progress
+from ssod.cli.common.client import api_path
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.files import check_output_path, publish, staged_file
+from ssod.cli.common.output import echo, print_document, warn
+from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.responses import Applications
-from ssod.cli.common.session import DryRun, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.entsso.accounts import WhoIsWho, complete, read_accounts
+from ssod.cli.common.session import DryRun, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.entsso.accounts import AccountMap, add_missing_accounts, read_accounts
 from ssod.cli.entsso.plan import Plan
-from ssod.cli.entsso.reader import Reader, choices, planned
-from ssod.cli.entsso.runner import Run, write_tables
+from ssod.cli.entsso.reader import ExportReader, build_plan, parse_options
+from ssod.cli.entsso.runner import PlanRunner, write_credential_templates
 from ssod.entsso.accounts import is_placeholder
-from ssod.entsso.merge import Choices, prepare
-from ssod.entsso.names import names_of
-from ssod.entsso.principals import uses_in
+from ssod.entsso.merge import ImportOptions, merge_files
+from ssod.entsso.names import unique_names
+from ssod.entsso.principals import find_account_uses
 
 app = typer.Typer(no_args_is_help=True, help="Import from Microsoft's Enterprise Single Sign-On.")
 
 # More problems than this are only counted.
-MOST_TOLD = 50
+MAX_LISTED = 50
 
 Files = Annotated[
     list[Path],
     typer.Argument(metavar="FILE...", readable=False, help="XML of ssomanage, exports of the snap-in, or settings of BTDF."),
 ]
-Names = Annotated[
+NewNames = Annotated[
     list[str] | None,
     typer.Option(
         "--name", metavar="APP", help="The new name of the application. If there are several, write OLD=NEW; can be repeated."
     ),
 ]
-Without = Annotated[list[str] | None, typer.Option("--without", metavar="APP", help="Leave out this application; can be repeated.")]
-Password = Annotated[
+ExcludedApplications = Annotated[
+    list[str] | None, typer.Option("--without", metavar="APP", help="Leave out this application; can be repeated.")
+]
+PasswordFile = Annotated[
     Path | None,
     typer.Option(
         "--passphrase-file",
@@ -50,7 +52,7 @@ Password = Annotated[
         help="A file with the password of encrypted exports, on one line. Without it, you are asked at the terminal.",
     ),
 ]
-Identity = Annotated[
+IdentityFile = Annotated[
     Path | None,
     typer.Option(
         "--identity-file",
@@ -86,16 +88,16 @@ def key(
     """
     import pyrage
 
-    refuse_bad_target(output)
+    check_output_path(output)
     if output.exists() or output.is_symlink():
-        raise UsageRefused(
+        raise UsageError(
             f"{output} exists, and nothing was changed", next_step="name a file that does not: a key is never replaced"
         )
     identity = pyrage.x25519.Identity.generate()
-    act = Act(f"key {output} was made", f"ls -l {output}")
-    with session_of(context).journal.step(act), prepared(output, f"# {identity.to_public()}\n{identity}\n".encode()) as new:
+    step = Step(f"key {output} was made", f"ls -l {output}")
+    with get_session(context).steps.track(step), staged_file(output, f"# {identity.to_public()}\n{identity}\n".encode()) as new:
         publish(new, output)
-    say(str(identity.to_public()))
+    echo(str(identity.to_public()))
 
 
 @app.command()
@@ -104,17 +106,17 @@ def decrypt(
     *,
     file: Annotated[Path, typer.Argument(metavar="FILE", readable=False, help="An export of the snap-in or of a running server.")],
     output: Annotated[Path, typer.Option("--output", metavar="FILE", readable=False, help="The file for the text (mode 0600).")],
-    password: Password = None,
-    identity: Identity = None,
+    password: PasswordFile = None,
+    identity: IdentityFile = None,
 ) -> None:
     """Decrypt an export, so that you can correct what the import refuses. The new file has all values in clear text."""
-    refuse_bad_target(output)
+    check_output_path(output)
     if output.exists() or output.is_symlink():
-        raise UsageRefused(f"{output} exists, and nothing was changed", next_step="name a new file")
-    content = Reader(password, None, None, identity).decrypt(file)
-    with session_of(context).journal.step(Act(f"{output} was written", f"ls -l {output}")), prepared(output, content) as new:
+        raise UsageError(f"{output} exists, and nothing was changed", next_step="name a new file")
+    content = ExportReader(password, None, None, identity).decrypt(file)
+    with get_session(context).steps.track(Step(f"{output} was written", f"ls -l {output}")), staged_file(output, content) as new:
         publish(new, output)
-    say(f"{output} has all values in clear text: delete it after the import")
+    echo(f"{output} has all values in clear text: delete it after the import")
 
 
 @app.command()
@@ -127,25 +129,25 @@ def accounts(
             "--output", metavar="FILE", readable=False, help="The file for the list of accounts. Its existing lines are kept."
         ),
     ],
-    without: Without = None,
+    without: ExcludedApplications = None,
     environment: Environment = None,
     encoding: Encoding = None,
 ) -> None:
     """List the Windows accounts in the files, so that you can fill in which user or group each of them is here."""
-    found = Reader(None, environment, encoding).all(files, encrypted=False)
+    exports = ExportReader(None, environment, encoding).read_all(files, encrypted=False)
     # The import needs the accounts of all applications, also of those that it renames with --name.
-    names = names_of(each.name or name for name, content in found for each in content.applications)
-    uses = list(uses_in(prepare(found, Choices(renamed=names, without=frozenset(without or [])))))
+    names = unique_names(each.name or name for name, content in exports for each in content.applications)
+    uses = list(find_account_uses(merge_files(exports, ImportOptions(renamed=names, excluded=frozenset(without or [])))))
     for account in dict.fromkeys(account for account, _ in uses if is_placeholder(account)):
         warn(f"{account} is a placeholder of a sample, and is left out: write the real account into the file")
-    new, total = complete(output, ((account, use) for account, use in uses if not is_placeholder(account)))
-    say(f"{output}: {new} new account{'' if new == 1 else 's'}, {total} in all")
+    new, total = add_missing_accounts(output, ((account, use) for account, use in uses if not is_placeholder(account)))
+    echo(f"{output}: {new} new account{'' if new == 1 else 's'}, {total} in all")
     if new:
-        say("next: write into it who each of them is here")
+        echo("next: write into it who each of them is here")
 
 
 @app.command("import")
-def take(
+def import_files(
     context: typer.Context,
     *,
     files: Files,
@@ -158,9 +160,9 @@ def take(
             help="The file that names the principal for each Windows account (see `original accounts`).",
         ),
     ] = None,
-    name: Names = None,
-    without: Without = None,
-    opened: Annotated[
+    name: NewNames = None,
+    without: ExcludedApplications = None,
+    unmasked: Annotated[
         list[str] | None,
         typer.Option("--open", metavar="FIELD", help="A field that is not secret; can be repeated. All others are masked."),
     ] = None,
@@ -180,8 +182,8 @@ def take(
             help="Write tables for mappings without credentials to this directory. Default: `mappings` beside the accounts.",
         ),
     ] = None,
-    password: Password = None,
-    identity: Identity = None,
+    password: PasswordFile = None,
+    identity: IdentityFile = None,
     environment: Environment = None,
     encoding: Encoding = None,
     dry_run: DryRun = False,
@@ -190,47 +192,47 @@ def take(
     """Show which entries of the files are new, equal or different, and then import the files. After an interruption, run the
     command again: it continues where it stopped.
     """
-    session = session_of(context)
-    reader = Reader(password, environment, encoding, identity)
-    found = reader.all(files)
-    here = {each.name: each for each in session.client.read(path_of("applications"), Applications).document.applications}
-    chosen = choices(name or [], without or [], opened or [], accept_placeholders=accept_placeholders)
-    who = WhoIsWho(read_accounts(accounts) if accounts else {}, accounts)
-    everything = prepare(found, chosen, here)
-    with progress(None, "comparisons", quiet=as_json) as advance:
-        plan, problems = planned(session.client, here, everything, chosen, who, advance, replace=replace)
+    session = get_session(context)
+    reader = ExportReader(password, environment, encoding, identity)
+    exports = reader.read_all(files)
+    existing = {each.name: each for each in session.client.get(api_path("applications"), Applications).document.applications}
+    options = parse_options(name or [], without or [], unmasked or [], accept_placeholders=accept_placeholders)
+    account_map = AccountMap(read_accounts(accounts) if accounts else {}, accounts)
+    merged = merge_files(exports, options, existing)
+    with progress_bar(None, "comparisons", quiet=as_json) as advance:
+        plan, problems = build_plan(session.client, existing, merged, options, account_map, advance, replace=replace)
     if not as_json:
         for line in plan.lines:
-            say(line)
+            echo(line)
     if problems:
-        more = [f"and {len(problems) - MOST_TOLD} more"] if len(problems) > MOST_TOLD else []
-        raise UsageRefused(
+        more = [f"and {len(problems) - MAX_LISTED} more"] if len(problems) > MAX_LISTED else []
+        raise UsageError(
             "nothing was imported, because something is missing or has no counterpart here",
-            conditions=[*problems[:MOST_TOLD], *more],
-            next_step=reader.advice("settle each of these, and run it again"),
+            conditions=[*problems[:MAX_LISTED], *more],
+            next_step=reader.add_decrypt_hint("settle each of these, and run it again"),
         )
     written: list[Path] = []
     if not dry_run:
-        with progress(plan.steps(), "entries", quiet=as_json) as advance:
-            Run(session, plan, advance).carry_out()
-        written = write_tables(tables or (accounts or Path()).parent / "mappings", plan)
+        with progress_bar(plan.step_count(), "entries", quiet=as_json) as advance:
+            PlanRunner(session, plan, advance).run()
+        written = write_credential_templates(tables or (accounts or Path()).parent / "mappings", plan)
     if as_json:
-        document = {"changes": plan.steps(), "equal": plan.equal, "plan": plan.lines, "tables": list(map(str, written))}
-        show_document(msgspec.json.encode(document))
+        document = {"changes": plan.step_count(), "equal": plan.equal, "plan": plan.lines, "tables": list(map(str, written))}
+        print_document(msgspec.json.encode(document))
         return
-    _tell_end(plan, written, dry_run=dry_run)
+    _print_summary(plan, written, dry_run=dry_run)
 
 
-def _tell_end(plan: Plan, tables: list[Path], *, dry_run: bool) -> None:
+def _print_summary(plan: Plan, tables: list[Path], *, dry_run: bool) -> None:
     if plan.equal:
-        say(f"{plan.equal} {'application is' if plan.equal == 1 else 'applications are'} equal")
-    if not plan.steps():
-        say("nothing to change")
+        echo(f"{plan.equal} {'application is' if plan.equal == 1 else 'applications are'} equal")
+    if not plan.step_count():
+        echo("nothing to change")
     else:
-        entries, are = ("1 entry", "is") if plan.steps() == 1 else (f"{plan.steps()} entries", "are")
-        say(f"{entries} {'would be' if dry_run else are} imported")
-    if len(tables) > MOST_TOLD:
-        say(f"next: fill in the credentials in {tables[0].parent}, then for each file: ssoctl mapping load APP FILE")
+        entries, are = ("1 entry", "is") if plan.step_count() == 1 else (f"{plan.step_count()} entries", "are")
+        echo(f"{entries} {'would be' if dry_run else are} imported")
+    if len(tables) > MAX_LISTED:
+        echo(f"next: fill in the credentials in {tables[0].parent}, then for each file: ssoctl mapping load APP FILE")
         return
     for path in tables:
-        say(f"next: fill in the credentials in {path}, then: ssoctl mapping load {path.stem} {path}")
+        echo(f"next: fill in the credentials in {path}, then: ssoctl mapping load {path.stem} {path}")

@@ -1,20 +1,20 @@
 """If somebody enters a command of Microsoft's Enterprise Single Sign-On, `ssoctl` names its own command for the same purpose.
-docs/coming-from-entsso.md has the same table.
+docs/guide/coming-from-entsso.md has the same table.
 """
 
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
 
-from ssod.cli.common.errors import UsageRefused
+from ssod.cli.common.errors import UsageError
 
 _NO_SYNCHRONISATION = "`ssoctl mapping put APP PRINCIPAL --ask` for each new password: Holdfast does not synchronise them"
 _NO_FEATURES = "`ssoctl application enable APP` or `disable`: there is no host-initiated SSO, and no password synchronisation"
 _OWN_SERVER = "`ssoctl status`: a program asks the ssod of its own host"
 # Recognize these commands of ssops only with their dash, such as `-list`. The word `list` alone could mean something else.
-_OF_SSOPS = ("list", "display", "create", "update", "delete", "reset")
+_SSOPS_COMMANDS = ("list", "display", "create", "update", "delete", "reset")
 # In lower case, as in ssomanage, ssoclient, ssoconfig and ssops.
-VERBS = {
+HINTS = {
     "server": _OWN_SERVER,
     "serverall": _OWN_SERVER,
     "showserver": _OWN_SERVER,
@@ -59,16 +59,16 @@ VERBS = {
     "addtogroup": _NO_SYNCHRONISATION,
     "deletefromgroup": _NO_SYNCHRONISATION,
     "setprops": _NO_SYNCHRONISATION,
-    **dict.fromkeys(_OF_SSOPS, _NO_SYNCHRONISATION),
+    **dict.fromkeys(_SSOPS_COMMANDS, _NO_SYNCHRONISATION),
 }
 
 
-def answer(words: Sequence[str], commands: Container[str]) -> UsageRefused | None:
+def find_hint(words: Sequence[str], commands: Container[str]) -> UsageError | None:
     """A hint if the first word is a command of the original, with or without its dash, but not one of `commands`."""
     if not words or words[0] in commands or words[0].startswith("--"):
         return None
     word = words[0].lstrip("-/\u2010\u2011\u2012\u2013\u2014")
-    hint = VERBS.get(word.lower())
-    if hint is None or words[0].lower() in _OF_SSOPS:
+    hint = HINTS.get(word.lower())
+    if hint is None or words[0].lower() in _SSOPS_COMMANDS:
         return None
-    return UsageRefused(f"{word} is a command of Enterprise Single Sign-On", next_step=f"use {hint}")
+    return UsageError(f"{word} is a command of Enterprise Single Sign-On", next_step=f"use {hint}")

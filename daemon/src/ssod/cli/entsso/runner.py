@@ -12,19 +12,19 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.files import temporary_name
-from ssod.cli.common.progress import Advance
+from ssod.cli.common.client import api_path
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.files import temporary_path
+from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.common.responses import ApplicationWritten
 from ssod.cli.common.session import Session
-from ssod.cli.common.steps import Act
-from ssod.cli.data.export import Import
+from ssod.cli.common.steps import Step
+from ssod.cli.data.export import Importer
 from ssod.cli.entsso.plan import ConfigPlan, Document, Plan
-from ssod.cli.formats.import_batches import parts
+from ssod.cli.formats.import_batches import split_batches
 from ssod.cli.formats.yaml_stream import Item
 from ssod.core.limits import BATCH
-from ssod.entsso.principals import PersonMapping
+from ssod.entsso.principals import MappingSpec
 from ssod.schemas.access import RoleWritten
 from ssod.schemas.applications import Config, ConfigWritten
 from ssod.schemas.mappings import Loaded
@@ -32,7 +32,7 @@ from ssod.schemas.mappings import Loaded
 SOURCE = "the original"
 
 
-class _Entries:
+class _PlanEntries:
     """New applications and mappings, in the form of `ssoctl export`."""
 
     disabled: frozenset[bytes] = frozenset()
@@ -43,10 +43,10 @@ class _Entries:
 
     def in_order(self) -> Iterator[Item]:
         yield from (Item(0, "applications", each) for each in self._plan.created)
-        yield from (Item(0, "mappings", _mapping(each)) for each in self._plan.mappings)
+        yield from (Item(0, "mappings", _export_entry(each)) for each in self._plan.mappings)
 
 
-def _mapping(each: PersonMapping) -> Document:
+def _export_entry(each: MappingSpec) -> Document:
     """A mapping without credentials, in the form of `ssoctl export`. It is enabled, so it works as soon as it has credentials."""
     return {
         "application": each.application,
@@ -57,89 +57,89 @@ def _mapping(each: PersonMapping) -> Document:
     }
 
 
-class Run:
-    def __init__(self, session: Session, plan: Plan, advance: Advance) -> None:
+class PlanRunner:
+    def __init__(self, session: Session, plan: Plan, advance: ProgressCallback) -> None:
         self._client = session.client
         self._session = session
         self._plan = plan
         self._advance = advance
         self._done = 0
 
-    def carry_out(self) -> None:
+    def run(self) -> None:
         for role, members in self._plan.roles.items():
-            act = Act(f"members of {role} were added", "ssoctl role list")
-            self._client.act("PUT", path_of("roles", role), {"members": members}, RoleWritten, act)
-            self._told(1)
+            step = Step(f"members of {role} were added", "ssoctl role list")
+            self._client.change("PUT", api_path("roles", role), {"members": members}, RoleWritten, step)
+            self._report_progress(1)
         for name, document in self._plan.changed.items():
-            act = Act(f"application {name} was changed", f"ssoctl application show {name}")
-            self._client.act("PUT", path_of("applications", name), document, ApplicationWritten, act)
-            self._told(1)
-        run = Import(self._session, SOURCE, dry_run=False)
-        for part in parts(_Entries(self._plan), None):
-            run.take(part)
-            self._told(part.size)
-        for name, mappings in self._plan.moved.items():
+            step = Step(f"application {name} was changed", f"ssoctl application show {name}")
+            self._client.change("PUT", api_path("applications", name), document, ApplicationWritten, step)
+            self._report_progress(1)
+        importer = Importer(self._session, SOURCE, dry_run=False)
+        for batch in split_batches(_PlanEntries(self._plan), None):
+            importer.import_batch(batch)
+            self._report_progress(batch.size)
+        for name, mappings in self._plan.changed_mappings.items():
             for start in range(0, len(mappings), BATCH):
-                self._move(name, mappings[start : start + BATCH])
+                self._change_mappings(name, mappings[start : start + BATCH])
         for config in self._plan.configs:
-            self._put(config)
+            self._put_config(config)
 
-    def _told(self, steps: int) -> None:
+    def _report_progress(self, steps: int) -> None:
         self._done += steps
         self._advance(self._done, self._done)
 
-    def _move(self, application: str, mappings: list[PersonMapping]) -> None:
+    def _change_mappings(self, application: str, mappings: list[MappingSpec]) -> None:
         """Change these mappings, and keep their credentials."""
         body = {"mappings": [{"principal": e.principal, "external_id": e.external_id, "position": e.position} for e in mappings]}
-        act = Act(f"{len(mappings)} mappings of {application} were changed", f"ssoctl mapping list {application}")
-        self._client.act("POST", path_of("applications", application, "mappings", "load"), body, Loaded, act)
-        self._told(len(mappings))
+        step = Step(f"{len(mappings)} mappings of {application} were changed", f"ssoctl mapping list {application}")
+        self._client.change("POST", api_path("applications", application, "mappings", "load"), body, Loaded, step)
+        self._report_progress(len(mappings))
 
-    def _put(self, config: ConfigPlan) -> None:
-        path = path_of("applications", config.application, "config", config.name)
+    def _put_config(self, config: ConfigPlan) -> None:
+        path = api_path("applications", config.application, "config", config.name)
         values = config.values
-        if config.kept:
-            values = self._client.read(path + "?reveal=true", Config).document.properties | values
-        act = Act(
+        if config.keeps_other_values:
+            values = self._client.get(path + "?reveal=true", Config).document.properties | values
+        step = Step(
             f"configuration {config.application}/{config.name} was written",
             f"ssoctl config get {config.application} {config.name}",
         )
-        self._client.act("PUT", path, {"properties": values, "if_version": config.version}, ConfigWritten, act)
-        self._told(1)
+        self._client.change("PUT", path, {"properties": values, "if_version": config.version}, ConfigWritten, step)
+        self._report_progress(1)
 
 
-def write_tables(directory: Path, plan: Plan) -> list[Path]:
+def write_credential_templates(directory: Path, plan: Plan) -> list[Path]:
     """For each application that has mappings without credentials, write a CSV file for `mapping load`. Existing files are not
     changed.
     """
-    wanted = {name: each for name, each in plan.without_credentials.items() if each and plan.fields.get(name)}
-    tables = {directory / f"{name}.csv": name for name in wanted}
+    incomplete = {name: each for name, each in plan.without_credentials.items() if each and plan.fields.get(name)}
+    tables = {directory / f"{name}.csv": name for name in incomplete}
     new = {path: name for path, name in tables.items() if not path.exists()}
     try:
-        _write(new, plan.fields, wanted)
+        _write_files(new, plan.fields, incomplete)
     except OSError as error:
-        raise UsageRefused(
+        raise UsageError(
             f"everything is imported, but the tables for credentials cannot be written into {directory}: {error.strerror}",
             next_step="name another directory with --tables, and run it again",
         ) from None
     return list(new)
 
 
-def _write(new: Mapping[Path, str], fields: Mapping[str, list[str]], wanted: Mapping[str, list[PersonMapping]]) -> None:
+def _write_files(new: Mapping[Path, str], fields: Mapping[str, list[str]], incomplete: Mapping[str, list[MappingSpec]]) -> None:
     for path, name in new.items():
         path.parent.mkdir(mode=0o700, exist_ok=True)
         # Do not flush each file to the disk: there may be thousands, and another run writes missing ones.
-        temporary = temporary_name(path)
+        temporary = temporary_path(path)
         with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-            file.writelines(_table(fields[name], wanted[name]))
+            file.writelines(_render_csv(fields[name], incomplete[name]))
         temporary.rename(path)
 
 
-def _table(fields: list[str], mappings: Iterable[PersonMapping]) -> Iterator[bytes]:
+def _render_csv(fields: list[str], mappings: Iterable[MappingSpec]) -> Iterator[bytes]:
     rows: Iterator[list[object]] = ([each.principal, each.external_id, each.position, *("" for _ in fields)] for each in mappings)
     yield codecs.BOM_UTF8  # without it, spreadsheets would use the code page of their host
-    heading: list[object] = ["principal", "external_id", "position", *fields]
-    for row in chain([heading], rows):
+    header: list[object] = ["principal", "external_id", "position", *fields]
+    for row in chain([header], rows):
         line = io.StringIO()
         csv.writer(line).writerow(row)
         yield line.getvalue().encode()

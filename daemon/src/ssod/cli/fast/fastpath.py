@@ -17,24 +17,24 @@ from ssod.cli.common.exit_codes import ExitCode
 
 DEFAULT_SOCKET = "/run/ssod/ssod.sock"
 # Time out after this many seconds. ssod answers within one second, even if the database does not answer.
-SECONDS = 3.0
+READ_TIMEOUT = 3.0
 # The time limit for activating a master (seconds). ssod may have to wait until the earlier master has certainly stopped.
-SECONDS_TO_ACT = 30.0
+CHANGE_TIMEOUT = 30.0
 
-NOT_RECORDED = "the SSO database cannot be reached and still names this server; the next master may have to wait for 6 s"
+NOT_RECORDED_WARNING = "the SSO database cannot be reached and still names this server; the next master may have to wait for 6 s"
 
 
-def taken(*, changed: bool, master: str | None, epoch: int) -> str:
+def activation_message(*, changed: bool, master: str | None, epoch: int) -> str:
     """The message about an activation."""
     return f"{master} {'is now' if changed else 'was already'} the master, epoch {epoch}"
 
 
-def left(*, changed: bool, epoch: int) -> str:
+def deactivation_message(*, changed: bool, epoch: int) -> str:
     """The message about a deactivation."""
     return f"this server {'has left the role of master' if changed else 'was not the master'}, epoch {epoch}"
 
 
-def _plain(document: dict[str, Any]) -> str:
+def _format_fitness(document: dict[str, Any]) -> str:
     reason = "".join(character if character.isprintable() else " " for character in str(document["reason"]))
     return "\n".join(
         [
@@ -46,52 +46,52 @@ def _plain(document: dict[str, Any]) -> str:
     )
 
 
-def _indented(document: dict[str, Any]) -> str:
+def _format_json(document: dict[str, Any]) -> str:
     return json.dumps(document, indent=2)
 
 
-def _taken(document: dict[str, Any]) -> str:
-    return taken(changed=document["changed"], master=document["master"], epoch=document["epoch"])
+def _format_activation(document: dict[str, Any]) -> str:
+    return activation_message(changed=document["changed"], master=document["master"], epoch=document["epoch"])
 
 
-def _left(document: dict[str, Any]) -> str:
-    said = left(changed=document["changed"], epoch=document["epoch"])
+def _format_deactivation(document: dict[str, Any]) -> str:
+    message = deactivation_message(changed=document["changed"], epoch=document["epoch"])
     if not document.get("recorded", True):
-        print(f"ssoctl: warning: {NOT_RECORDED}", file=sys.stderr)
-    return said
+        print(f"ssoctl: warning: {NOT_RECORDED_WARNING}", file=sys.stderr)
+    return message
 
 
-class Command(NamedTuple):
-    """`seconds`: how long ssod may take. `next_step`: what to do if it does not answer properly."""
+class FastCommand(NamedTuple):
+    """`timeout`: how long ssod may take. `next_step`: what to do if it does not answer properly."""
 
     request: bytes
-    show: Callable[[dict[str, Any]], str]
-    seconds: float = SECONDS
+    render: Callable[[dict[str, Any]], str]
+    timeout: float = READ_TIMEOUT
     next_step: str = "see `systemctl status ssod`"
 
 
-_HEAD = "HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+_COMMON_HEADERS = "HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 
 
-def _get(path: str, show: Callable[[dict[str, Any]], str]) -> Command:
-    return Command(f"GET {path} {_HEAD}\r\n".encode(), show)
+def _get(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
+    return FastCommand(f"GET {path} {_COMMON_HEADERS}\r\n".encode(), render)
 
 
-def _post(path: str, show: Callable[[dict[str, Any]], str]) -> Command:
-    head = f"POST {path} {_HEAD}Content-Type: application/json\r\nContent-Length: 2\r\n\r\n"
+def _post(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
+    head = f"POST {path} {_COMMON_HEADERS}Content-Type: application/json\r\nContent-Length: 2\r\n\r\n"
     next_step = "see `systemctl status ssod`; whether it was done says `ssoctl master status`"
-    return Command(f"{head}{{}}".encode(), show, SECONDS_TO_ACT, next_step)
+    return FastCommand(f"{head}{{}}".encode(), render, CHANGE_TIMEOUT, next_step)
 
 
 COMMANDS = {
-    ("master", "fitness"): _get("/v1/master/fitness", _plain),
-    ("master", "fitness", "--json"): _get("/v1/master/fitness", _indented),
-    ("master", "activate", "--brief"): _post("/v1/master/activate", _taken),
-    ("master", "deactivate", "--yes", "--brief"): _post("/v1/master/deactivate", _left),
+    ("master", "fitness"): _get("/v1/master/fitness", _format_fitness),
+    ("master", "fitness", "--json"): _get("/v1/master/fitness", _format_json),
+    ("master", "activate", "--brief"): _post("/v1/master/activate", _format_activation),
+    ("master", "deactivate", "--yes", "--brief"): _post("/v1/master/deactivate", _format_deactivation),
 }
 
 
-def socket_and_words(arguments: Sequence[str]) -> tuple[str, list[str]]:
+def split_socket_option(arguments: Sequence[str]) -> tuple[str, list[str]]:
     """The socket that a command line names, and its words after `--socket`."""
     rest = list(arguments)
     path = os.environ.get("SSOD_SOCKET") or DEFAULT_SOCKET
@@ -102,18 +102,18 @@ def socket_and_words(arguments: Sequence[str]) -> tuple[str, list[str]]:
     return path, rest
 
 
-def asked(arguments: Sequence[str]) -> tuple[str, Command] | None:
+def match_command(arguments: Sequence[str]) -> tuple[str, FastCommand] | None:
     """The socket and the command, if the command line is exactly one of COMMANDS. Otherwise None."""
-    path, words = socket_and_words(arguments)
+    path, words = split_socket_option(arguments)
     command = COMMANDS.get(tuple(words))
     return (path, command) if command else None
 
 
-def run(path: str, command: Command) -> ExitCode:
+def run(path: str, command: FastCommand) -> ExitCode:
     """Run the command, and print ssod's answer."""
     try:
-        status, body = _ask(path, command)
-        lines = command.show(json.loads(body)) if status == 200 else ""
+        status, body = _send(path, command)
+        lines = command.render(json.loads(body)) if status == 200 else ""
     except KeyboardInterrupt:
         print(f"\nssoctl: interrupted\n  next: {command.next_step}", file=sys.stderr)
         return ExitCode.INTERRUPTED
@@ -122,28 +122,28 @@ def run(path: str, command: Command) -> ExitCode:
         print(f"  next: {command.next_step}", file=sys.stderr)
         return ExitCode.UNREACHABLE
     if status != 200:
-        return _refused(status, body)
+        return _report_refusal(status, body)
     print(lines)
     return ExitCode.OK
 
 
-def _refused(status: int, body: bytes) -> ExitCode:
+def _report_refusal(status: int, body: bytes) -> ExitCode:
     # A refusal need not be fast, so import the slower code that explains errors.
-    from ssod.cli.common.client import problem_in
-    from ssod.cli.common.output import explain
+    from ssod.cli.common.client import parse_problem
+    from ssod.cli.common.output import print_error
 
-    problem = problem_in(status, body)
-    explain(problem)
+    problem = parse_problem(status, body)
+    print_error(problem)
     return problem.exit_code
 
 
-def _ask(path: str, command: Command) -> tuple[int, bytes]:
+def _send(path: str, command: FastCommand) -> tuple[int, bytes]:
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(command.seconds)
+        connection.settimeout(command.timeout)
         connection.connect(path)
         connection.sendall(command.request)
-        answer = b""
+        response = b""
         while chunk := connection.recv(65536):
-            answer += chunk
-    head, _, body = answer.partition(b"\r\n\r\n")
+            response += chunk
+    head, _, body = response.partition(b"\r\n\r\n")
     return int(head.split(b" ", 2)[1]), body

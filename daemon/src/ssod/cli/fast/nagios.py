@@ -16,13 +16,13 @@ COMMAND = "check-health"
 UNKNOWN = 3
 
 
-def is_asked_for(arguments: Sequence[str]) -> bool:
+def is_health_check(arguments: Sequence[str]) -> bool:
     """Whether this command line calls `check-health`, even with options that do not exist."""
     before = arguments[: arguments.index(COMMAND)] if COMMAND in arguments else ["another command"]
     return all(each.startswith("-") or (place > 0 and before[place - 1].startswith("-")) for place, each in enumerate(before))
 
 
-def as_plugin(command: Callable[[], object]) -> int:
+def run_as_plugin(command: Callable[[], object]) -> int:
     """Return the result of `command` if it is one of the four exit codes of a plugin, and 3 otherwise."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # a monitoring system's locale may have only ASCII
@@ -32,20 +32,20 @@ def as_plugin(command: Callable[[], object]) -> int:
         code = command()
         if isinstance(code, int) and 0 <= code <= UNKNOWN:
             return code
-        why = "interrupted before the state was known"
+        reason = "interrupted before the state was known"
     except KeyboardInterrupt:
-        why = "interrupted before the state was known"
+        reason = "interrupted before the state was known"
     except Exception as error:
-        refused = getattr(error, "format_message", None)  # typer's message about a wrong command line
-        if refused is None:
+        format_message = getattr(error, "format_message", None)  # typer's message about a wrong command line
+        if format_message is None:
             traceback.print_exc()
-        why = refused() if refused is not None else f"ssoctl failed: {type(error).__name__}: {error}"
+        reason = format_message() if format_message is not None else f"ssoctl failed: {type(error).__name__}: {error}"
     finally:
         signal.signal(signal.SIGTERM, before)
-    print(f"SSO UNKNOWN - {one_line(why)}")
+    print(f"SSO UNKNOWN - {sanitize_output(reason)}")
     return UNKNOWN
 
 
-def one_line(text: str) -> str:
+def sanitize_output(text: str) -> str:
     """Remove line breaks, and the character `|`, which would begin performance data."""
     return " ".join(text.split()).replace("|", "/")

@@ -16,51 +16,51 @@ from ssod.core.text import ENCRYPTED, damage_to, encoding_of
 COLUMNS = ("principal", "external_id", "position")
 SEPARATORS = ",;\t|"
 # The heading may be below titles and blank lines. This is how many lines are searched.
-SEARCHED = 20
+MAX_HEADER_LINE = 20
 # The longest line that can be the heading (characters).
-LONGEST = 1024 * 1024
+MAX_HEADER_LENGTH = 1024 * 1024
 _SEPARATOR_LINE = re.compile(r'"?sep=(.)"?\s*', re.IGNORECASE)
 # A whole number, also as `5.0` or `5,00`. `5.000` is refused, because it can mean five or five thousand.
 _NUMBER = re.compile(r"(\d{1,9})([.,](?!000$)0+)?", re.ASCII)
 # What spreadsheets save instead of some values: `4.711E+12` for a long number, `####` for a number that is wider than its column,
 # and an error such as `#NAME?` for text that they took for a formula. The names of the errors depend on the language of the
 # spreadsheet program.
-_SHORTENED = re.compile(r"[-+]?\d([.,]\d+)?E\+\d+|#{3,}", re.ASCII | re.IGNORECASE)
-_FORMULA = re.compile(r"#[¡¿]?([^\W\da-z]|/0)+[!?]|#(N/?[ABDV]|I/T|Н/Д|YOK|HIÁNYZIK)|Err:5\d\d")
+_TRUNCATED_NUMBER = re.compile(r"[-+]?\d([.,]\d+)?E\+\d+|#{3,}", re.ASCII | re.IGNORECASE)
+_FORMULA_ERROR = re.compile(r"#[¡¿]?([^\W\da-z]|/0)+[!?]|#(N/?[ABDV]|I/T|Н/Д|YOK|HIÁNYZIK)|Err:5\d\d")
 # How some programs export text, so that a spreadsheet does not take it for a number.
-_QUOTED = re.compile(r'="[^"]*"')
+_TEXT_FORMULA = re.compile(r'="[^"]*"')
 
 # A name of this form in a heading is compared with the application's fields exactly as it is written.
 _PLAIN_NAME = re.compile(r"[a-z0-9_.-]*")
 
-Fields = Callable[[], Collection[str]]
+FieldLookup = Callable[[], Collection[str]]
 
 
-class Entry(NamedTuple):
+class MappingEntry(NamedTuple):
     """A mapping in the form of the API."""
 
     line: int
     mapping: dict[str, Any]
 
 
-class BadLine(Exception):
+class LineError(Exception):
     """The line, and what is wrong in it. The message contains names, but no values."""
 
-    def __init__(self, line: int, what: str) -> None:
-        super().__init__(what)
+    def __init__(self, line: int, message: str) -> None:
+        super().__init__(message)
         self.line = line
-        self.what = what
+        self.message = message
 
 
 @contextmanager
-def as_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapper]:
+def open_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapper]:
     """The text of a stream. If there is neither a byte-order mark nor `encoding`, it is read as UTF-8 or UTF-16. The stream stays
     open.
     """
     buffered = stream if isinstance(stream, io.BufferedReader) else io.BufferedReader(cast("io.RawIOBase", stream))
     start = buffered.peek(15)
     if start.startswith(ENCRYPTED):
-        raise BadLine(1, "it is encrypted with ansible-vault: decrypt it first")
+        raise LineError(1, "it is encrypted with ansible-vault: decrypt it first")
     found, mark = encoding_of(start[:4])
     buffered.read(mark)
     text = io.TextIOWrapper(buffered, encoding=encoding if encoding and not mark else found, newline="")
@@ -72,75 +72,76 @@ def as_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapper
             buffered.detach()
 
 
-def number_in(text: str, line: int) -> int:
+def parse_position(text: str, line: int) -> int:
     found = _NUMBER.fullmatch(text.strip())
     if not found:
-        raise BadLine(line, "position is not a number")
+        raise LineError(line, "position is not a number")
     return int(found[1])
 
 
-def rows(text: io.TextIOWrapper, fields: Fields) -> Generator[Entry, None, None]:
+def read_rows(text: io.TextIOWrapper, fields: FieldLookup) -> Generator[MappingEntry, None, None]:
     """Yield the rows of a table. Its heading has the columns principal, external_id, position (optional), and the application's
     fields. An empty cell means that the field is not set.
 
     `fields` returns the names of the application's fields. It is called only if a name in the heading may be another spelling of a
     field, such as "User Name" for `user_name`.
     """
-    above, line = 0, 1
+    header_line, line = 0, 1
     reader = None
     csv.field_size_limit(FIELD_CHARACTERS)
     try:
-        above, separator, cells = _heading_in(text)
-        heading = _names_of(cells, fields, above)
+        header_line, separator, cells = _find_header(text)
+        header = _resolve_columns(cells, fields, header_line)
         # Some people write a space after each separator. If the heading has such spaces, they do not belong to the values.
         spaced = all(cell.startswith(" ") for cell in cells[1:] if cell)
         # People align columns with spaces. So remove spaces at the end of the values if the column's heading ends with spaces too.
         padded = [number for number, cell in enumerate(cells) if cell != cell.rstrip()]
         written: list[str] = []
-        reader = csv.reader(_noting(text, written), delimiter=separator, strict=True, skipinitialspace=spaced)
-        line = above + 1
+        reader = csv.reader(_record_lines(text, written), delimiter=separator, strict=True, skipinitialspace=spaced)
+        line = header_line + 1
         for row in reader:
             for number in padded:
-                row[number : number + 1] = [_unpadded(cell, written) for cell in row[number : number + 1]]
+                row[number : number + 1] = [_strip_padding(cell, written) for cell in row[number : number + 1]]
             written.clear()
             if any(cell.strip() for cell in row):
-                yield Entry(line, _of_row(heading, row, line))
-            line = above + reader.line_num + 1
+                yield MappingEntry(line, _parse_row(header, row, line))
+            line = header_line + reader.line_num + 1
     except csv.Error as error:
         if "field limit" in str(error):
-            raise BadLine(
+            raise LineError(
                 line, f"a cell has more than {FIELD_CHARACTERS:,} characters, which is the limit, or its closing quote is missing"
             ) from None
-        raise BadLine(line, f"it is not CSV ({error})") from None
+        raise LineError(line, f"it is not CSV ({error})") from None
     except UnicodeDecodeError as error:
-        at = above + (reader.line_num if reader else 0) + 1 + error.object.count(b"\n", 0, error.start)
-        raise BadLine(
-            at, f'it is not text in {error.encoding.upper()}: save the file as "CSV UTF-8", or say --encoding, such as cp1252'
+        error_line = header_line + (reader.line_num if reader else 0) + 1 + error.object.count(b"\n", 0, error.start)
+        raise LineError(
+            error_line,
+            f'it is not text in {error.encoding.upper()}: save the file as "CSV UTF-8", or say --encoding, such as cp1252',
         ) from None
 
 
-def _noting(lines: Iterable[str], written: list[str]) -> Iterator[str]:
+def _record_lines(lines: Iterable[str], written: list[str]) -> Iterator[str]:
     for line in lines:
         written.append(line)
         yield line
 
 
-def _unpadded(cell: str, written: list[str]) -> str:
+def _strip_padding(cell: str, written: list[str]) -> str:
     """The cell without the spaces that align it. In quotes, they belong to the value. `written` are the lines of its row."""
     quoted = '"' + cell.replace('"', '""') + '"'
     return cell if quoted in "".join(written) else cell.rstrip()
 
 
-def _heading_in(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:
+def _find_header(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:
     """The line, the separator and the cells of the heading."""
     separators = SEPARATORS
     nearest = (1, set(COLUMNS[:2]))
-    for number in range(1, SEARCHED + 1):
-        raw = text.readline(LONGEST)
+    for number in range(1, MAX_HEADER_LINE + 1):
+        raw = text.readline(MAX_HEADER_LENGTH)
         if not raw:
             break
-        if len(raw) == LONGEST:
-            raise BadLine(number, "this line is too long for a heading")
+        if len(raw) == MAX_HEADER_LENGTH:
+            raise LineError(number, "this line is too long for a heading")
         if found := _SEPARATOR_LINE.fullmatch(raw):
             separators = found[1] + separators.replace(found[1], "")
             continue
@@ -149,60 +150,62 @@ def _heading_in(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:
                 cells = next(csv.reader([raw], delimiter=separator, strict=True), [])
             except csv.Error:
                 continue
-            missing = {name for name in COLUMNS[:2] if _bare(name) not in map(_bare, cells)}
+            missing = {name for name in COLUMNS[:2] if _normalize(name) not in map(_normalize, cells)}
             if not missing:
                 return number, separator, cells
             if len(missing) < len(nearest[1]):
                 nearest = number, missing
     line, missing = nearest
-    raise BadLine(line, f"the heading does not name {' and '.join(name for name in COLUMNS if name in missing)}")
+    raise LineError(line, f"the heading does not name {' and '.join(name for name in COLUMNS if name in missing)}")
 
 
-def _names_of(cells: list[str], fields: Fields, line: int) -> list[str]:
+def _resolve_columns(cells: list[str], fields: FieldLookup, line: int) -> list[str]:
     """The meaning of each column: the field's name as the application spells it, or "" for a column without a name."""
-    columns = {_bare(name): name for name in COLUMNS}
+    columns = {_normalize(name): name for name in COLUMNS}
     written = [cell.strip() for cell in cells]
-    names = [columns.get(_bare(name), name) for name in written]
+    names = [columns.get(_normalize(name), name) for name in written]
     if not all(_PLAIN_NAME.fullmatch(name) for name in written):
         known = fields()
-        bare = Counter(map(_bare, known))
-        spelled = {_bare(field): field for field in known if bare[_bare(field)] == 1}
-        names = [name if name in known else spelled.get(_bare(name), name) for name in names]
+        bare = Counter(map(_normalize, known))
+        spelled = {_normalize(field): field for field in known if bare[_normalize(field)] == 1}
+        names = [name if name in known else spelled.get(_normalize(name), name) for name in names]
         if written.count("principal") == written.count("external_id") == 1:
             # This heading spells "principal" and "external_id" exactly, so assume that its other names are exact too: if the
             # application has a field "Position", the column "Position" is this field, and not the position of the mapping.
             names = [cell if cell in known else name for cell, name in zip(written, names, strict=True)]
     if any(count > 1 for name, count in Counter(names).items() if name):
-        raise BadLine(line, "the heading names a column twice")
+        raise LineError(line, "the heading names a column twice")
     return names
 
 
-def _bare(name: str) -> str:
+def _normalize(name: str) -> str:
     return re.sub(r"[\W_]", "", name).lower()
 
 
-def _of_row(heading: list[str], row: list[str], line: int) -> dict[str, Any]:
-    if len(row) < len(heading) or any(cell.strip() for cell in row[len(heading) :]):
-        raise BadLine(line, f"it has {len(row)} cells, and the heading has {len(heading)}")
+def _parse_row(header: list[str], row: list[str], line: int) -> dict[str, Any]:
+    if len(row) < len(header) or any(cell.strip() for cell in row[len(header) :]):
+        raise LineError(line, f"it has {len(row)} cells, and the heading has {len(header)}")
     cells = {}
-    for number, (name, cell) in enumerate(zip(heading, row, strict=False), 1):
+    for number, (name, cell) in enumerate(zip(header, row, strict=False), 1):
         if name:
             cells[name] = cell
         elif cell.strip():
-            raise BadLine(line, f"column {number} has a value here, and no name in the heading")
+            raise LineError(line, f"column {number} has a value here, and no name in the heading")
     mapping: dict[str, Any] = {"principal": cells.pop("principal").strip(), "external_id": cells.pop("external_id")}
     position = cells.pop("position", "")
     for name, value in (("external_id", mapping["external_id"]), *cells.items()):
-        if _SHORTENED.fullmatch(value.strip()):
-            raise BadLine(line, f"{name} is a number that the spreadsheet has shortened: make the column text, and enter it again")
-        if _FORMULA.fullmatch(value.strip()):
-            raise BadLine(line, f"{name} was a formula to the spreadsheet: make the column text, and enter it again")
-        if _QUOTED.fullmatch(value.strip()):
-            raise BadLine(line, f'{name} is a formula (="..."): write only the text between the quotes')
+        if _TRUNCATED_NUMBER.fullmatch(value.strip()):
+            raise LineError(
+                line, f"{name} is a number that the spreadsheet has shortened: make the column text, and enter it again"
+            )
+        if _FORMULA_ERROR.fullmatch(value.strip()):
+            raise LineError(line, f"{name} was a formula to the spreadsheet: make the column text, and enter it again")
+        if _TEXT_FORMULA.fullmatch(value.strip()):
+            raise LineError(line, f'{name} is a formula (="..."): write only the text between the quotes')
         if damage := damage_to(value):
-            raise BadLine(line, f"{name} {damage}")
+            raise LineError(line, f"{name} {damage}")
     if position.strip():
-        mapping["position"] = number_in(position, line)
+        mapping["position"] = parse_position(position, line)
     credentials = {field: value for field, value in cells.items() if value}
     if credentials:
         mapping["credentials"] = credentials

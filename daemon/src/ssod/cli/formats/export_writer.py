@@ -10,7 +10,7 @@ from typing import Any
 
 from ssod.cli.formats.yaml_stream import SECTIONS
 
-_HEAD = """\
+_FILE_HEADER = """\
 # A store of Holdfast. Its values are encrypted. Only the environment's master secret decrypts them, and only under the same names.
 # `ssoctl import` reads this file. The modules application, sso_role, application_config and credential_mapping take its entries.
 """
@@ -20,19 +20,19 @@ _UNPRINTABLE = re.compile("[\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u206
 Page = dict[str, Any]
 
 
-def lines(pages: Iterator[Page]) -> Iterator[str]:
+def render_export(pages: Iterator[Page]) -> Iterator[str]:
     """Yield the lines of the file while the pages of the export arrive."""
     first = next(pages)
-    yield _HEAD
-    yield f"format: {_yaml(first['format'])}\n"
-    yield f"environment_id: {_yaml(first['environment_id'])}\n"
-    left = list(SECTIONS)
+    yield _FILE_HEADER
+    yield f"format: {_to_yaml(first['format'])}\n"
+    yield f"environment_id: {_to_yaml(first['environment_id'])}\n"
+    remaining = list(SECTIONS)
     for name, entries in groupby(_entries(chain([first], pages)), key=lambda named: named[0]):
-        while left[0] != name:
-            yield f"{left.pop(0)}: []\n"
-        yield f"{left.pop(0)}:\n"
-        yield from (f"  - {_yaml(entry)}\n" for _, entry in entries)
-    yield from (f"{name}: []\n" for name in left)
+        while remaining[0] != name:
+            yield f"{remaining.pop(0)}: []\n"
+        yield f"{remaining.pop(0)}:\n"
+        yield from (f"  - {_to_yaml(entry)}\n" for _, entry in entries)
+    yield from (f"{name}: []\n" for name in remaining)
 
 
 def _entries(pages: Iterable[Page]) -> Iterator[tuple[str, Any]]:
@@ -46,6 +46,6 @@ def _entries(pages: Iterable[Page]) -> Iterator[tuple[str, Any]]:
     yield from ((SECTIONS[-1], entry) for entry in disabled)
 
 
-def _yaml(value: Any) -> str:
+def _to_yaml(value: Any) -> str:
     """JSON that is also valid YAML."""
     return _UNPRINTABLE.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))

@@ -7,16 +7,16 @@ from typing import Any, NamedTuple, Protocol
 
 import msgspec
 
-from ssod.cli.formats.export_reader import FORMAT, key_of
+from ssod.cli.formats.export_reader import FORMAT, mapping_key
 from ssod.cli.formats.yaml_stream import Item
 
 # The limits of one request: the number of entries, and their size in bytes. A larger entry is sent alone.
-MOST, MOST_BYTES = 500, 4 << 20
+MAX_ENTRIES, MAX_BYTES = 500, 4 << 20
 
 Entry = dict[str, Any]
 
 
-class Entries(Protocol):
+class EntrySource(Protocol):
     """The entries of an exported store, such as StoreEntries."""
 
     @property
@@ -28,7 +28,7 @@ class Entries(Protocol):
     def in_order(self) -> Iterator[Item]: ...
 
 
-class Part(NamedTuple):
+class ImportBatch(NamedTuple):
     """The body of a request, with `size` entries of one section. It also contains other entries that these need."""
 
     body: dict[str, object]
@@ -36,42 +36,44 @@ class Part(NamedTuple):
     size: int
 
 
-def parts(entries: Entries, is_there: Callable[[str], bool] | None) -> Iterator[Part]:
-    """Yield the requests that import these entries. For a dry run, `is_there` must return whether ssod has the application with
-    a given name. A dry run creates no applications, so each request then also contains the missing applications that its entries
-    need.
+def split_batches(entries: EntrySource, application_exists: Callable[[str], bool] | None) -> Iterator[ImportBatch]:
+    """Yield the requests that import these entries. For a dry run, `application_exists` must return whether ssod has the
+    application with a given name. A dry run creates no applications, so each request then also contains the missing applications
+    that its entries need.
     """
     disabled = set(entries.disabled)
     for section, chunk in _chunks(entries):
         body: dict[str, object] = {"format": FORMAT, section: chunk}
         if section == "mappings":
-            body["disabled_by_user"] = [_choice(entry) for entry in chunk if key_of(entry) in disabled]
-            disabled.difference_update(map(key_of, chunk))
-        if is_there and section not in {"applications", "roles"}:
+            body["disabled_by_user"] = [_mapping_reference(entry) for entry in chunk if mapping_key(entry) in disabled]
+            disabled.difference_update(map(mapping_key, chunk))
+        if application_exists and section not in {"applications", "roles"}:
             needed = sorted({str(entry.get("application")) for entry in chunk} & entries.applications.keys())
-            body["applications"] = [entries.applications[name] for name in needed if not is_there(name)]
-        yield Part(body, section, len(chunk))
+            body["applications"] = [entries.applications[name] for name in needed if not application_exists(name)]
+        yield ImportBatch(body, section, len(chunk))
     if disabled:
         # These entries name mappings that are not in the file. Send them anyway, so that ssod refuses them with its own message.
-        rest = [item.value for item in entries.in_order() if item.name == "disabled_by_user" and key_of(item.value) in disabled]
-        yield Part({"format": FORMAT, "disabled_by_user": rest[:MOST]}, "", 0)
+        rest = [
+            item.value for item in entries.in_order() if item.name == "disabled_by_user" and mapping_key(item.value) in disabled
+        ]
+        yield ImportBatch({"format": FORMAT, "disabled_by_user": rest[:MAX_ENTRIES]}, "", 0)
 
 
-def _choice(mapping: Entry) -> Entry:
+def _mapping_reference(mapping: Entry) -> Entry:
     return {"application": mapping.get("application"), "principal": mapping.get("principal")}
 
 
-def _chunks(entries: Entries) -> Iterator[tuple[str, list[Entry]]]:
+def _chunks(entries: EntrySource) -> Iterator[tuple[str, list[Entry]]]:
     chunk: list[Entry] = []
     section, size = "", 0
     for item in entries.in_order():
         if item.name == "disabled_by_user":
             continue
-        more = len(msgspec.json.encode(item.value))
-        if chunk and (item.name != section or len(chunk) == MOST or size + more > MOST_BYTES):
+        entry_size = len(msgspec.json.encode(item.value))
+        if chunk and (item.name != section or len(chunk) == MAX_ENTRIES or size + entry_size > MAX_BYTES):
             yield section, chunk
             chunk, size = [], 0
         chunk.append(item.value)
-        section, size = item.name, size + more
+        section, size = item.name, size + entry_size
     if chunk:
         yield section, chunk

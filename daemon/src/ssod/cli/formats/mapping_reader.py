@@ -10,19 +10,19 @@ from contextlib import closing
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any, BinaryIO, Protocol
 
-from ssod.cli.formats.csv_reader import BadLine, Entry, Fields, as_text, number_in, rows
+from ssod.cli.formats.csv_reader import FieldLookup, LineError, MappingEntry, open_text, parse_position, read_rows
 from ssod.core.text import damage_to, has_curly_quotes, has_lost_backslash
-from ssod.core.validation_messages import odd_character
+from ssod.core.validation_messages import unusual_character_hint
 
 if TYPE_CHECKING:
     from yaml import CSafeLoader, Event
 
-TEXT_TAG = "tag:yaml.org,2002:str"
-NUMBER_TAG = "tag:yaml.org,2002:int"
+STR_TAG = "tag:yaml.org,2002:str"
+INT_TAG = "tag:yaml.org,2002:int"
 FLOAT_TAG = "tag:yaml.org,2002:float"
 NULL_TAG = "tag:yaml.org,2002:null"
 ANSIBLE_TAGS = {"!vault", "!vault-encrypted", "!unsafe"}
-MEMBERS = ("principal", "external_id", "position", "credentials")
+MAPPING_KEYS = ("principal", "external_id", "position", "credentials")
 
 
 # Escapes in JSON. The pattern has three parts: a pair such as \ud83d\ude00, which is one character; an incomplete escape or pair at
@@ -38,7 +38,7 @@ _ODD_BREAK = re.compile("\x85|[ \t][\u2028\u2029]|[\u2028\u2029][ \t]")
 
 # A comment that may be a part of the value, as in `password: abc #1`. Real comments have a space after the #, or are the mark
 # `#gitleaks:allow`, which a scanner for secrets reads.
-CUT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
+ATTACHED_COMMENT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
 BARE_TAG = "begins with !, which YAML does not take for text: put it in quotes"
 # What libyaml says about unquoted or badly quoted values, and the fix.
 _FIXES = {
@@ -59,14 +59,18 @@ class Format(StrEnum):
     CSV = "csv"
 
 
-def entries(
-    stream: BinaryIO, form: Format, fields: Fields = lambda: (), encoding: str | None = None
-) -> Generator[Entry, None, None]:
+def read_mappings(
+    stream: BinaryIO, file_format: Format, fields: FieldLookup = lambda: (), encoding: str | None = None
+) -> Generator[MappingEntry, None, None]:
     """Yield the mappings. Raises BadLine at the first line that makes no sense; the mappings before it are valid. Close this
     generator before you close `stream`.
     """
-    with as_text(stream, encoding) as text:
-        found = rows(text, fields) if form is Format.CSV else _yaml_entries(JsonAsYaml(text) if form is Format.JSON else text)
+    with open_text(stream, encoding) as text:
+        found = (
+            read_rows(text, fields)
+            if file_format is Format.CSV
+            else _yaml_entries(JsonAsYaml(text) if file_format is Format.JSON else text)
+        )
         with closing(found):
             yield from found
 
@@ -116,7 +120,7 @@ class Lines:
             new += self._text.readline(MOST_READ)
         if found := _ODD_BREAK.search(new):
             code = format(ord(found[0].strip(" \t")), "04X")
-            raise BadLine(
+            raise LineError(
                 self._line + new.count("\n", 0, found.start()),
                 f"it has the character U+{code}, which YAML takes for a line break: remove it, or write \\u{code} in double quotes",
             )
@@ -141,10 +145,10 @@ class Lines:
         return False
 
     def odd_character(self, end: int) -> str:
-        return odd_character("".join(self._kept)[self._place - self._start : max(end - self._start, 0)])
+        return unusual_character_hint("".join(self._kept)[self._place - self._start : max(end - self._start, 0)])
 
 
-def _yaml_entries(text: io.TextIOWrapper | JsonAsYaml) -> Generator[Entry, None, None]:
+def _yaml_entries(text: io.TextIOWrapper | JsonAsYaml) -> Generator[MappingEntry, None, None]:
     """A list of mappings with the members in MEMBERS."""
     import yaml
 
@@ -158,9 +162,9 @@ def _yaml_entries(text: io.TextIOWrapper | JsonAsYaml) -> Generator[Entry, None,
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark
         odd = _FIXES.get(error.problem, "") or (lines.odd_character(mark.index) if mark else "")
-        raise BadLine(mark.line + 1 if mark else 1, f"it is not YAML ({error.problem}){odd}") from None
+        raise LineError(mark.line + 1 if mark else 1, f"it is not YAML ({error.problem}){odd}") from None
     except (yaml.YAMLError, UnicodeError):
-        raise BadLine(line, "there is something here, or soon after, that is not text in UTF-8: save the file as UTF-8") from None
+        raise LineError(line, "there is something here, or soon after, that is not text in UTF-8: save the file as UTF-8") from None
     finally:
         loader.dispose()
 
@@ -176,18 +180,18 @@ class _YamlList:
         self._next: Callable[[], Event] = loader.get_event
         self._resolve: Callable[[type, str, tuple[bool, bool]], str] = loader.resolve
 
-    def entries(self) -> Iterator[Entry]:
+    def entries(self) -> Iterator[MappingEntry]:
         yaml = self._yaml
         for kind in (yaml.StreamStartEvent, yaml.DocumentStartEvent, yaml.SequenceStartEvent):
             event = self._next()
             if not isinstance(event, kind):
-                raise BadLine(_line(event), "it does not begin with a list of mappings")
+                raise LineError(_line(event), "it does not begin with a list of mappings")
         while not isinstance(event := self._next(), yaml.SequenceEndEvent):
             self._lines.forget(event.start_mark.index)
-            yield Entry(_line(event), self._mapping(event))
+            yield MappingEntry(_line(event), self._mapping(event))
         self._next()
         if not isinstance(event := self._next(), yaml.StreamEndEvent):
-            raise BadLine(_line(event), "there is more than one document")
+            raise LineError(_line(event), "there is more than one document")
 
     def _mapping(self, event: Event) -> dict[str, Any]:
         mapping: dict[str, Any] = {}
@@ -195,60 +199,60 @@ class _YamlList:
             if name == "credentials":
                 mapping[name] = self._credentials(value)
             elif name == "position":
-                mapping[name] = number_in(self._scalar(value, name, NUMBER_TAG), _line(value))
-            elif name in MEMBERS:
-                mapping[name] = self._scalar(value, name, TEXT_TAG)
+                mapping[name] = parse_position(self._scalar(value, name, INT_TAG), _line(value))
+            elif name in MAPPING_KEYS:
+                mapping[name] = self._scalar(value, name, STR_TAG)
             else:
-                raise BadLine(_line(value), f"a mapping has {', '.join(MEMBERS)} and nothing else")
+                raise LineError(_line(value), f"a mapping has {', '.join(MAPPING_KEYS)} and nothing else")
         missing = [name for name in ("principal", "external_id") if name not in mapping]
         if missing:
-            raise BadLine(_line(event), f"it has no {' and no '.join(missing)}")
+            raise LineError(_line(event), f"it has no {' and no '.join(missing)}")
         return mapping
 
     def _credentials(self, event: Event) -> dict[str, str] | None:
         if isinstance(event, self._yaml.ScalarEvent) and self._tag(event) == NULL_TAG:
             return None
-        return {name: self._scalar(value, name, TEXT_TAG) for name, value in self._members(event, "credentials")}
+        return {name: self._scalar(value, name, STR_TAG) for name, value in self._members(event, "credentials")}
 
     def _members(self, event: Event, what: str) -> Iterator[tuple[str, Event]]:
         if not isinstance(event, self._yaml.MappingStartEvent):
-            odd = odd_character(getattr(event, "value", ""))
-            raise BadLine(_line(event), f"here {what} should be, as NAME: VALUE{odd}")
+            odd = unusual_character_hint(getattr(event, "value", ""))
+            raise LineError(_line(event), f"here {what} should be, as NAME: VALUE{odd}")
         seen = set()
         while not isinstance(event := self._next(), self._yaml.MappingEndEvent):
-            name = self._scalar(event, "a name", TEXT_TAG)
+            name = self._scalar(event, "a name", STR_TAG)
             if name in seen:
-                raise BadLine(_line(event), "a name is there twice")
+                raise LineError(_line(event), "a name is there twice")
             seen.add(name)
             yield name, self._next()
 
     def _scalar(self, event: Event, what: str, wanted: str) -> str:
         if not isinstance(event, self._yaml.ScalarEvent):
-            raise BadLine(_line(event), f"{what} is no plain value: put text that begins with *, [ or {{ in quotes")
+            raise LineError(_line(event), f"{what} is no plain value: put text that begins with *, [ or {{ in quotes")
         if event.anchor:
-            raise BadLine(_line(event), f"{what} begins with &, which YAML does not take for text: put it in quotes")
+            raise LineError(_line(event), f"{what} begins with &, which YAML does not take for text: put it in quotes")
         if event.tag == "!" and not event.style:
-            raise BadLine(_line(event), f"{what} {BARE_TAG}")
+            raise LineError(_line(event), f"{what} {BARE_TAG}")
         tag = self._tag(event)
         if tag in ANSIBLE_TAGS:
-            raise BadLine(_line(event), f"{what} has {tag}, which only Ansible reads: write the plain text without it")
+            raise LineError(_line(event), f"{what} has {tag}, which only Ansible reads: write the plain text without it")
         if tag == NULL_TAG:
-            raise BadLine(_line(event), f"{what} has no value: leave it out, or write one, in quotes if it begins with #")
-        if tag != wanted and (tag, wanted) not in {(FLOAT_TAG, NUMBER_TAG), (TEXT_TAG, NUMBER_TAG)}:  # 1.0 and "1" are numbers, too
+            raise LineError(_line(event), f"{what} has no value: leave it out, or write one, in quotes if it begins with #")
+        if tag != wanted and (tag, wanted) not in {(FLOAT_TAG, INT_TAG), (STR_TAG, INT_TAG)}:  # 1.0 and "1" are numbers, too
             # Another program could read text that looks like a number or a truth value differently.
-            raise BadLine(_line(event), f"{what} is not {'text: put it in quotes' if wanted == TEXT_TAG else 'a number'}")
+            raise LineError(_line(event), f"{what} is not {'text: put it in quotes' if wanted == STR_TAG else 'a number'}")
         if damage := self._damage_to(event, is_name=what == "a name", is_line=what == "external_id"):
-            raise BadLine(_line(event), f"{what} {damage}")
+            raise LineError(_line(event), f"{what} {damage}")
         return str(event.value)
 
     def _damage_to(self, event: Any, *, is_name: bool, is_line: bool) -> str | None:
         """Why YAML has probably changed the text that somebody wrote. None if there is no sign of that."""
         unquoted = event.implicit[0]
-        if unquoted and self._lines.go_on(event.end_mark.index, CUT):
+        if unquoted and self._lines.go_on(event.end_mark.index, ATTACHED_COMMENT):
             return "ends before a #, which begins a comment in YAML: put it in quotes"
         if unquoted and has_curly_quotes(event.value):
             return "is in curly quotes, which become a part of it: type plain ones"
-        if self._lines.is_json and unquoted and not is_name and self._tag(event) == TEXT_TAG:
+        if self._lines.is_json and unquoted and not is_name and self._tag(event) == STR_TAG:
             return "is not text: put it in quotes"  # such as NaN, which Python writes for a missing value
         if self._lines.is_json and event.start_mark.line != event.end_mark.line:
             return r"has a line break, which JSON does not allow: write \n"
@@ -260,7 +264,7 @@ class _YamlList:
         if event.tag not in {None, "!"}:
             return str(event.tag)
         if event.implicit[0] and event.value.isdecimal():
-            return NUMBER_TAG  # this includes 0815, which is text in YAML 1.1 and a number in 1.2
+            return INT_TAG  # this includes 0815, which is text in YAML 1.1 and a number in 1.2
         return self._resolve(self._yaml.ScalarNode, event.value, event.implicit)
 
 

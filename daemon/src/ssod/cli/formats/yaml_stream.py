@@ -7,26 +7,26 @@ from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, Protocol
 
 import msgspec
 
-from ssod.cli.formats.csv_reader import BadLine, as_text
-from ssod.cli.formats.mapping_reader import BARE_TAG, CUT, FLOAT_TAG, NULL_TAG, NUMBER_TAG, TEXT_TAG, JsonAsYaml, Lines
-from ssod.core.limits import SEALED_BODY_BYTES, size_text
+from ssod.cli.formats.csv_reader import LineError, open_text
+from ssod.cli.formats.mapping_reader import ATTACHED_COMMENT, BARE_TAG, FLOAT_TAG, INT_TAG, NULL_TAG, STR_TAG, JsonAsYaml, Lines
+from ssod.core.limits import SEALED_BODY_BYTES, format_size
 from ssod.core.text import damage_to, has_curly_quotes, has_lost_backslash
 
 if TYPE_CHECKING:
     from yaml import CSafeLoader, Event
 
 # How deeply lists and dictionaries may be nested. A store needs four levels.
-DEPTH = 16
+MAX_DEPTH = 16
 # The size limit of one entry (characters). In YAML, `&name` marks a value, and `*name` (an alias) repeats it. A repeated value
 # counts each time. All marked values together have the same limit as one entry.
-ENTRY = SEALED_BODY_BYTES
+MAX_ENTRY_SIZE = SEALED_BODY_BYTES
 # Added to the size of each value, because small values need memory, too.
-VALUE = 16
+VALUE_OVERHEAD = 16
 # The sections, in the order in which an import needs them: entries refer only to earlier sections.
 SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
-TRUTH_TAG = "tag:yaml.org,2002:bool"
+BOOL_TAG = "tag:yaml.org,2002:bool"
 # The tags of lists, and of values with members.
-PLAIN = {None, "!", "tag:yaml.org,2002:seq", "tag:yaml.org,2002:map"}
+COLLECTION_TAGS = {None, "!", "tag:yaml.org,2002:seq", "tag:yaml.org,2002:map"}
 
 
 class Item(NamedTuple):
@@ -37,14 +37,14 @@ class Item(NamedTuple):
     value: Any
 
 
-def items(stream: BinaryIO, sections: Collection[str] = SECTIONS) -> Generator[Item, None, None]:
+def read_items(stream: BinaryIO, sections: Collection[str] = SECTIONS) -> Generator[Item, None, None]:
     """The items of YAML or JSON from a stream that can seek. `sections` are the members that are lists of items. Raises BadLine."""
     import yaml
 
     start = stream.tell()
     is_json = stream.read(64).translate(None, b"\xef\xbb\xbf\xff\xfe\0").lstrip().startswith(b"{")
     stream.seek(start)
-    with as_text(stream, None) as text:
+    with open_text(stream, None) as text:
         lines = Lines(JsonAsYaml(text) if is_json else text)
         source = _Metered(lines)
         loader = yaml.CSafeLoader(source)
@@ -54,12 +54,14 @@ def items(stream: BinaryIO, sections: Collection[str] = SECTIONS) -> Generator[I
                 line = item.line
                 yield item
         except _TooLong:
-            raise BadLine(line, f"here or after it is an entry of more than {size_text(ENTRY)}, which no import takes") from None
+            raise LineError(
+                line, f"here or after it is an entry of more than {format_size(MAX_ENTRY_SIZE)}, which no import takes"
+            ) from None
         except yaml.MarkedYAMLError as error:
             mark = error.problem_mark
-            raise BadLine(mark.line + 1 if mark else line, f"it is not YAML ({error.problem})") from None
+            raise LineError(mark.line + 1 if mark else line, f"it is not YAML ({error.problem})") from None
         except (yaml.YAMLError, UnicodeError):
-            raise BadLine(line, "it is not YAML in UTF-8, here or soon after: save the file as UTF-8") from None
+            raise LineError(line, "it is not YAML in UTF-8, here or soon after: save the file as UTF-8") from None
         finally:
             loader.dispose()
 
@@ -77,7 +79,7 @@ class _Metered:
 
     def __init__(self, text: _Text) -> None:
         self._text = text
-        self.left = ENTRY
+        self.left = MAX_ENTRY_SIZE
 
     def read(self, size: int) -> str:
         part = self._text.read(size)
@@ -115,12 +117,12 @@ class _Document:
         if not isinstance(event, yaml.MappingStartEvent):
             if isinstance(event, yaml.AliasEvent):
                 raise _unknown_alias(event)
-            if event.tag not in PLAIN:
+            if event.tag not in COLLECTION_TAGS:
                 raise _no_json(event)
             # If sections are expected, or the file is empty, the caller reports what is missing.
             if sections or (isinstance(event, yaml.ScalarEvent) and not event.value):
                 return
-            raise BadLine(_line(event), "it has no names with values; in YAML, a space belongs after the colon")
+            raise LineError(_line(event), "it has no names with values; in YAML, a space belongs after the colon")
         while not isinstance(event := self._next(), yaml.MappingEndEvent):
             name = self._name(event)
             event = self._next()
@@ -130,37 +132,37 @@ class _Document:
             if not isinstance(event, yaml.SequenceStartEvent) or event.anchor:
                 value = self._entry(event)
                 if not isinstance(value, list):
-                    raise BadLine(_line(event), f"{name} is not a list of entries")
+                    raise LineError(_line(event), f"{name} is not a list of entries")
                 yield from (Item(_line(event), name, each) for each in value)
                 continue
             while not isinstance(event := self._next(), yaml.SequenceEndEvent):
                 yield Item(_line(event), name, self._entry(event))
         for line in self._unused.values():
-            raise BadLine(line, "a value begins with &, which YAML does not take for text: put it in quotes")
+            raise LineError(line, "a value begins with &, which YAML does not take for text: put it in quotes")
         self._next()
         if not isinstance(event := self._next(), yaml.StreamEndEvent):
-            raise BadLine(_line(event), "there is more than one document")
+            raise LineError(_line(event), "there is more than one document")
 
     def _entry(self, event: Event) -> Any:
         self._lines.forget(event.start_mark.index)
         self._size = 0
         value = self._value(event, 1)
-        self._source.left = ENTRY
+        self._source.left = MAX_ENTRY_SIZE
         return value
 
     def _value(self, event: Event, depth: int) -> Any:
         yaml = self._yaml
-        if depth > DEPTH:
-            raise BadLine(_line(event), f"it is nested more than {DEPTH} levels deep, and a store has 4")
+        if depth > MAX_DEPTH:
+            raise LineError(_line(event), f"it is nested more than {MAX_DEPTH} levels deep, and a store has 4")
         if isinstance(event, yaml.AliasEvent):
             return self._repeated(event)
         before = self._size
-        self._grow(VALUE, event)
+        self._grow(VALUE_OVERHEAD, event)
         value: Any
         if isinstance(event, yaml.ScalarEvent):
             self._grow(len(event.value), event)
             value = self._scalar(event)
-        elif event.tag not in PLAIN:
+        elif event.tag not in COLLECTION_TAGS:
             raise _no_json(event)
         elif isinstance(event, yaml.SequenceStartEvent):
             value = []
@@ -174,8 +176,10 @@ class _Document:
             self._anchors[event.anchor] = (value, size)
             if isinstance(event, yaml.ScalarEvent):
                 self._unused.setdefault(event.anchor, _line(event))
-            if self._kept > ENTRY:
-                raise BadLine(_line(event), f"the values with an anchor (&) have more than {size_text(ENTRY)}: write them out")
+            if self._kept > MAX_ENTRY_SIZE:
+                raise LineError(
+                    _line(event), f"the values with an anchor (&) have more than {format_size(MAX_ENTRY_SIZE)}: write them out"
+                )
         return value
 
     def _repeated(self, event: Event) -> Any:
@@ -188,8 +192,10 @@ class _Document:
 
     def _grow(self, size: int, event: Event) -> None:
         self._size += size
-        if self._size > ENTRY:
-            raise BadLine(_line(event), f"with what its aliases (*) repeat, this entry has more than {size_text(ENTRY)}")
+        if self._size > MAX_ENTRY_SIZE:
+            raise LineError(
+                _line(event), f"with what its aliases (*) repeat, this entry has more than {format_size(MAX_ENTRY_SIZE)}"
+            )
 
     def _mapping(self, depth: int) -> dict[str, Any]:
         own: dict[str, Any] = {}
@@ -198,15 +204,15 @@ class _Document:
             name = self._name(event)
             value = self._value(begin := self._next(), depth + 1)
             if isinstance(value, str) and isinstance(begin, self._yaml.ScalarEvent) and (why := self._why_changed(begin)):
-                raise BadLine(_line(begin), f"{name} {why}")
+                raise LineError(_line(begin), f"{name} {why}")
             if name in own:
-                raise BadLine(_line(event), "a name is there twice")
+                raise LineError(_line(event), "a name is there twice")
             if name != "<<" or not event.implicit[0]:
                 own[name] = value
                 continue
             for each in value if isinstance(value, list) else [value]:
                 if not isinstance(each, dict):
-                    raise BadLine(_line(event), "it is not YAML: << takes what has members")
+                    raise LineError(_line(event), "it is not YAML: << takes what has members")
                 merged = each | merged
         return merged | own
 
@@ -214,7 +220,7 @@ class _Document:
         """Why the text that YAML has read probably differs from what the author meant. None if there is no sign of that."""
         if event.tag == "!" and not event.style:
             return BARE_TAG
-        if event.implicit[0] and self._lines.go_on(event.end_mark.index, CUT):
+        if event.implicit[0] and self._lines.go_on(event.end_mark.index, ATTACHED_COMMENT):
             return "ends before a #, which begins a comment in YAML: put it in quotes"
         if event.implicit[0] and has_curly_quotes(event.value):
             return "is in curly quotes, which become a part of it: type plain ones"
@@ -224,8 +230,8 @@ class _Document:
 
     def _name(self, event: Event) -> str:
         if not isinstance(event, self._yaml.ScalarEvent):
-            raise BadLine(_line(event), "it is not YAML for people: the name of a member is no text")
-        self._grow(VALUE + len(event.value), event)
+            raise LineError(_line(event), "it is not YAML for people: the name of a member is no text")
+        self._grow(VALUE_OVERHEAD + len(event.value), event)
         return str(event.value)
 
     def _scalar(self, event: Any) -> Any:
@@ -233,12 +239,12 @@ class _Document:
         tag = event.tag
         if tag in {None, "!"}:
             tag = self._loader.resolve(self._yaml.ScalarNode, event.value, event.implicit)
-        if tag == TEXT_TAG:
+        if tag == STR_TAG:
             return event.value
-        if tag not in {NUMBER_TAG, FLOAT_TAG, NULL_TAG, TRUTH_TAG}:
+        if tag not in {INT_TAG, FLOAT_TAG, NULL_TAG, BOOL_TAG}:
             raise _no_json(event)
         try:
-            if tag == NUMBER_TAG and event.value.isdecimal():
+            if tag == INT_TAG and event.value.isdecimal():
                 value = int(event.value)
             else:
                 value = self._loader.yaml_constructors[tag](self._loader, self._yaml.ScalarNode(tag, event.value))
@@ -248,12 +254,12 @@ class _Document:
         return value
 
 
-def _unknown_alias(event: Event) -> BadLine:
-    return BadLine(_line(event), "it is not YAML: an alias (*) repeats what does not stand before it; put text with * in quotes")
+def _unknown_alias(event: Event) -> LineError:
+    return LineError(_line(event), "it is not YAML: an alias (*) repeats what does not stand before it; put text with * in quotes")
 
 
-def _no_json(event: Event) -> BadLine:
-    return BadLine(_line(event), "it is not YAML of text, numbers and lists alone: put a date in quotes, and leave out tags (!)")
+def _no_json(event: Event) -> LineError:
+    return LineError(_line(event), "it is not YAML of text, numbers and lists alone: put a date in quotes, and leave out tags (!)")
 
 
 def _line(event: Event) -> int:

@@ -8,15 +8,15 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.errors import Refused, UsageRefused
+from ssod.cli.common.client import api_path
+from ssod.cli.common.errors import Refused, UsageError
 from ssod.cli.common.files import read_input
-from ssod.cli.common.output import say, show_document
-from ssod.cli.common.session import AsJson, session_of
-from ssod.cli.common.steps import Act
+from ssod.cli.common.output import echo, print_document
+from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.steps import Step
 from ssod.cli.secret import escrow
-from ssod.cli.secret.backup_file import description_of
-from ssod.cli.secret.backup_keys import IdentityFile, PassphraseFile, ShareFiles, keys_to_open, open_with
+from ssod.cli.secret.backup_file import describe_backup
+from ssod.cli.secret.backup_keys import IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_keys
 from ssod.schemas.secret import BackupCompared
 
 app = typer.Typer(no_args_is_help=True, help="Check backups, and create shares of an identity that opens them.")
@@ -35,27 +35,27 @@ def verify(
     """Open a backup, and report whether it fits the SSO database. Changes nothing, and stores nothing from the backup."""
     data = read_input(file, "the backup")
     if not as_json:
-        for line in description_of(file):
-            say(line)
+        for line in describe_backup(file):
+            echo(line)
     body = {"backup": base64.b64encode(data).decode()}
-    client, path = session_of(context).client, path_of("secret", "backup", "compare")
-    keys = keys_to_open(passphrase_file, identity_file, share_files)
-    answer = open_with(keys, lambda key: client.compute(path, {**body, **key}, BackupCompared))
-    found = answer.document
+    client, path = get_session(context).client, api_path("secret", "backup", "compare")
+    keys = read_backup_keys(passphrase_file, identity_file, share_files)
+    response = try_keys(keys, lambda key: client.query(path, {**body, **key}, BackupCompared))
+    comparison = response.document
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say(f"{file} opens: environment {found.environment_id}")
-        say(f"  key ids:  {', '.join(found.key_ids)} (current: {found.current_key_id})")
-    if not found.fits:
+        echo(f"{file} opens: environment {comparison.environment_id}")
+        echo(f"  key ids:  {', '.join(comparison.key_ids)} (current: {comparison.current_key_id})")
+    if not comparison.fits:
         raise Refused(
             f"{file} does not fit the database of this server",
-            conditions=found.reasons,
+            conditions=comparison.reasons,
             next_step="look for another backup: FILE.about.json names its environment and its keys",
         )
     if not as_json:
-        counted = "the environment relies on it" if found.recorded else "the environment relies on another one"
-        say(f"it fits the database of this server; {counted}")
+        usage = "the environment relies on it" if comparison.recorded else "the environment relies on another one"
+        echo(f"it fits the database of this server; {usage}")
 
 
 @app.command()
@@ -83,20 +83,20 @@ def shares(
     as_json: AsJson = False,
 ) -> None:
     """Create an age key for backups that exists only as shares, one for each holder. K of them together can open a backup."""
-    with session_of(context).journal.step(Act(f"{output} was made, with a share for each holder", f"ls {output}")):
-        made = escrow.make(output.absolute(), threshold, [_holder(text) for text in holders])
+    with get_session(context).steps.track(Step(f"{output} was made, with a share for each holder", f"ls {output}")):
+        created = escrow.create_escrow(output.absolute(), threshold, [_parse_holder(text) for text in holders])
     if as_json:
-        show_document(made.raw)
+        print_document(created.raw)
         return
-    say(f"{output} holds {len(holders)} shares, tried: each {threshold} of them open what is encrypted for")
-    say(f"  {made.recipient}")
-    say(
+    echo(f"{output} holds {len(holders)} shares, tried: each {threshold} of them open what is encrypted for")
+    echo(f"  {created.recipient}")
+    echo(
         "next: give each holder their file, then delete it here; back up with `ssoctl secret backup --recipient` and this recipient"
     )
 
 
-def _holder(text: str) -> tuple[str, str]:
+def _parse_holder(text: str) -> tuple[str, str]:
     name, separator, recipient = text.partition("=")
     if not separator:
-        raise UsageRefused(f"{text} is no holder", next_step="write --holder NAME=age1...")
+        raise UsageError(f"{text} is no holder", next_step="write --holder NAME=age1...")
     return name, recipient

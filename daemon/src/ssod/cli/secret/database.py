@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from ssod.cli.common.errors import CliError, Temporary, UsageRefused
-from ssod.cli.common.output import say
-from ssod.cli.common.session import session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.secret.recovery import SQLITE, copy_file, copy_url, dump, recover
+from ssod.cli.common.errors import CliError, TemporaryError, UsageError
+from ssod.cli.common.output import echo
+from ssod.cli.common.session import get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.secret.recovery import SQLITE_PREFIX, check_copy_url, copy_sqlite, dump, recover
 from ssod.cli.secret.repair import repair
-from ssod.cli.server.check import DEFAULT_CONFIGURATION, load
+from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
 
 if TYPE_CHECKING:
     from ssod.config import DatabaseConfig
@@ -49,16 +49,16 @@ def migrate(
 
     The last word of the output is `changed` or `unchanged`.
     """
-    where = load(config).database if database is None else _copy(database)
+    target_config = load_config(config).database if database is None else _restored_copy_config(database)
     # --database names a restored copy, which no server uses.
     restored = database is not None
     if only_check:
-        changed = _run(where, only_check=True, stopped=stopped, restored=restored)
-        say(f"the schema {'would be changed' if changed else 'is one for this version and would stay unchanged'}")
+        changed = _migrate(target_config, only_check=True, stopped=stopped, restored=restored)
+        echo(f"the schema {'would be changed' if changed else 'is one for this version and would stay unchanged'}")
         return
-    with session_of(context).journal.step(Act("the schema was changed", "ssoctl database migrate --check")):
-        changed = _run(where, only_check=False, stopped=stopped, restored=restored)
-    say(f"the schema {'was changed' if changed else 'is one for this version already: unchanged'}")
+    with get_session(context).steps.track(Step("the schema was changed", "ssoctl database migrate --check")):
+        changed = _migrate(target_config, only_check=False, stopped=stopped, restored=restored)
+    echo(f"the schema {'was changed' if changed else 'is one for this version already: unchanged'}")
 
 
 @app.command()
@@ -70,63 +70,67 @@ def copy(
     ],
 ) -> None:
     """Copy a dump of SQLite into a new PostgreSQL database, in one transaction."""
-    if database.startswith(SQLITE):
-        raise UsageRefused("--database is an SQLite database", next_step="name a new one of PostgreSQL")
-    target = copy_url(database)
+    if database.startswith(SQLITE_PREFIX):
+        raise UsageError("--database is an SQLite database", next_step="name a new one of PostgreSQL")
+    target = check_copy_url(database)
     if not file.is_file():
-        raise UsageRefused(f"there is no file {file}", next_step="make one with `ssoctl database dump`")
-    act = Act("the SSO database was copied", "ssoctl database migrate --check --database URL")
+        raise UsageError(f"there is no file {file}", next_step="make one with `ssoctl database dump`")
+    step = Step("the SSO database was copied", "ssoctl database migrate --check --database URL")
     # The dump can be too large for /tmp, which may be in memory.
-    with TemporaryDirectory(dir="/var/tmp") as directory, session_of(context).journal.step(act), _explained():
-        from ssod.db.copy import copy as copy_all
+    with TemporaryDirectory(dir="/var/tmp") as directory, get_session(context).steps.track(step), _translate_errors():
+        from ssod.db.copy import copy_database as copy_all
         from ssod.db.engine import connect
 
-        copy_file(file, Path(directory) / "sso.db")
-        copy_all(connect(f"{SQLITE}{directory}/sso.db"), connect(target, patient=True))
-    say(f"the database has the content of {file}")
+        copy_sqlite(file, Path(directory) / "sso.db")
+        copy_all(connect(f"{SQLITE_PREFIX}{directory}/sso.db"), connect(target, no_timeouts=True))
+    echo(f"the database has the content of {file}")
 
 
-def _copy(url: str) -> DatabaseConfig:
+def _restored_copy_config(url: str) -> DatabaseConfig:
     from ssod.config import DatabaseConfig
 
-    return DatabaseConfig(copy_url(url))
+    return DatabaseConfig(check_copy_url(url))
 
 
-def _run(where: DatabaseConfig, *, only_check: bool, stopped: bool, restored: bool) -> bool:
+def _migrate(target_config: DatabaseConfig, *, only_check: bool, stopped: bool, restored: bool) -> bool:
     # Import these only here: Alembic and SQLAlchemy take longer to load than any other command takes to run.
+    from ssod.db.migrations import is_pending
     from ssod.db.migrations import migrate as bring_up
-    from ssod.db.migrations import pending
 
-    with _explained():
-        return (pending if only_check else bring_up)(where.url, where.password_file, stopped=stopped or restored, restored=restored)
+    with _translate_errors():
+        return (is_pending if only_check else bring_up)(
+            target_config.url, target_config.password_file, stopped=stopped or restored, restored=restored
+        )
 
 
 @contextmanager
-def _explained() -> Iterator[None]:
+def _translate_errors() -> Iterator[None]:
     """Turn the errors of a database into those of a command. The transaction was rolled back."""
     from sqlalchemy.exc import DBAPIError, OperationalError, SQLAlchemyError
 
-    from ssod.db.database import advice, describe
+    from ssod.db.database import describe_error, find_advice
     from ssod.errors import ConfigurationRefused, RestoreRefused, SchemaRefused
 
     try:
         yield
     except OperationalError as error:
-        raise Temporary(
-            f"the SSO database cannot be used: {describe(error)}; nothing was changed",
-            next_step=f"{advice(error) or 'see that it runs and that this user may reach it'}, then run this again",
+        raise TemporaryError(
+            f"the SSO database cannot be used: {describe_error(error)}; nothing was changed",
+            next_step=f"{find_advice(error) or 'see that it runs and that this user may reach it'}, then run this again",
         ) from None
     except DBAPIError as error:
-        raise CliError(f"the SSO database refused: {describe(error)}; nothing was changed", next_step=advice(error) or "") from None
+        raise CliError(
+            f"the SSO database refused: {describe_error(error)}; nothing was changed", next_step=find_advice(error) or ""
+        ) from None
     except (RestoreRefused, SchemaRefused) as error:
         raise CliError(f"{error.detail}; nothing was changed", next_step=error.next_step or "") from None
     except ConfigurationRefused as error:
-        raise UsageRefused(
+        raise UsageError(
             f"{error.detail}; nothing was changed", conditions=error.conditions, next_step="put it there, on one line"
         ) from None
     except (SQLAlchemyError, OSError, ValueError) as error:
         # The messages of these errors can contain the URL. Their type and the setting are enough to find the problem.
-        raise UsageRefused(
+        raise UsageError(
             f"database.url cannot be used ({type(error).__name__})",
-            next_step="docs/configuration.md says how they are written; nothing was changed",
+            next_step="docs/reference/configuration.md says how they are written; nothing was changed",
         ) from None

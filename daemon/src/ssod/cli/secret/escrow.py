@@ -14,17 +14,17 @@ from typing import NamedTuple
 
 import msgspec
 
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.files import prepared, publish, read_back, refuse_bad_target, sync, temporary_name
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.files import check_output_path, fsync_path, publish, read_back, staged_file, temporary_path
 from ssod.core.crypto import shares
 from ssod.errors import InvalidValue, SharesRefused
 
 FORMAT = "holdfast escrow 1"
-DESCRIPTION = "escrow.json"
+MANIFEST_FILE = "escrow.json"
 HOLDER_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 
 
-class Escrow(msgspec.Struct, frozen=True):
+class EscrowManifest(msgspec.Struct, frozen=True):
     """The content of escrow.json, which is public. `identity` is the name of the private key. Each share contains this name too.
     `holders` has the public key of each holder.
     """
@@ -37,12 +37,12 @@ class Escrow(msgspec.Struct, frozen=True):
     made_at: str
 
 
-class Made(NamedTuple):
+class CreatedEscrow(NamedTuple):
     recipient: str
     raw: bytes
 
 
-def make(directory: Path, threshold: int, holders: Sequence[tuple[str, str]]) -> Made:
+def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, str]]) -> CreatedEscrow:
     """Create `directory` with the shares, completely or not at all. The private key itself is only in the memory of this process.
 
     As a test, this reads the files back, and restores the private key from each group of `threshold` neighbouring shares. For
@@ -50,69 +50,69 @@ def make(directory: Path, threshold: int, holders: Sequence[tuple[str, str]]) ->
     """
     import pyrage
 
-    refuse_bad_target(directory)
+    check_output_path(directory)
     if directory.exists() or directory.is_symlink():
-        raise UsageRefused(f"{directory} exists", next_step="name a directory that does not: shares are never replaced")
-    recipients = {name: _recipient(name, text) for name, text in holders}
+        raise UsageError(f"{directory} exists", next_step="name a directory that does not: shares are never replaced")
+    recipients = {name: _parse_recipient(name, text) for name, text in holders}
     if len(recipients) != len(holders):
-        raise UsageRefused("a holder is named twice", next_step="name each once")
-    identity, trial = pyrage.x25519.Identity.generate(), pyrage.x25519.Identity.generate()
+        raise UsageError("a holder is named twice", next_step="name each once")
+    identity, test_identity = pyrage.x25519.Identity.generate(), pyrage.x25519.Identity.generate()
     secret = str(identity).encode()
     try:
         texts = shares.split(secret, threshold, list(recipients))
     except InvalidValue as refusal:
-        raise UsageRefused(refusal.detail, next_step=refusal.next_step or "") from None
+        raise UsageError(refusal.detail, next_step=refusal.next_step or "") from None
     recipient = str(identity.to_public())
     made_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
-    about = Escrow(FORMAT, recipient, shares.name_of(secret), threshold, dict(holders), made_at)
-    raw = msgspec.json.format(msgspec.json.encode(about), indent=2) + b"\n"
+    manifest = EscrowManifest(FORMAT, recipient, shares.fingerprint(secret), threshold, dict(holders), made_at)
+    raw = msgspec.json.format(msgspec.json.encode(manifest), indent=2) + b"\n"
 
-    draft = temporary_name(directory)
+    draft = temporary_path(directory)
     try:
         draft.mkdir(0o700)
         for (name, key), text in zip(recipients.items(), texts, strict=True):
-            _write(draft / f"{name}.age", pyrage.encrypt(text, [key, trial.to_public()]))
-        _try([draft / f"{name}.age" for name in recipients], threshold, trial, secret)
-        _write(draft / DESCRIPTION, raw)
-        sync(draft)
+            _write(draft / f"{name}.age", pyrage.encrypt(text, [key, test_identity.to_public()]))
+        _verify_shares([draft / f"{name}.age" for name in recipients], threshold, test_identity, secret)
+        _write(draft / MANIFEST_FILE, raw)
+        fsync_path(draft)
         os.rename(draft, directory)
-        sync(directory.parent)
+        fsync_path(directory.parent)
     except OSError as error:
-        raise UsageRefused(
+        raise UsageError(
             f"cannot make {directory}: {error.strerror}", next_step="nothing is left of it; try another place"
         ) from None
     finally:
         shutil.rmtree(draft, ignore_errors=True)
-    return Made(recipient, raw)
+    return CreatedEscrow(recipient, raw)
 
 
-def _recipient(name: str, text: str) -> object:
+def _parse_recipient(name: str, text: str) -> object:
     import pyrage
 
     if not HOLDER_NAME.fullmatch(name):
-        raise UsageRefused(f"{name!r} cannot be the name of a file", next_step="use letters, digits, dot, dash and underscore")
+        raise UsageError(f"{name!r} cannot be the name of a file", next_step="use letters, digits, dot, dash and underscore")
     try:
         return pyrage.x25519.Recipient.from_str(text)
     except pyrage.RecipientError:
-        raise UsageRefused(
+        raise UsageError(
             f"what {name} is to be encrypted for is no age recipient",
             next_step="it begins with age1: the holder runs `age-keygen -o KEY`, and tells you what it prints",
         ) from None
 
 
 def _write(path: Path, content: bytes) -> None:
-    with prepared(path, content) as new:
+    with staged_file(path, content) as new:
         publish(new, path)
 
 
-def _try(files: Sequence[Path], threshold: int, trial: object, secret: bytes) -> None:
+def _verify_shares(files: Sequence[Path], threshold: int, test_identity: object, secret: bytes) -> None:
     import pyrage
 
     try:
-        texts = [pyrage.decrypt(read_back(file), [trial]) for file in files]
-        runs = [[texts[(at + step) % len(texts)] for step in range(threshold)] for at in range(len(texts))]
-        if all(shares.join(run) == secret for run in runs):
+        texts = [pyrage.decrypt(read_back(file), [test_identity]) for file in files]
+        groups = [[texts[(at + step) % len(texts)] for step in range(threshold)] for at in range(len(texts))]
+        if all(shares.join(run) == secret for run in groups):
             return
     except (pyrage.DecryptError, SharesRefused):
         pass  # the error is reported below
-    raise UsageRefused("the shares that were read back do not make the identity", next_step="check the disk, and make them again")
+    raise UsageError("the shares that were read back do not make the identity", next_step="check the disk, and make them again")

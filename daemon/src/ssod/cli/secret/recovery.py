@@ -14,20 +14,20 @@ from urllib.parse import urlsplit
 import msgspec
 import typer
 
-from ssod.cli.common.errors import CliError, ProblemAnswer, UsageRefused
-from ssod.cli.common.files import publish, read_input, refuse_bad_target, sync, temporary_name
-from ssod.cli.common.json_input import read_object
-from ssod.cli.common.output import say, show, show_document
+from ssod.cli.common.errors import CliError, ProblemError, UsageError
+from ssod.cli.common.files import check_output_path, fsync_path, publish, read_input, temporary_path
+from ssod.cli.common.json_input import read_json_object
+from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.responses import Document
-from ssod.cli.common.session import AsJson, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import table
-from ssod.cli.secret.backup_keys import IdentityFile, Key, PassphraseFile, ShareFiles, keys_to_open, open_with
-from ssod.cli.server.check import DEFAULT_CONFIGURATION, load
+from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import build_table
+from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_keys
+from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
 
-SQLITE = "sqlite:///"
+SQLITE_PREFIX = "sqlite:///"
 
-Backup = Annotated[Path, typer.Argument(metavar="BACKUP", readable=False, help="The backup of the master secret.")]
+BackupFile = Annotated[Path, typer.Argument(metavar="BACKUP", readable=False, help="The backup of the master secret.")]
 CopyUrl = Annotated[
     str,
     typer.Option(
@@ -36,7 +36,7 @@ CopyUrl = Annotated[
 ]
 
 
-class _Application(Document, frozen=True):
+class _ApplicationCounts(Document, frozen=True):
     name: str
     values: int
     opened: int
@@ -48,10 +48,10 @@ class _Proof(Document, frozen=True):
     current_key_id: str
     values: int
     opened: int
-    applications: list[_Application]
+    applications: list[_ApplicationCounts]
 
 
-class _Taken(Document, frozen=True):
+class _RecoveryResult(Document, frozen=True):
     epoch: int
     removed_servers: list[str]
     moved_mappings: int
@@ -64,7 +64,7 @@ class _Refusal(Document, frozen=True):
     next_step: str | None = None
 
 
-class _Answer(Document, frozen=True):
+class _WorkerResponse(Document, frozen=True):
     proof: msgspec.Raw = msgspec.Raw()
     taken: msgspec.Raw = msgspec.Raw()
     refusal: _Refusal | None = None
@@ -72,7 +72,7 @@ class _Answer(Document, frozen=True):
 
 def prove(
     *,
-    backup: Backup,
+    backup: BackupFile,
     database: CopyUrl,
     passphrase_file: PassphraseFile = None,
     identity_file: IdentityFile = None,
@@ -83,24 +83,26 @@ def prove(
     as_json: AsJson = False,
 ) -> None:
     """Prove that a backup opens a restored copy of the SSO database. Prints counts, and never a value. Needs no ssod."""
-    keys = keys_to_open(passphrase_file, identity_file, share_files)
-    answer = open_with(keys, lambda key: _process("prove", backup, database, key, sample=sample))
-    raw = bytes(answer.proof)
+    keys = read_backup_keys(passphrase_file, identity_file, share_files)
+    response = try_keys(keys, lambda key: _run_worker("prove", backup, database, key, sample=sample))
+    raw = bytes(response.proof)
     if as_json:
-        show_document(raw)
+        print_document(raw)
         return
     proof = msgspec.json.decode(raw, type=_Proof)
-    say(f"{backup} opens the database of environment {proof.environment_id}: current key id {proof.current_key_id}")
-    say(f"  it decrypts {proof.opened} of {proof.values} values; schema {proof.schema_revision}")
-    show(
-        table(["application", "values", "opened"], [(each.name, str(each.values), str(each.opened)) for each in proof.applications])
+    echo(f"{backup} opens the database of environment {proof.environment_id}: current key id {proof.current_key_id}")
+    echo(f"  it decrypts {proof.opened} of {proof.values} values; schema {proof.schema_revision}")
+    print_table(
+        build_table(
+            ["application", "values", "opened"], [(each.name, str(each.values), str(each.opened)) for each in proof.applications]
+        )
     )
 
 
 def recover(
     context: typer.Context,
     *,
-    backup: Backup,
+    backup: BackupFile,
     database: CopyUrl,
     passphrase_file: PassphraseFile = None,
     identity_file: IdentityFile = None,
@@ -119,17 +121,17 @@ def recover(
     """Prepare a restored copy of the SSO database for new servers: remove the master and the old servers, and set an epoch above
     all earlier ones. Needs no ssod.
     """
-    renamed = {} if principals is None else _names(principals)
-    keys = keys_to_open(passphrase_file, identity_file, share_files)
-    with session_of(context).journal.step(Act("the copy was changed", "ssoctl secret prove")):
-        answer = open_with(keys, lambda key: _process("take over", backup, database, key, renamed=renamed))
-    raw = bytes(answer.taken)
+    renamed = {} if principals is None else _read_renames(principals)
+    keys = read_backup_keys(passphrase_file, identity_file, share_files)
+    with get_session(context).steps.track(Step("the copy was changed", "ssoctl secret prove")):
+        response = try_keys(keys, lambda key: _run_worker("take over", backup, database, key, renamed=renamed))
+    raw = bytes(response.taken)
     if as_json:
-        show_document(raw)
+        print_document(raw)
         return
-    taken = msgspec.json.decode(raw, type=_Taken)
-    say(f"the copy is ready for other servers: epoch {taken.epoch}, no master, no server")
-    say(f"  removed: {', '.join(taken.removed_servers) or 'no server'}; mappings with another name: {taken.moved_mappings}")
+    result = msgspec.json.decode(raw, type=_RecoveryResult)
+    echo(f"the copy is ready for other servers: epoch {result.epoch}, no master, no server")
+    echo(f"  removed: {', '.join(result.removed_servers) or 'no server'}; mappings with another name: {result.moved_mappings}")
 
 
 def dump(
@@ -140,24 +142,24 @@ def dump(
     ] = DEFAULT_CONFIGURATION,
 ) -> None:
     """Copy an SQLite database in a consistent state, while it is being used. For PostgreSQL, use its own pg_dump."""
-    url = load(config).database.url
-    if not url.startswith(SQLITE):
-        raise UsageRefused("the SSO database is a PostgreSQL", next_step="pg_dump --format=custom on its host makes a dump of it")
-    refuse_bad_target(output)
-    new = temporary_name(output)
+    url = load_config(config).database.url
+    if not url.startswith(SQLITE_PREFIX):
+        raise UsageError("the SSO database is a PostgreSQL", next_step="pg_dump --format=custom on its host makes a dump of it")
+    check_output_path(output)
+    new = temporary_path(output)
     try:
         new.touch(mode=0o600, exist_ok=False)
-        copy_file(Path(url.removeprefix(SQLITE)), new)
-        sync(new)
+        copy_sqlite(Path(url.removeprefix(SQLITE_PREFIX)), new)
+        fsync_path(new)
         publish(new, output)
     except OSError as error:
-        raise UsageRefused(f"cannot write {output}: {error.strerror}", next_step="look at the disk") from None
+        raise UsageError(f"cannot write {output}: {error.strerror}", next_step="look at the disk") from None
     finally:
         new.unlink(missing_ok=True)
-    say(f"{output} is a copy of the SSO database")
+    echo(f"{output} is a copy of the SSO database")
 
 
-def copy_file(database: Path, new: Path) -> None:
+def copy_sqlite(database: Path, new: Path) -> None:
     """Copy an SQLite database in a consistent state."""
     import sqlite3
 
@@ -176,50 +178,60 @@ def copy_file(database: Path, new: Path) -> None:
         ) from None
 
 
-def copy_url(url: str) -> str:
+def check_copy_url(url: str) -> str:
     """Check the URL of a restored copy. It must contain no password, because every user can read a command's arguments."""
     try:
         password, scheme = urlsplit(url).password, urlsplit(url).scheme
     except ValueError:
         password, scheme = None, ""
     if password is not None or "password=" in url:
-        raise UsageRefused(
+        raise UsageError(
             "the URL holds a password, which was readable in the arguments of this command: change that password",
             next_step="restore the copy where this user needs no password, for example with a unix socket",
         )
     if scheme not in ("sqlite", "postgresql+psycopg"):
-        raise UsageRefused(
-            "--database is no URL of a database", next_step=f"write {SQLITE}/FILE or postgresql+psycopg://USER@/NAME?host=..."
+        raise UsageError(
+            "--database is no URL of a database",
+            next_step=f"write {SQLITE_PREFIX}/FILE or postgresql+psycopg://USER@/NAME?host=...",
         )
-    if scheme == "sqlite" and not Path(url.removeprefix(SQLITE)).is_file():
-        raise UsageRefused(f"there is no file {url.removeprefix(SQLITE)}", next_step="restore the copy first")
+    if scheme == "sqlite" and not Path(url.removeprefix(SQLITE_PREFIX)).is_file():
+        raise UsageError(f"there is no file {url.removeprefix(SQLITE_PREFIX)}", next_step="restore the copy first")
     return url
 
 
-def _names(file: Path) -> dict[str, str]:
-    named = read_object(file, "the new names")
-    renamed = {before: after for before, after in named.items() if isinstance(after, str)}
-    if len(renamed) != len(named):
-        raise UsageRefused(f"{file} gives a principal no name", next_step='write {"group:OLD": "group:NEW", ...}')
+def _read_renames(file: Path) -> dict[str, str]:
+    document = read_json_object(file, "the new names")
+    renamed = {before: after for before, after in document.items() if isinstance(after, str)}
+    if len(renamed) != len(document):
+        raise UsageError(f"{file} gives a principal no name", next_step='write {"group:OLD": "group:NEW", ...}')
     return renamed
 
 
-def _process(act: str, backup: Path, database: str, key: Key, *, sample: int = 0, renamed: dict[str, str] | None = None) -> _Answer:
+def _run_worker(
+    action: str, backup: Path, database: str, key: BackupKey, *, sample: int = 0, renamed: dict[str, str] | None = None
+) -> _WorkerResponse:
     """A separate process opens the backup, so that the keyring is gone when it ends."""
     content = base64.b64encode(read_input(backup, "the backup")).decode()
-    request = {"act": act, "url": copy_url(database), "backup": content, "opener": key, "sample": sample, "renamed": renamed or {}}
-    done = subprocess.run(
+    request = {
+        "act": action,
+        "url": check_copy_url(database),
+        "backup": content,
+        "opener": key,
+        "sample": sample,
+        "renamed": renamed or {},
+    }
+    process = subprocess.run(
         [sys.executable, "-I", "-m", "ssod.recovery.worker"],
         input=msgspec.json.encode(request),
         stdout=subprocess.PIPE,
         check=False,
     )
-    if done.returncode != 0:
-        raise CliError(f"the process that opens the backup ended with status {done.returncode}", next_step="its words are above")
-    answer = msgspec.json.decode(done.stdout, type=_Answer)
-    if answer.refusal is not None:
-        refusal = answer.refusal
-        raise ProblemAnswer(
+    if process.returncode != 0:
+        raise CliError(f"the process that opens the backup ended with status {process.returncode}", next_step="its words are above")
+    response = msgspec.json.decode(process.stdout, type=_WorkerResponse)
+    if response.refusal is not None:
+        refusal = response.refusal
+        raise ProblemError(
             refusal.detail, name=refusal.problem, status=409, conditions=refusal.conditions, next_step=refusal.next_step or ""
         )
-    return answer
+    return response

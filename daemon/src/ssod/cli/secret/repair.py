@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import typer
 
-from ssod.cli.common.client import path_of
+from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError
-from ssod.cli.common.output import say, show_document
-from ssod.cli.common.session import AsJson, DryRun, session_of
-from ssod.cli.common.steps import Act
+from ssod.cli.common.output import echo, print_document
+from ssod.cli.common.session import AsJson, DryRun, get_session
+from ssod.cli.common.steps import Step
 from ssod.schemas.rollback import Repaired
 
 
@@ -16,14 +16,14 @@ def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = Fa
     """After a restore or a failover of the database, write back the rotations, prunes and revocations that it has lost. Run this on
     the master. If the database has lost a change of master too, this server becomes the master.
     """
-    client, path, body = session_of(context).client, path_of("master", "repair"), {"dry_run": dry_run}
-    act = Act("the SSO database was repaired", "ssoctl status")
-    answer = client.compute(path, body, Repaired) if dry_run else client.act("POST", path, body, Repaired, act)
-    result = answer.document
+    client, path, body = get_session(context).client, api_path("master", "repair"), {"dry_run": dry_run}
+    step = Step("the SSO database was repaired", "ssoctl status")
+    response = client.query(path, body, Repaired) if dry_run else client.change("POST", path, body, Repaired, step)
+    result = response.document
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        _show(result, dry_run=dry_run)
+        _print_result(result, dry_run=dry_run)
     if result.lost or result.missing_key_ids:
         raise CliError(
             "the repair is not complete",
@@ -35,10 +35,10 @@ def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = Fa
         )
 
 
-def _show(result: Repaired, *, dry_run: bool) -> None:
+def _print_result(result: Repaired, *, dry_run: bool) -> None:
     for each in result.repaired:
-        say(f"{'would write' if dry_run else 'wrote'} back {each}")
+        echo(f"{'would write' if dry_run else 'wrote'} back {each}")
     if not result.changed and not result.lost:
-        say("the SSO database has lost nothing that the servers have seen: unchanged")
+        echo("the SSO database has lost nothing that the servers have seen: unchanged")
     elif result.changed and not dry_run:
-        say("next: run backup_secret.yml, and repeat all other changes since the moment to which the database went back")
+        echo("next: run backup_secret.yml, and repeat all other changes since the moment to which the database went back")

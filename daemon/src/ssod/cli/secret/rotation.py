@@ -10,25 +10,25 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import path_of
+from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import Refused
-from ssod.cli.common.files import refuse_bad_target
-from ssod.cli.common.output import say, show, show_document, warn
-from ssod.cli.common.progress import progress
+from ssod.cli.common.files import check_output_path
+from ssod.cli.common.output import echo, print_document, print_table, warn
+from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.responses import ReEncrypted, ValuePlace
-from ssod.cli.common.session import AsJson, DryRun, Session, Yes, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import rotation_facts
+from ssod.cli.common.session import AsJson, DryRun, Session, Yes, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import rotation_table
 from ssod.cli.secret import backup_file
-from ssod.cli.secret.backup_keys import Output, PassphraseFile, Protection, Recipients, Reminder, protection_of
+from ssod.cli.secret.backup_keys import BackupProtection, OutputFile, PassphraseFile, Recipients, Reminder, read_protection
 from ssod.schemas.secret import Prepared, Pruned, Rotation, Switched
 
-LOOK = "ssoctl secret rotation"
-BATCH = 250
+CHECK_COMMAND = "ssoctl secret rotation"
+BATCH_SIZE = 250
 # Re-encrypt all values in at most this many passes. A pass skips a value that somebody is writing at that moment. If this value is
 # still encrypted with an old secret afterwards, the next pass re-encrypts it.
-PASSES = 10
+MAX_PASSES = 10
 
 Rate = Annotated[
     int,
@@ -43,17 +43,17 @@ Rate = Annotated[
 
 def show_rotation(context: typer.Context, as_json: AsJson = False) -> None:
     """Show the progress of a rotation: the next secret, and how many values are still under a retired one."""
-    answer = session_of(context).client.read(path_of("secret", "rotation"), Rotation)
+    response = get_session(context).client.get(api_path("secret", "rotation"), Rotation)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        show(rotation_facts(answer.document))
+        print_table(rotation_table(response.document))
 
 
 def rotate(
     context: typer.Context,
     *,
-    output: Output,
+    output: OutputFile,
     passphrase_file: PassphraseFile = None,
     recipients: Recipients = None,
     reminder: Reminder = None,
@@ -70,81 +70,81 @@ def rotate(
 
     After an interruption, run the command again: it continues where it stopped.
     """
-    refuse_bad_target(output)
-    session = session_of(context)
-    found = session.client.read(path_of("secret", "rotation"), Rotation).document
-    if found.next is None and found.left:
-        say(f"the rotation to {found.current_key_id} is not finished, and continues now. To rotate again, run this once more")
-        protection = protection_of(passphrase_file, recipients or [], reminder)
+    check_output_path(output)
+    session = get_session(context)
+    rotation = session.client.get(api_path("secret", "rotation"), Rotation).document
+    if rotation.next is None and rotation.left:
+        echo(f"the rotation to {rotation.current_key_id} is not finished, and continues now. To rotate again, run this once more")
+        protection = read_protection(passphrase_file, recipients or [], reminder)
     else:
         confirm("rotate the master secret of this environment", yes=yes)
-        protection = protection_of(passphrase_file, recipients or [], reminder)
+        protection = read_protection(passphrase_file, recipients or [], reminder)
         _switch(session, output, protection, without or [])
     _re_encrypt_all(session, rate)
-    verified = backup_file.make(session, output.absolute(), protection).document
-    say(f"{output} is a verified backup with {verified.current_key_id} as the current secret: take a copy to another place")
-    say("the retired secret stays in the keyring, for older copies of the database; see `ssoctl secret prune`")
+    verified = backup_file.create_backup(session, output.absolute(), protection).document
+    echo(f"{output} is a verified backup with {verified.current_key_id} as the current secret: take a copy to another place")
+    echo("the retired secret stays in the keyring, for older copies of the database; see `ssoctl secret prune`")
 
 
-def _switch(session: Session, output: Output, protection: Protection, without: list[str]) -> None:
+def _switch(session: Session, output: OutputFile, protection: BackupProtection, without: list[str]) -> None:
     client = session.client
     path = ("secret", "rotation")
-    prepare = Act("the next master secret was generated", LOOK)
-    prepared = client.act("POST", path_of(*path, "prepare"), {}, Prepared, prepare).document
-    say(f"1/5 the next secret is {prepared.next_key_id}" + ("" if prepared.changed else ", generated before"))
-    verified = backup_file.make(session, output.absolute(), protection).document
-    say(f"2/5 {output} is a verified backup, with {', '.join(verified.key_ids)}")
-    switch = Act(f"{prepared.next_key_id} became the current secret", LOOK)
-    switched = client.act("POST", path_of(*path, "switch"), {"without": without}, Switched, switch).document
-    say(f"3/5 {len(switched.servers)} servers hold it" + (f", and not: {', '.join(without)}" if without else ""))
-    say(f"4/5 it is the current secret: {switched.current_key_id}")
+    prepare = Step("the next master secret was generated", CHECK_COMMAND)
+    prepared = client.change("POST", api_path(*path, "prepare"), {}, Prepared, prepare).document
+    echo(f"1/5 the next secret is {prepared.next_key_id}" + ("" if prepared.changed else ", generated before"))
+    verified = backup_file.create_backup(session, output.absolute(), protection).document
+    echo(f"2/5 {output} is a verified backup, with {', '.join(verified.key_ids)}")
+    switch = Step(f"{prepared.next_key_id} became the current secret", CHECK_COMMAND)
+    switched = client.change("POST", api_path(*path, "switch"), {"without": without}, Switched, switch).document
+    echo(f"3/5 {len(switched.servers)} servers hold it" + (f", and not: {', '.join(without)}" if without else ""))
+    echo(f"4/5 it is the current secret: {switched.current_key_id}")
 
 
 def _re_encrypt_all(session: Session, rate: int) -> None:
-    path = path_of("secret", "rotation")
-    left = session.client.read(path, Rotation).document.left
-    began, count = time.monotonic(), 0
-    done = list(session.journal.done)
+    path = api_path("secret", "rotation")
+    remaining = session.client.get(path, Rotation).document.left
+    started, count = time.monotonic(), 0
+    done = list(session.steps.done)
     damaged: list[ValuePlace] = []
-    with progress(left, "values") as advance:
-        for _ in range(PASSES):
+    with progress_bar(remaining, "values") as advance:
+        for _ in range(MAX_PASSES):
             damaged = []
-            for batch in _one_pass(session):
+            for batch in _re_encrypt_batches(session):
                 count += batch.renewed
                 damaged += batch.damaged
                 # After an interruption, report one line for all batches together.
-                session.journal.done[:] = [*done, Act(f"{count} values were re-encrypted", LOOK)]
+                session.steps.done[:] = [*done, Step(f"{count} values were re-encrypted", CHECK_COMMAND)]
                 advance(count, count)
-                _slow_down(began, count, rate)
-            left = session.client.read(path, Rotation).document.left
-            if left <= len(damaged):
+                _throttle(started, count, rate)
+            remaining = session.client.get(path, Rotation).document.left
+            if remaining <= len(damaged):
                 break
     for place in damaged:
         warn(f"{place.kind} {place.application}/{place.owner}, field {place.field} does not open, and was not changed")
-    if left:
+    if remaining:
         raise Refused(
-            f"{left} values are under a retired secret still, which stays in the keyring",
+            f"{remaining} values are under a retired secret still, which stays in the keyring",
             conditions=[f"{len(damaged)} of them do not open: they are damaged"] if damaged else [],
             next_step="write the damaged values again, then repeat this command" if damaged else "run this again",
         )
-    say(f"5/5 {count} values were re-encrypted in {time.monotonic() - began:.1f} s; none is under a retired secret")
+    echo(f"5/5 {count} values were re-encrypted in {time.monotonic() - started:.1f} s; none is under a retired secret")
 
 
-def _one_pass(session: Session) -> Iterator[ReEncrypted]:
+def _re_encrypt_batches(session: Session) -> Iterator[ReEncrypted]:
     after = None
-    act = Act("a batch of values was re-encrypted", LOOK)
+    step = Step("a batch of values was re-encrypted", CHECK_COMMAND)
     while True:
-        body = {"after": after, "limit": BATCH}
-        batch = session.client.act("POST", path_of("secret", "rotation", "renew"), body, ReEncrypted, act).document
+        body = {"after": after, "limit": BATCH_SIZE}
+        batch = session.client.change("POST", api_path("secret", "rotation", "renew"), body, ReEncrypted, step).document
         yield batch
         if batch.last is None:
             return
         after = {name: getattr(batch.last, name) for name in batch.last.__struct_fields__}
 
 
-def _slow_down(began: float, count: int, rate: int) -> None:
+def _throttle(started: float, count: int, rate: int) -> None:
     if rate:
-        time.sleep(max(0.0, began + count / rate - time.monotonic()))  # the caller asked for this rate, to spare the database
+        time.sleep(max(0.0, started + count / rate - time.monotonic()))  # the caller asked for this rate, to spare the database
 
 
 def prune(
@@ -161,20 +161,20 @@ def prune(
 
     A secret that encrypts a value in the database is always kept. Earlier backups still contain all secrets.
     """
-    client = session_of(context).client
+    client = get_session(context).client
     body = {"days": days, "count": keep}
-    path = path_of("secret", "prune")
-    would = client.compute(path, {**body, "dry_run": True}, Pruned)
-    if would.document.pruned and not dry_run:
-        confirm(f"forget {len(would.document.pruned)} retired secrets: {', '.join(would.document.pruned)}", yes=yes)
-    act = Act("retired secrets were forgotten", "ssoctl secret show")
-    answer = client.act("POST", path, body, Pruned, act) if would.document.pruned and not dry_run else would
+    path = api_path("secret", "prune")
+    preview = client.query(path, {**body, "dry_run": True}, Pruned)
+    if preview.document.pruned and not dry_run:
+        confirm(f"forget {len(preview.document.pruned)} retired secrets: {', '.join(preview.document.pruned)}", yes=yes)
+    step = Step("retired secrets were forgotten", "ssoctl secret show")
+    response = client.change("POST", path, body, Pruned, step) if preview.document.pruned and not dry_run else preview
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    for key_id in answer.document.pruned:
-        say(f"{key_id} {'would be' if dry_run else 'is'} forgotten")
-    for kept in answer.document.kept:
-        say(f"{kept.key_id} stays: {kept.reason}")
-    if not answer.document.pruned and not answer.document.kept:
-        say("there is no retired secret")
+    for key_id in response.document.pruned:
+        echo(f"{key_id} {'would be' if dry_run else 'is'} forgotten")
+    for kept in response.document.kept:
+        echo(f"{kept.key_id} stays: {kept.reason}")
+    if not response.document.pruned and not response.document.kept:
+        echo("there is no retired secret")

@@ -8,25 +8,25 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import Answer, path_of
-from ssod.cli.common.files import read_input, refuse_bad_target
-from ssod.cli.common.output import say, show, show_document
+from ssod.cli.common.client import Response, api_path
+from ssod.cli.common.files import check_output_path, read_input
+from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Yes, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import keys_table, secret_facts
+from ssod.cli.common.session import AsJson, DryRun, Yes, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import keys_table, secret_table
 from ssod.cli.secret import backup_file, recovery, rotation
 from ssod.cli.secret.backup_keys import (
+    BackupKey,
     IdentityFile,
-    Key,
-    Output,
+    OutputFile,
     PassphraseFile,
     Recipients,
     Reminder,
     ShareFiles,
-    keys_to_open,
-    open_with,
-    protection_of,
+    read_backup_keys,
+    read_protection,
+    try_keys,
 )
 from ssod.schemas.secret import Restored, Secret
 
@@ -36,55 +36,55 @@ app.command("rotation")(rotation.show_rotation)
 app.command("prune")(rotation.prune)
 app.command("prove")(recovery.prove)
 
-LOOK = "ssoctl secret show"
+CHECK_COMMAND = "ssoctl secret show"
 
 
 @app.command("show")
 def show_secret(context: typer.Context, as_json: AsJson = False) -> None:
     """Show the key ids, and the last verified backup."""
-    answer = session_of(context).client.read(path_of("secret"), Secret)
+    response = get_session(context).client.get(api_path("secret"), Secret)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    show(secret_facts(answer.document))
-    say("")
-    show(keys_table(answer.document.keys, answer.document.held_key_ids))
+    print_table(secret_table(response.document))
+    echo("")
+    print_table(keys_table(response.document.keys, response.document.held_key_ids))
 
 
 @app.command()
 def generate(context: typer.Context, as_json: AsJson = False) -> None:
     """Generate the first master secret of the environment, on the active master."""
-    act = Act("the master secret was generated", LOOK)
-    answer = session_of(context).client.act("POST", path_of("secret", "generate"), {}, Secret, act)
+    step = Step("the master secret was generated", CHECK_COMMAND)
+    response = get_session(context).client.change("POST", api_path("secret", "generate"), {}, Secret, step)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    say(f"the master secret is generated: key id {answer.document.current_key_id}")
-    if answer.document.backup is None:
-        say("next: back it up with `ssoctl secret backup`; until that is verified, nothing can be encrypted")
+    echo(f"the master secret is generated: key id {response.document.current_key_id}")
+    if response.document.backup is None:
+        echo("next: back it up with `ssoctl secret backup`; until that is verified, nothing can be encrypted")
 
 
 @app.command()
 def backup(
     context: typer.Context,
     *,
-    output: Output,
+    output: OutputFile,
     passphrase_file: PassphraseFile = None,
     recipients: Recipients = None,
     reminder: Reminder = None,
     as_json: AsJson = False,
 ) -> None:
     """Back up the master secret, read the file back from the disk, let ssod verify it, and record that."""
-    refuse_bad_target(output)
-    protection = protection_of(passphrase_file, recipients or [], reminder)
-    verified = backup_file.make(session_of(context), output.absolute(), protection)
+    check_output_path(output)
+    protection = read_protection(passphrase_file, recipients or [], reminder)
+    verified = backup_file.create_backup(get_session(context), output.absolute(), protection)
     if as_json:
-        show_document(verified.raw)
+        print_document(verified.raw)
         return
-    say(f"{output} is a verified backup, and recorded as such")
-    say(f"  key ids:  {', '.join(verified.document.key_ids)} (current: {verified.document.current_key_id})")
-    say(f"  sha256:   {verified.document.sha256}")
-    say("next: take a copy to another place, and the passphrase or identity to a third")
+    echo(f"{output} is a verified backup, and recorded as such")
+    echo(f"  key ids:  {', '.join(verified.document.key_ids)} (current: {verified.document.current_key_id})")
+    echo(f"  sha256:   {verified.document.sha256}")
+    echo("next: take a copy to another place, and the passphrase or identity to a third")
 
 
 @app.command()
@@ -102,28 +102,28 @@ def restore(
     """Restore the master secret from a backup on this server, which must be one that may become the master."""
     data = read_input(file, "the backup")
     if not as_json:
-        for line in backup_file.description_of(file):
-            say(line)
+        for line in backup_file.describe_backup(file):
+            echo(line)
     if not dry_run:
         confirm(f"restore the keyring of this server from {file}", yes=yes)
-    keys = keys_to_open(passphrase_file, identity_file, share_files)
+    keys = read_backup_keys(passphrase_file, identity_file, share_files)
     body: dict[str, object] = {"backup": base64.b64encode(data).decode(), "dry_run": dry_run}
-    client = session_of(context).client
-    path = path_of("secret", "restore")
-    act = Act(f"the keyring was restored from {file}", LOOK)
+    client = get_session(context).client
+    path = api_path("secret", "restore")
+    step = Step(f"the keyring was restored from {file}", CHECK_COMMAND)
 
-    def attempt(key: Key) -> Answer[Restored]:
+    def attempt(key: BackupKey) -> Response[Restored]:
         if dry_run:
-            return client.compute(path, {**body, **key}, Restored)
-        return client.act("POST", path, {**body, **key}, Restored, act)
+            return client.query(path, {**body, **key}, Restored)
+        return client.change("POST", path, {**body, **key}, Restored, step)
 
-    answer = open_with(keys, attempt)
+    response = try_keys(keys, attempt)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    restored = answer.document
+    restored = response.document
     if restored.changed:
-        say(f"the keyring {'would be' if dry_run else 'is'} restored: current key id {restored.current_key_id}")
+        echo(f"the keyring {'would be' if dry_run else 'is'} restored: current key id {restored.current_key_id}")
     else:
-        say(f"this server holds all of it already: current key id {restored.current_key_id}")
-    say(f"  key ids:  {', '.join(restored.key_ids)}")
+        echo(f"this server holds all of it already: current key id {restored.current_key_id}")
+    echo(f"  key ids:  {', '.join(restored.key_ids)}")

@@ -4,28 +4,28 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ssod.cli.common.errors import UsageRefused
+from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import read_input
 
-DER = b"\x30\x82"  # every certificate in DER begins with these bytes; one in PEM is text
+DER_PREFIX = b"\x30\x82"  # every certificate in DER begins with these bytes; one in PEM is text
 
 
 def read_certificate(file: Path) -> tuple[str, dict[str, str]]:
     """The SHA-256 of the public key, and the other data that the API needs."""
     from cryptography import x509  # slow to import, and most commands do not need it
 
-    from ssod.core.crypto.x509 import key_of, serial_of
+    from ssod.core.crypto.x509 import public_key_hash, serial_hex
 
     try:
         content = read_input(file, "the certificate")
-        load = x509.load_der_x509_certificate if content.startswith(DER) else x509.load_pem_x509_certificate
+        load = x509.load_der_x509_certificate if content.startswith(DER_PREFIX) else x509.load_pem_x509_certificate
         certificate = load(content)
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
         name = names.get_values_for_type(x509.DNSName)[0]
     except (ValueError, x509.ExtensionNotFound, IndexError) as error:
-        raise UsageRefused(f"{file} is no certificate with a DNS name: {error}") from None
-    return key_of(certificate), {
+        raise UsageError(f"{file} is no certificate with a DNS name: {error}") from None
+    return public_key_hash(certificate), {
         "name": name,
-        "serial": serial_of(certificate),
+        "serial": serial_hex(certificate),
         "expires_at": f"{certificate.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}",
     }

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.output import say, warn
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.output import echo, warn
 from ssod.cli.common.principals import warn_of_unknown
 
 if TYPE_CHECKING:
@@ -21,28 +21,28 @@ def check(
     file: Annotated[Path, typer.Argument(metavar="[FILE]", readable=False, help="The configuration file.")] = DEFAULT_CONFIGURATION,
 ) -> None:
     """Check a configuration file. Lists its problems, but no secret. Exit code 0 or 2."""
-    from ssod.config import mistakes
+    from ssod.config import find_warnings
 
-    config = load(file)
-    for mistake in mistakes(config):
+    config = load_config(file)
+    for mistake in find_warnings(config):
         warn(mistake)
     access = config.access
     warn_of_unknown([*access.sso_administrators, *access.sso_affiliate_administrators, *access.sso_auditors])
-    say(f"{file} is valid")
+    echo(f"{file} is valid")
 
 
-def load(file: Path) -> Config:
+def load_config(file: Path) -> Config:
     """Read the file in the same way as the daemon, so that a valid file also starts there."""
     from ssod.config import load as load_configuration
     from ssod.errors import ConfigurationRefused
 
     try:
         return load_configuration(file)
-    except ConfigurationRefused as refused:
-        raise UsageRefused(
+    except ConfigurationRefused as refusal:
+        raise UsageError(
             f"{file} is refused",
-            conditions=refused.conditions,
-            next_step="docs/configuration.md has every key; nothing was changed",
+            conditions=refusal.conditions,
+            next_step="docs/reference/configuration.md has every key; nothing was changed",
         ) from None
     except OSError as error:
-        raise UsageRefused(f"cannot read {file}: {error.strerror}", next_step="name a file that you may read") from None
+        raise UsageError(f"cannot read {file}: {error.strerror}", next_step="name a file that you may read") from None

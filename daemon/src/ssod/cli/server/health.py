@@ -8,16 +8,16 @@ from typing import Annotated, NamedTuple
 
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.errors import CliError, NotUnderstood, Unreachable
-from ssod.cli.common.output import say
-from ssod.cli.common.session import session_of
-from ssod.cli.common.tables import is_silent, nobody_takes_over, outdated_reports
-from ssod.cli.fast.nagios import one_line
+from ssod.cli.common.client import api_path
+from ssod.cli.common.errors import CliError, UnexpectedResponse, Unreachable
+from ssod.cli.common.output import echo
+from ssod.cli.common.session import get_session
+from ssod.cli.common.tables import has_no_takeover_candidate, is_silent, stale_reports_warning
+from ssod.cli.fast.nagios import sanitize_output
 from ssod.schemas.status import Status
 
 # How many servers one finding names at most.
-MOST_NAMES = 10
+MAX_NAMES = 10
 
 
 class Health(IntEnum):
@@ -45,27 +45,27 @@ def check_health(
     for WARNING, 2 for CRITICAL, and 3 for UNKNOWN.
     """
     try:
-        status = session_of(context).client.read(path_of("status"), Status).document
+        status = get_session(context).client.get(api_path("status"), Status).document
     except CliError as error:
         # No answer means that ssod is down. A refusal or an unreadable answer says nothing about its state.
-        is_down = isinstance(error, Unreachable) and not isinstance(error, NotUnderstood)
+        is_down = isinstance(error, Unreachable) and not isinstance(error, UnexpectedResponse)
         health = Health.CRITICAL if is_down else Health.UNKNOWN
-        say(f"SSO {health.name} - {one_line(error.what)}")
+        echo(f"SSO {health.name} - {sanitize_output(error.message)}")
         raise typer.Exit(health) from None
-    found = sorted(findings(status, certificate_days, datetime.now(UTC)), key=lambda finding: -finding.health)
-    worst = found[0].health if found else Health.OK
-    text = "; ".join(finding.text for finding in found) or status.server.sentence
-    say(f"SSO {worst.name} - {one_line(text)} | {figures(status, certificate_days)}")
+    problems = sorted(find_problems(status, certificate_days, datetime.now(UTC)), key=lambda finding: -finding.health)
+    worst = problems[0].health if problems else Health.OK
+    text = "; ".join(finding.text for finding in problems) or status.server.sentence
+    echo(f"SSO {worst.name} - {sanitize_output(text)} | {performance_data(status, certificate_days)}")
     raise typer.Exit(worst)
 
 
-def findings(status: Status, certificate_days: int, now: datetime) -> list[Finding]:
+def find_problems(status: Status, certificate_days: int, now: datetime) -> list[Finding]:
     """All problems."""
     server, environment = status.server, status.environment
-    found: list[Finding] = []
+    problems: list[Finding] = []
 
     def note(health: Health, text: str) -> None:
-        found.append(Finding(health, text))
+        problems.append(Finding(health, text))
 
     if not server.can_encrypt or not server.can_decrypt or server.state != "attached":
         note(Health.CRITICAL if not (server.can_encrypt and server.can_decrypt) else Health.WARNING, server.sentence)
@@ -84,7 +84,7 @@ def findings(status: Status, certificate_days: int, now: datetime) -> list[Findi
     if not status.database.reachable:
         note(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
     if environment is None:
-        return found
+        return problems
     if environment.current_key_id and environment.backup_verified_at is None:
         note(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
     if server.unfit and server.mastership != "active":
@@ -94,21 +94,21 @@ def findings(status: Status, certificate_days: int, now: datetime) -> list[Findi
     if server.state == "attached" and any(each.standing == "lost" for each in status.servers or []):
         note(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
     if server.mastership == "active":
-        outdated = outdated_reports(status, now)
-        texts = [outdated] if outdated else _of_others(status, environment.current_key_id, now)
-        found.extend(Finding(Health.WARNING, text) for text in texts)
-    return found
+        outdated = stale_reports_warning(status, now)
+        texts = [outdated] if outdated else _peer_problems(status, environment.current_key_id, now)
+        problems.extend(Finding(Health.WARNING, text) for text in texts)
+    return problems
 
 
-def _of_others(status: Status, key_id: str | None, now: datetime) -> list[str]:
+def _peer_problems(status: Status, key_id: str | None, now: datetime) -> list[str]:
     """The problems that the master sees on other servers. Each server reports its own problems, unless it is down."""
     texts, servers = [], status.servers or []
     silent = [each.name for each in servers if is_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch]
     if silent:
-        texts.append(f"not heard of: {_names(silent)}")
-    strangers = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
-    if strangers:
-        texts.append(f"another key id on {_names(strangers)}")
+        texts.append(f"not heard of: {_format_names(silent)}")
+    other_key = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
+    if other_key:
+        texts.append(f"another key id on {_format_names(other_key)}")
     standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
     if status.standbys is not None:
         is_promotable = any(each.fit for each in status.standbys)
@@ -118,18 +118,18 @@ def _of_others(status: Status, key_id: str | None, now: datetime) -> list[str]:
         texts.append("no standby could be promoted: `ssoctl master candidates` says why")
     elif status.takeovers is not None and status.takeovers.prevented:
         texts.extend(status.takeovers.prevented)
-    elif status.takeovers is not None and nobody_takes_over(status):
+    elif status.takeovers is not None and has_no_takeover_candidate(status):
         texts.append("no standby would take over by itself: `ssoctl master candidates` says why")
     return texts
 
 
-def _names(servers: list[str]) -> str:
+def _format_names(servers: list[str]) -> str:
     """Name only a few servers, so that the line is not cut off: NRPE accepts 1,024 bytes, including performance data."""
-    first, more = sorted(servers)[:MOST_NAMES], len(servers) - MOST_NAMES
+    first, more = sorted(servers)[:MAX_NAMES], len(servers) - MAX_NAMES
     return ", ".join(first) + (f" and {more} more" if more > 0 else "")
 
 
-def figures(status: Status, certificate_days: int) -> str:
+def performance_data(status: Status, certificate_days: int) -> str:
     """Performance data: name=value;warning;critical."""
     figures = [
         f"attached={int(status.server.state == 'attached')}",

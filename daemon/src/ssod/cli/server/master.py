@@ -6,12 +6,12 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.output import say, show, show_document, warn
+from ssod.cli.common.client import api_path
+from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Yes, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import master_facts, notified_table
+from ssod.cli.common.session import AsJson, DryRun, Yes, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import master_table, notified_table
 from ssod.cli.fast import fastpath
 from ssod.cli.server import takeovers
 from ssod.schemas.master import Activated, Deactivated, Master
@@ -24,7 +24,7 @@ app.command()(takeovers.candidates)
 app.command()(takeovers.pause)
 app.command()(takeovers.resume)
 
-LOOK = "ssoctl master status"
+CHECK_COMMAND = "ssoctl master status"
 
 Brief = Annotated[bool, typer.Option("--brief", help="Print only one line, and answer faster. The cluster uses this.")]
 
@@ -32,20 +32,20 @@ Brief = Annotated[bool, typer.Option("--brief", help="Print only one line, and a
 @app.command()
 def status(context: typer.Context, as_json: AsJson = False) -> None:
     """Show which server is the master, as far as this server knows."""
-    answer = session_of(context).client.read(path_of("master"), Master)
+    response = get_session(context).client.get(api_path("master"), Master)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    say(answer.document.sentence)
-    say("")
-    show(master_facts(answer.document))
+    echo(response.document.sentence)
+    echo("")
+    print_table(master_table(response.document))
 
 
 @app.command()
 def fitness(context: typer.Context, as_json: AsJson = False) -> None:
     """Report quickly whether this server could be the master now, and if not, why. The cluster uses the score."""
     command = fastpath.COMMANDS["master", "fitness", "--json"] if as_json else fastpath.COMMANDS["master", "fitness"]
-    code = fastpath.run(str(session_of(context).socket), command)
+    code = fastpath.run(str(get_session(context).socket), command)
     if code:
         raise typer.Exit(code)
 
@@ -66,21 +66,21 @@ def activate(
     body: dict[str, object] = {"dry_run": dry_run}
     if expected_epoch is not None:
         body["expected_epoch"] = expected_epoch
-    act = Act("this server was made the master", LOOK)
-    client = session_of(context).client
-    path = path_of("master", "activate")
-    answer = client.compute(path, body, Activated) if dry_run else client.act("POST", path, body, Activated, act)
+    step = Step("this server was made the master", CHECK_COMMAND)
+    client = get_session(context).client
+    path = api_path("master", "activate")
+    response = client.query(path, body, Activated) if dry_run else client.change("POST", path, body, Activated, step)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    activated = answer.document
+    activated = response.document
     if activated.changed and dry_run:
-        say(f"this server would become the master; now it is {activated.master or 'none'}, epoch {activated.epoch}")
+        echo(f"this server would become the master; now it is {activated.master or 'none'}, epoch {activated.epoch}")
     else:
-        say(fastpath.taken(changed=activated.changed, master=activated.master, epoch=activated.epoch))
+        echo(fastpath.activation_message(changed=activated.changed, master=activated.master, epoch=activated.epoch))
     if activated.servers and not brief:
-        say("")
-        show(notified_table(activated.servers))
+        echo("")
+        print_table(notified_table(activated.servers))
 
 
 @app.command()
@@ -88,20 +88,20 @@ def deactivate(
     context: typer.Context, dry_run: DryRun = False, yes: Yes = False, as_json: AsJson = False, brief: Brief = False
 ) -> None:
     """End the mastership of this server. Nothing in the environment can be encrypted until another server is activated."""
-    client = session_of(context).client
-    path = path_of("master", "deactivate")
+    client = get_session(context).client
+    path = api_path("master", "deactivate")
     body = {"dry_run": dry_run}
     if dry_run:
-        answer = client.compute(path, body, Deactivated)
+        response = client.query(path, body, Deactivated)
     else:
         confirm("leave the environment without a master: every server can still decrypt, but not encrypt", yes=yes)
-        answer = client.act("POST", path, body, Deactivated, Act("this server left the role of master", LOOK))
+        response = client.change("POST", path, body, Deactivated, Step("this server left the role of master", CHECK_COMMAND))
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    if not answer.document.recorded:
-        warn(fastpath.NOT_RECORDED)
-    if answer.document.changed and dry_run:
-        say(f"this server would leave the role of master, epoch {answer.document.epoch}")
+    if not response.document.recorded:
+        warn(fastpath.NOT_RECORDED_WARNING)
+    if response.document.changed and dry_run:
+        echo(f"this server would leave the role of master, epoch {response.document.epoch}")
     else:
-        say(fastpath.left(changed=answer.document.changed, epoch=answer.document.epoch))
+        echo(fastpath.deactivation_message(changed=response.document.changed, epoch=response.document.epoch))

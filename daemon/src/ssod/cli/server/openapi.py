@@ -5,11 +5,11 @@ from __future__ import annotations
 import msgspec
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.output import show_document
-from ssod.cli.common.session import session_of
+from ssod.cli.common.client import api_path
+from ssod.cli.common.output import print_document
+from ssod.cli.common.session import get_session
 
 
 def openapi(context: typer.Context) -> None:
     """Print the OpenAPI 3.1 description of ssod's API, as JSON."""
-    show_document(session_of(context).client.read(path_of("openapi.json"), msgspec.Raw).raw)
+    print_document(get_session(context).client.get(api_path("openapi.json"), msgspec.Raw).raw)

@@ -16,11 +16,11 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.errors import NotAllowed, UsageRefused
-from ssod.cli.common.files import publish, read_line_file, refuse_bad_target, sync, temporary_name
-from ssod.cli.common.output import say
-from ssod.cli.common.session import session_of
-from ssod.cli.common.steps import Act
+from ssod.cli.common.errors import NotAllowed, UsageError
+from ssod.cli.common.files import check_output_path, fsync_path, publish, read_line_file, temporary_path
+from ssod.cli.common.output import echo
+from ssod.cli.common.session import get_session
+from ssod.cli.common.steps import Step
 
 app = typer.Typer(no_args_is_help=True, help="The key that seals this host's copy of the keyring.")
 
@@ -31,7 +31,7 @@ KEY_BYTES = 32
 PROGRAM = "systemd-creds"
 
 
-class WithKey(StrEnum):
+class KeySource(StrEnum):
     """The key that systemd-creds uses: this host's key, its TPM2, both, or whatever exists."""
 
     AUTO = "auto"
@@ -40,10 +40,10 @@ class WithKey(StrEnum):
     BOTH = "host+tpm2"
 
 
-Output = Annotated[
+OutputFile = Annotated[
     Path, typer.Option("--output", metavar="NAME.cred", readable=False, help="The new file. systemd binds its content to NAME.")
 ]
-ByWhat = Annotated[WithKey, typer.Option("--with-key", help="The key with which systemd-creds encrypts it.")]
+KeySourceOption = Annotated[KeySource, typer.Option("--with-key", help="The key with which systemd-creds encrypts it.")]
 
 
 @app.callback()
@@ -52,111 +52,111 @@ def sealing() -> None:
 
 
 @app.command()
-def create(context: typer.Context, output: Output, with_key: ByWhat = WithKey.AUTO) -> None:
+def create(context: typer.Context, output: OutputFile, with_key: KeySourceOption = KeySource.AUTO) -> None:
     """Create a sealing key that only this host can decrypt. systemd-creds encrypts it, with the TPM2 if there is one. Needs
     root.
     """
-    program = _program()
+    program = _find_systemd_creds()
     name = output.stem if KEY_NAME.fullmatch(output.stem) else "sealing-key"
-    refuse_bad_target(output)
+    check_output_path(output)
     if output.exists() or output.is_symlink():
-        raise _exists(output)
-    temporary = temporary_name(output)
+        raise _already_exists_error(output)
+    temporary = temporary_path(output)
     try:
-        with session_of(context).journal.step(Act(f"sealing key {output} was made", f"ls -l {output}")):
+        with get_session(context).steps.track(Step(f"sealing key {output} was made", f"ls -l {output}")):
             _encrypt(program, name, with_key, secrets.token_bytes(KEY_BYTES), temporary)
-            _into_place(temporary, output, _link)
+            _install(temporary, output, _link)
     finally:
         temporary.unlink(missing_ok=True)
-    say(f"sealing key {output} is made: only this host can open it")
+    echo(f"sealing key {output} is made: only this host can open it")
 
 
 @app.command()
 def pin(
     context: typer.Context,
-    output: Output,
+    output: OutputFile,
     pin_file: Annotated[
         Path, typer.Option("--pin-file", metavar="FILE", help="A file with the PIN on one line; `-` for standard input.")
     ],
-    with_key: ByWhat = WithKey.AUTO,
+    with_key: KeySourceOption = KeySource.AUTO,
     check: Annotated[bool, typer.Option("--check", help="Only report what would be done.")] = False,
 ) -> None:
     """Encrypt the PIN of a PKCS#11 token so that only this host can decrypt it, unless that is done already. Needs root."""
-    program = _program()
-    given = read_line_file(pin_file, "the file with the PIN").encode()
-    refuse_bad_target(output)
-    if output.exists() and _decrypt(program, output) == given:
-        say(f"{output} holds this PIN already")
+    program = _find_systemd_creds()
+    pin_bytes = read_line_file(pin_file, "the file with the PIN").encode()
+    check_output_path(output)
+    if output.exists() and _decrypt(program, output) == pin_bytes:
+        echo(f"{output} holds this PIN already")
         return
     if check:
-        say(f"{output} would be made with this PIN")
+        echo(f"{output} would be made with this PIN")
         return
-    temporary = temporary_name(output)
+    temporary = temporary_path(output)
     try:
-        with session_of(context).journal.step(Act(f"the PIN {output} was written", f"ls -l {output}")):
-            _encrypt(program, PIN_NAME, with_key, given, temporary)
-            _into_place(temporary, output, publish)
+        with get_session(context).steps.track(Step(f"the PIN {output} was written", f"ls -l {output}")):
+            _encrypt(program, PIN_NAME, with_key, pin_bytes, temporary)
+            _install(temporary, output, publish)
     finally:
         temporary.unlink(missing_ok=True)
-    say(f"{output} is made with this PIN: only this host can open it")
+    echo(f"{output} is made with this PIN: only this host can open it")
 
 
-def _program() -> str:
+def _find_systemd_creds() -> str:
     if os.geteuid() != 0:
         raise NotAllowed("only root can have systemd-creds encrypt for this host", next_step="run it with sudo")
     program = shutil.which(PROGRAM)
     if program is None:
-        raise UsageRefused(
+        raise UsageError(
             f"{PROGRAM} is not on this host; nothing was changed",
             next_step='install systemd 250 or newer; without systemd, as in a container, set [sealing] provider = "file"',
         )
     return program
 
 
-def _encrypt(program: str, name: str, with_key: WithKey, content: bytes, file: Path) -> None:
-    finished = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
+def _encrypt(program: str, name: str, with_key: KeySource, content: bytes, file: Path) -> None:
+    process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
         [program, "encrypt", f"--name={name}", f"--with-key={with_key}", "-", str(file)],
         input=content,
         capture_output=True,
         check=False,
         umask=0o077,
     )
-    if finished.returncode != 0:
+    if process.returncode != 0:
         # Showing systemd-creds' error output is safe: it names keys and devices, but never quotes its input, which is the secret.
-        raise UsageRefused(
-            f"{PROGRAM} could not encrypt with the key {with_key} (exit code {finished.returncode}); nothing was changed",
-            conditions=finished.stderr.decode(errors="replace").splitlines(),
+        raise UsageError(
+            f"{PROGRAM} could not encrypt with the key {with_key} (exit code {process.returncode}); nothing was changed",
+            conditions=process.stderr.decode(errors="replace").splitlines(),
             next_step=f"see that `{PROGRAM} setup` works on this host; for a TPM2, that `{PROGRAM} has-tpm2` finds one",
         )
 
 
 def _decrypt(program: str, file: Path) -> bytes | None:
     """The decrypted content. None if this host cannot decrypt it, so that a new one is made."""
-    finished = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
+    process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
         [program, "decrypt", f"--name={PIN_NAME}", str(file), "-"], capture_output=True, check=False
     )
-    return finished.stdout if finished.returncode == 0 else None
+    return process.stdout if process.returncode == 0 else None
 
 
-def _into_place(temporary: Path, output: Path, put: Callable[[Path, Path], None]) -> None:
+def _install(temporary: Path, output: Path, put: Callable[[Path, Path], None]) -> None:
     try:
         os.chmod(temporary, 0o600)
-        sync(temporary)
+        fsync_path(temporary)
         put(temporary, output)
     except FileExistsError:
-        raise _exists(output) from None
+        raise _already_exists_error(output) from None
     except OSError as error:
-        raise UsageRefused(f"cannot write {output}: {error.strerror}", next_step="nothing was changed") from None
+        raise UsageError(f"cannot write {output}: {error.strerror}", next_step="nothing was changed") from None
 
 
 def _link(temporary: Path, output: Path) -> None:
     """Use a link and not a rename, so that a key that appeared in the meantime is not replaced: a sealed copy may need it."""
     os.link(temporary, output)
-    sync(output.parent)
+    fsync_path(output.parent)
 
 
-def _exists(output: Path) -> UsageRefused:
-    return UsageRefused(
+def _already_exists_error(output: Path) -> UsageError:
+    return UsageError(
         f"{output} exists already, and nothing was changed: without it this host's sealed copy could not be opened",
         next_step="keep it; only if nothing was sealed with it, move it away first",
     )

@@ -7,11 +7,11 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.output import say, show, show_document
+from ssod.cli.common.client import api_path
+from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, Yes, session_of
-from ssod.cli.common.steps import Act
+from ssod.cli.common.session import AsJson, Yes, get_session
+from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import revocations_table, servers_table
 from ssod.cli.server.certificates import read_certificate
 from ssod.schemas.base import Nothing
@@ -20,22 +20,22 @@ from ssod.schemas.status import Status
 
 app = typer.Typer(no_args_is_help=True, help="The enrolled servers. Only they get the keyring.")
 
-LOOK = "ssoctl servers list"
-Name = Annotated[str, typer.Argument(metavar="NAME", help="The server's name, as in its certificate.")]
+CHECK_COMMAND = "ssoctl servers list"
+ServerName = Annotated[str, typer.Argument(metavar="NAME", help="The server's name, as in its certificate.")]
 
 
 @app.command("list")
 def list_servers(context: typer.Context, as_json: AsJson = False) -> None:
     """List every enrolled server with its last report."""
-    client = session_of(context).client
-    answer = client.read(path_of("servers"), Servers)
+    client = get_session(context).client
+    response = client.get(api_path("servers"), Servers)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    environment = client.read(path_of("status"), Status).document.environment
-    show(
+    environment = client.get(api_path("status"), Status).document.environment
+    print_table(
         servers_table(
-            answer.document.servers,
+            response.document.servers,
             master=environment.master if environment else None,
             current_key_id=environment.current_key_id if environment else None,
         )
@@ -45,7 +45,7 @@ def list_servers(context: typer.Context, as_json: AsJson = False) -> None:
 @app.command()
 def enrol(
     context: typer.Context,
-    name: Name,
+    name: ServerName,
     address: Annotated[str, typer.Argument(metavar="ADDRESS", help="HOST:PORT at which other servers reach it.")],
     may_become_master: Annotated[
         bool, typer.Option("--may-become-master", help="Make it a standby, which keeps a sealed copy of the keyring on its disk.")
@@ -53,45 +53,45 @@ def enrol(
     as_json: AsJson = False,
 ) -> None:
     """Enrol a server, so that it gets the keyring; or change the address of an enrolled server, or whether it may become master."""
-    answer = session_of(context).client.act(
+    response = get_session(context).client.change(
         "PUT",
-        path_of("servers", name),
+        api_path("servers", name),
         {"address": address, "may_become_master": may_become_master},
         Server,
-        Act(f"server {name} was enrolled", LOOK),
+        Step(f"server {name} was enrolled", CHECK_COMMAND),
     )
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    server = answer.document
-    say(f"{server.name} at {server.address} is enrolled, as {'a standby' if server.may_become_master else 'a server'}")
+    server = response.document
+    echo(f"{server.name} at {server.address} is enrolled, as {'a standby' if server.may_become_master else 'a server'}")
 
 
 @app.command()
-def remove(context: typer.Context, name: Name, yes: Yes = False, as_json: AsJson = False) -> None:
+def remove(context: typer.Context, name: ServerName, yes: Yes = False, as_json: AsJson = False) -> None:
     """Remove a server. All servers refuse its certificates at once. The removed server keeps the keyring in its memory until it is
     stopped.
     """
     confirm(f"remove server {name}: it gets no keyring from then on, and its certificates are refused everywhere", yes=yes)
-    answer = session_of(context).client.act(
-        "DELETE", path_of("servers", name), None, ServerRemoved, Act(f"server {name} was removed", LOOK)
+    response = get_session(context).client.change(
+        "DELETE", api_path("servers", name), None, ServerRemoved, Step(f"server {name} was removed", CHECK_COMMAND)
     )
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    revoked = len(answer.document.revoked)
-    say(f"{name} is removed, and {revoked} certificate{'' if revoked == 1 else 's'} of it refused everywhere")
-    say("left to do: stop ssod there, and remove it from the SSO database's list; remove_server.yml does both")
+    revoked = len(response.document.revoked)
+    echo(f"{name} is removed, and {revoked} certificate{'' if revoked == 1 else 's'} of it refused everywhere")
+    echo("left to do: stop ssod there, and remove it from the SSO database's list; remove_server.yml does both")
 
 
 @app.command()
 def revoked(context: typer.Context, as_json: AsJson = False) -> None:
     """List the certificates that this server refuses now."""
-    answer = session_of(context).client.read(path_of("revocations"), Revocations)
+    response = get_session(context).client.get(api_path("revocations"), Revocations)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        show(revocations_table(answer.document.revocations))
+        print_table(revocations_table(response.document.revocations))
 
 
 @app.command()
@@ -106,13 +106,13 @@ def revoke(
     """
     key, certificate = read_certificate(file)
     confirm(f"refuse the certificate of {certificate['name']} with the key {key} everywhere", yes=yes)
-    answer = session_of(context).client.act(
-        "PUT", path_of("revocations", key), certificate, Nothing, Act("the certificate was revoked", "ssoctl servers revoked")
+    response = get_session(context).client.change(
+        "PUT", api_path("revocations", key), certificate, Nothing, Step("the certificate was revoked", "ssoctl servers revoked")
     )
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say(f"the certificate of {certificate['name']} is refused everywhere; to undo that: ssoctl servers restore {key}")
+        echo(f"the certificate of {certificate['name']} is refused everywhere; to undo that: ssoctl servers restore {key}")
 
 
 @app.command()
@@ -124,10 +124,10 @@ def restore(
 ) -> None:
     """Cancel a revocation: certificates with this key are accepted again."""
     confirm(f"accept certificates with the key {key} again", yes=yes)
-    answer = session_of(context).client.act(
-        "DELETE", path_of("revocations", key), None, Nothing, Act("the revocation was cancelled", "ssoctl servers revoked")
+    response = get_session(context).client.change(
+        "DELETE", api_path("revocations", key), None, Nothing, Step("the revocation was cancelled", "ssoctl servers revoked")
     )
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        say("certificates with this key are accepted again")
+        echo("certificates with this key are accepted again")

@@ -6,38 +6,38 @@ from datetime import UTC, datetime
 
 import typer
 
-from ssod.cli.common.client import path_of
+from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.exit_codes import ExitCode
-from ssod.cli.common.output import say, show, show_document
-from ssod.cli.common.session import AsJson, session_of
-from ssod.cli.common.tables import outdated_reports, servers_table, status_facts
+from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.tables import servers_table, stale_reports_warning, status_table
 from ssod.schemas.status import SelfTest, Status
 
 
 def status(context: typer.Context, as_json: AsJson = False) -> None:
     """Show the state of this server and its environment. Exit code 0: attached; 5: not attached; 6: ssod cannot be reached."""
-    answer = session_of(context).client.read(path_of("status"), Status)
+    response = get_session(context).client.get(api_path("status"), Status)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
     else:
-        _show(answer.document)
-    if answer.document.server.state != "attached":
+        _print_status(response.document)
+    if response.document.server.state != "attached":
         raise typer.Exit(ExitCode.TEMPORARY)
 
 
-def _show(status: Status) -> None:
-    say(status.server.sentence)
+def _print_status(status: Status) -> None:
+    echo(status.server.sentence)
     if status.server.next is not None:
-        say(f"next: {status.server.next}")
-    say("")
-    show(status_facts(status))
+        echo(f"next: {status.server.next}")
+    echo("")
+    print_table(status_table(status))
     if status.servers is not None:
         environment = status.environment
-        say("")
-        if outdated := outdated_reports(status, datetime.now(UTC)):
-            say(outdated)
-        show(
+        echo("")
+        if outdated := stale_reports_warning(status, datetime.now(UTC)):
+            echo(outdated)
+        print_table(
             servers_table(
                 status.servers,
                 master=environment.master if environment else None,
@@ -48,10 +48,10 @@ def _show(status: Status) -> None:
 
 def selftest(context: typer.Context, as_json: AsJson = False) -> None:
     """Let ssod encrypt and decrypt a test value with its present keyring."""
-    answer = session_of(context).client.compute(path_of("selftest"), {}, SelfTest)
+    response = get_session(context).client.query(api_path("selftest"), {}, SelfTest)
     if as_json:
-        show_document(answer.raw)
-    if not answer.document.ok:
+        print_document(response.raw)
+    if not response.document.ok:
         raise CliError("ssod's self-test failed: what it encrypted did not decrypt to the same", next_step="see `ssoctl status`")
     if not as_json:
-        say(f"ok: key id {answer.document.key_id}, {answer.document.micros:.0f} microseconds")
+        echo(f"ok: key id {response.document.key_id}, {response.document.micros:.0f} microseconds")

@@ -6,58 +6,58 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import path_of
-from ssod.cli.common.durations import duration
-from ssod.cli.common.errors import UsageRefused
-from ssod.cli.common.output import say, show, show_document
-from ssod.cli.common.session import AsJson, session_of
-from ssod.cli.common.steps import Act
-from ssod.cli.common.tables import table, yes_no
+from ssod.cli.common.client import api_path
+from ssod.cli.common.durations import parse_duration
+from ssod.cli.common.errors import UsageError
+from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.steps import Step
+from ssod.cli.common.tables import build_table, yes_no
 from ssod.schemas.master import Candidates, Pause, Resumed
 
-LOOK = "ssoctl status"
+CHECK_COMMAND = "ssoctl status"
 
 
 def candidates(context: typer.Context, as_json: AsJson = False) -> None:
     """List the servers that could become the master, and when each one takes over automatically."""
-    answer = session_of(context).client.read(path_of("master", "candidates"), Candidates)
+    response = get_session(context).client.get(api_path("master", "candidates"), Candidates)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    found = answer.document
-    say(f"the master is {found.master or 'none'}, epoch {found.epoch}")
-    for reason in found.prevented:
-        say(f"nobody takes over by itself: {reason}")
-    say("")
-    if not found.candidates:
-        say("no other server may become the master")
+    result = response.document
+    echo(f"the master is {result.master or 'none'}, epoch {result.epoch}")
+    for reason in result.prevented:
+        echo(f"nobody takes over by itself: {reason}")
+    echo("")
+    if not result.candidates:
+        echo("no other server may become the master")
         return
     rows = [
         [each.name, yes_no(each.fit), f"after {each.after:g} s" if each.after is not None else "no", "; ".join(each.reasons)]
-        for each in found.candidates
+        for each in result.candidates
     ]
-    show(table(["server", "could be master", "takes over by itself", "why not"], rows))
+    print_table(build_table(["server", "could be master", "takes over by itself", "why not"], rows))
 
 
 def pause(
     context: typer.Context,
     reason: Annotated[str, typer.Argument(help="The reason for the pause. `ssoctl status` shows it on every server.")] = "",
-    lasts: Annotated[
+    length: Annotated[
         str | None, typer.Option("--for", metavar="TIME", help="End the pause after this time, such as 30m, 2h or 1d.")
     ] = None,
     as_json: AsJson = False,
 ) -> None:
     """Pause takeovers until `resume`: no standby replaces the master, even if it is lost."""
     body: dict[str, object] = {"reason": reason}
-    if lasts is not None:
-        body["seconds"] = _seconds(lasts)
-    act = Act("takeovers were paused", LOOK)
-    answer = session_of(context).client.act("POST", path_of("master", "pause"), body, Pause, act)
+    if length is not None:
+        body["seconds"] = _parse_seconds(length)
+    step = Step("takeovers were paused", CHECK_COMMAND)
+    response = get_session(context).client.change("POST", api_path("master", "pause"), body, Pause, step)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    until = answer.document.until
-    say(f"no standby takes over until {until or 'you run `ssoctl master resume`'}")
+    until = response.document.until
+    echo(f"no standby takes over until {until or 'you run `ssoctl master resume`'}")
 
 
 def resume(
@@ -67,22 +67,22 @@ def resume(
 ) -> None:
     """Let standbys take over again."""
     body = {"reason": reason} if reason is not None else {}
-    act = Act("takeovers were resumed", LOOK)
-    answer = session_of(context).client.act("POST", path_of("master", "resume"), body, Resumed, act)
+    step = Step("takeovers were resumed", CHECK_COMMAND)
+    response = get_session(context).client.change("POST", api_path("master", "resume"), body, Resumed, step)
     if as_json:
-        show_document(answer.raw)
+        print_document(response.raw)
         return
-    for each in answer.document.ended:
-        say(f"ended the pause by {each.by} since {each.since}{f' ({each.reason})' if each.reason else ''}")
-    if not answer.document.ended:
-        say("there was no such pause" if reason is not None else "takeovers were not paused")
+    for each in response.document.ended:
+        echo(f"ended the pause by {each.by} since {each.since}{f' ({each.reason})' if each.reason else ''}")
+    if not response.document.ended:
+        echo("there was no such pause" if reason is not None else "takeovers were not paused")
 
 
-def _seconds(text: str) -> float:
+def _parse_seconds(text: str) -> float:
     try:
-        lasts = duration(text)
+        length = parse_duration(text)
     except OverflowError:
-        lasts = None
-    if not lasts:
-        raise UsageRefused(f"{text!r} is no time for which to pause", next_step="write 30m, 2h or 1d")
-    return lasts.total_seconds()
+        length = None
+    if not length:
+        raise UsageError(f"{text!r} is no time for which to pause", next_step="write 30m, 2h or 1d")
+    return length.total_seconds()

@@ -21,7 +21,7 @@ _NO_TIME = "0001-01-01T00:00:00Z"
 _FNV_OFFSET, _FNV_PRIME = 0xCBF29CE484222325, 0x100000001B3
 
 
-class Occurrence(NamedTuple):
+class AlertEvent(NamedTuple):
     """An event that began at `began_at`. `ended_at` is None while it is active. `detail` is a sentence for the description in the
     message.
     """
@@ -34,7 +34,7 @@ class Occurrence(NamedTuple):
     detail: str = ""
 
 
-class Origin(NamedTuple):
+class AlertSource(NamedTuple):
     """The environment of the event, the server that sends it (HOST:PORT), and the location of the runbooks."""
 
     environment: str
@@ -65,7 +65,7 @@ class Message(msgspec.Struct, frozen=True, rename="camel"):
     truncated_alerts: int
 
 
-def message(occurrence: Occurrence, origin: Origin) -> bytes:
+def encode_message(occurrence: AlertEvent, origin: AlertSource) -> bytes:
     """The body of the webhook request, which a hook program reads from its standard input."""
     kind = KINDS[occurrence.event]
     group = {"alertname": occurrence.event, "environment": origin.environment}
@@ -77,14 +77,14 @@ def message(occurrence: Occurrence, origin: Origin) -> bytes:
         "summary": kind.summary.format(environment=origin.environment, server=occurrence.subject, value=occurrence.value),
     }
     status = "firing" if occurrence.ended_at is None else "resolved"
-    ends_at = _time(occurrence.ended_at) if occurrence.ended_at is not None else _NO_TIME
+    ends_at = _format_time(occurrence.ended_at) if occurrence.ended_at is not None else _NO_TIME
     url = f"https://{origin.address}"
-    alert = Alert(status, labels, annotations, _time(occurrence.began_at), ends_at, f"{url}/metrics", fingerprint(labels))
+    alert = Alert(status, labels, annotations, _format_time(occurrence.began_at), ends_at, f"{url}/metrics", fingerprint(labels))
     key = "{}:{" + ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group.items()) + "}"
     return msgspec.json.encode(Message(RECEIVER, status, [alert], group, labels, annotations, url, "4", key, 0))
 
 
-def _time(moment: datetime) -> str:
+def _format_time(moment: datetime) -> str:
     return moment.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 

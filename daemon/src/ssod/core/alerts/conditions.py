@@ -26,38 +26,38 @@ from ssod.core.alerts.kinds import (
     SERVER_DOWN,
     TAKEOVERS_PAUSED,
     TAKEOVERS_STOPPED,
-    Finding,
-    SentEvent,
+    Condition,
+    SentAlert,
     Thresholds,
 )
-from ssod.core.ha.staleness import SILENT_SECONDS, is_silent
+from ssod.core.ha.staleness import STALE_AFTER_SECONDS, is_stale
 from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.core.ha.takeover import News, Said
+from ssod.core.ha.takeover import StandbyReport, TakeoverSummary
 
-NO_COPY = "it has not said that it holds a sealed copy of the current keyring"
+NO_SEALED_COPY = "it has not said that it holds a sealed copy of the current keyring"
 
 
-class Own(NamedTuple):
-    """What a server knows about itself. `acts`: the server acts as the master. `lacks_keyring`: the environment has a keyring, but
-    this server does not. `is_unaudited`: the server cannot write its audit log.
+class LocalState(NamedTuple):
+    """What a server knows about itself. `is_master`: the server acts as the master. `lacks_keyring`: the environment has a keyring,
+    but this server does not. `is_unaudited`: the server cannot write its audit log.
 
     `certificate_days` says in how many days the server's certificate expires. If a CA above it expires earlier, the days
-    are for this CA, and `expiring_authority` is its name. `rollback` says what the database or this server has lost.
+    are for this CA, and `expiring_ca` is its name. `rollback` says what the database or this server has lost.
     """
 
     server: str
     is_enrolled: bool
     attached: bool
-    acts: bool
+    is_master: bool
     lacks_keyring: bool
     certificate_days: int
     is_unaudited: bool = False
-    expiring_authority: str | None = None
-    takeovers: News = News()
+    expiring_ca: str | None = None
+    takeovers: TakeoverSummary = TakeoverSummary()
     rollback: str | None = None
 
 
-class Reported(NamedTuple):
+class ServerView(NamedTuple):
     """The last report of an enrolled server about itself. `epoch` is the newest epoch that the server had seen."""
 
     name: str
@@ -68,7 +68,7 @@ class Reported(NamedTuple):
     epoch: int | None = None
 
 
-class Seen(NamedTuple):
+class EnvironmentView(NamedTuple):
     """The environment as the database shows it, at `now` by the database's clock (seconds since 1970).
 
     `confirmed_at` is when the master last confirmed that it is active, or None if it has not done so since its promotion. `servers`
@@ -83,12 +83,12 @@ class Seen(NamedTuple):
     key_id: str | None
     created_at: datetime | None
     backed_up: bool
-    servers: tuple[Reported, ...] | None
-    sent: tuple[SentEvent, ...]
-    said: tuple[Said, ...] = ()
+    servers: tuple[ServerView, ...] | None
+    sent: tuple[SentAlert, ...]
+    standby_reports: tuple[StandbyReport, ...] = ()
 
 
-def against(standby: Reported, said: Said | None, key_id: str | None, epoch: int) -> tuple[str, ...]:
+def ineligibility_reasons(standby: ServerView, said: StandbyReport | None, key_id: str | None, epoch: int) -> tuple[str, ...]:
     """Why this standby cannot become the master. `said` is its own report of the reasons. Without this report, only the standby's
     sealed copy of the keyring is checked.
     """
@@ -96,82 +96,86 @@ def against(standby: Reported, said: Said | None, key_id: str | None, epoch: int
         # A working server would have reported the present epoch. This one has not, so it is probably the lost master.
         return (f"it has said nothing since epoch {epoch} began",)
     if said is not None:
-        return said.unfit
-    return (NO_COPY,) if key_id is not None and standby.sealed_key_id != key_id else ()
+        return said.problems
+    return (NO_SEALED_COPY,) if key_id is not None and standby.sealed_key_id != key_id else ()
 
 
-def findings(own: Own, seen: Seen | None, thresholds: Thresholds) -> list[Finding]:
-    """For each event that this server can judge now, return whether it is active. `seen` is None if the server did not read the
+def evaluate_conditions(local: LocalState, view: EnvironmentView | None, thresholds: Thresholds) -> list[Condition]:
+    """For each event that this server can judge now, return whether it is active. `view` is None if the server did not read the
     database.
     """
-    found = list(_of_itself(own, seen, thresholds)) if own.is_enrolled else []
-    if seen is not None:
-        found += _of_the_master(seen)
-        if own.acts and seen.servers is not None:
-            found += _by_the_master(own.server, seen, seen.servers, thresholds)
-            found += _of_takeovers(own.takeovers, seen.servers)
-            found.append(Finding(ROLLED_BACK, "", own.rollback is not None, detail=f"{own.rollback}." if own.rollback else ""))
-    return found
+    conditions = list(_local_conditions(local, view, thresholds)) if local.is_enrolled else []
+    if view is not None:
+        conditions += _master_conditions(view)
+        if local.is_master and view.servers is not None:
+            conditions += _environment_conditions(local.server, view, view.servers, thresholds)
+            conditions += _takeover_conditions(local.takeovers, view.servers)
+            conditions.append(
+                Condition(ROLLED_BACK, "", local.rollback is not None, detail=f"{local.rollback}." if local.rollback else "")
+            )
+    return conditions
 
 
-def has_master(seen: Seen) -> bool:
+def has_master(view: EnvironmentView) -> bool:
     """Whether there is an active master. A master without a recent confirmation in the database must not act."""
     # If the database's clock was set back, the last confirmation is in the future. So compare the absolute difference.
-    return seen.master is not None and seen.confirmed_at is not None and abs(seen.now - seen.confirmed_at) <= CONFIRMATION_WINDOW
+    return view.master is not None and view.confirmed_at is not None and abs(view.now - view.confirmed_at) <= CONFIRMATION_WINDOW
 
 
-def _of_itself(own: Own, seen: Seen | None, thresholds: Thresholds) -> Iterator[Finding]:
-    yield Finding(NO_KEYRING, own.server, own.lacks_keyring)
-    yield Finding(AUDIT_UNAVAILABLE, own.server, own.is_unaudited)
-    days = own.certificate_days
-    authority = own.expiring_authority
-    detail = f"What expires is the CA {authority} of its certificate." if authority is not None else ""
-    yield Finding(CERTIFICATE_EXPIRES, own.server, days < thresholds.certificate_days, value=str(days), detail=detail)
-    if own.attached:
-        yield Finding(SERVER_DETACHED, own.server, holds=False)
-    elif seen is not None and has_master(seen):  # if the master is lost, MASTER_LOST reports it once for all servers
-        yield Finding(SERVER_DETACHED, own.server, holds=True)
+def _local_conditions(local: LocalState, view: EnvironmentView | None, thresholds: Thresholds) -> Iterator[Condition]:
+    yield Condition(NO_KEYRING, local.server, local.lacks_keyring)
+    yield Condition(AUDIT_UNAVAILABLE, local.server, local.is_unaudited)
+    days = local.certificate_days
+    ca = local.expiring_ca
+    detail = f"What expires is the CA {ca} of its certificate." if ca is not None else ""
+    yield Condition(CERTIFICATE_EXPIRES, local.server, days < thresholds.certificate_days, value=str(days), detail=detail)
+    if local.attached:
+        yield Condition(SERVER_DETACHED, local.server, is_active=False)
+    elif view is not None and has_master(view):  # if the master is lost, MASTER_LOST reports it once for all servers
+        yield Condition(SERVER_DETACHED, local.server, is_active=True)
 
 
-def _of_the_master(seen: Seen) -> Iterator[Finding]:
+def _master_conditions(view: EnvironmentView) -> Iterator[Condition]:
     # In epoch 0, the environment has never had a master, so none is lost.
-    lost = seen.epoch > 0 and not has_master(seen)
-    held = max(0.0, seen.now - seen.confirmed_at) if lost and seen.confirmed_at is not None else 0.0
-    yield Finding(MASTER_LOST, "", lost, held)
+    lost = view.epoch > 0 and not has_master(view)
+    held = max(0.0, view.now - view.confirmed_at) if lost and view.confirmed_at is not None else 0.0
+    yield Condition(MASTER_LOST, "", lost, held)
 
 
-def _of_takeovers(news: News, servers: tuple[Reported, ...]) -> Iterator[Finding]:
-    yield Finding(TAKEOVERS_PAUSED, "", news.paused)
-    yield Finding(TAKEOVERS_STOPPED, "", news.stopped)
+def _takeover_conditions(news: TakeoverSummary, servers: tuple[ServerView, ...]) -> Iterator[Condition]:
+    yield Condition(TAKEOVERS_PAUSED, "", news.paused)
+    yield Condition(TAKEOVERS_STOPPED, "", news.stopped)
     replaced = news.replaced
     for each in servers:
         if each.may_become_master:
             holds = replaced is not None and replaced.server == each.name
-            said = f"{replaced.sentence()}." if replaced is not None and holds else ""
-            yield Finding(MASTER_REPLACED, each.name, holds, detail=said)
+            said = f"{replaced.describe()}." if replaced is not None and holds else ""
+            yield Condition(MASTER_REPLACED, each.name, holds, detail=said)
 
 
-def _by_the_master(name: str, seen: Seen, servers: tuple[Reported, ...], thresholds: Thresholds) -> Iterator[Finding]:
-    now = datetime.fromtimestamp(seen.now, UTC)
-    silent = {each.name for each in servers if each.name != name and is_silent(each.last_seen, now)}
+def _environment_conditions(
+    name: str, view: EnvironmentView, servers: tuple[ServerView, ...], thresholds: Thresholds
+) -> Iterator[Condition]:
+    now = datetime.fromtimestamp(view.now, UTC)
+    silent = {each.name for each in servers if each.name != name and is_stale(each.last_seen, now)}
     for each in servers:
         if each.last_seen is not None:
-            yield Finding(SERVER_DOWN, each.name, each.name in silent)
-    if seen.key_id is not None:
-        yield Finding(NOT_BACKED_UP, "", not seen.backed_up)
-        heard = [each for each in servers if each.name not in silent]
-        yield Finding(KEY_IDS_DIFFER, "", any(each.key_id not in {None, seen.key_id} for each in heard))
+            yield Condition(SERVER_DOWN, each.name, each.name in silent)
+    if view.key_id is not None:
+        yield Condition(NOT_BACKED_UP, "", not view.backed_up)
+        reporting = [each for each in servers if each.name not in silent]
+        yield Condition(KEY_IDS_DIFFER, "", any(each.key_id not in {None, view.key_id} for each in reporting))
         standbys = [each for each in servers if each.may_become_master and each.name != name]
-        said = {each.server: each for each in seen.said if seen.now - each.at <= SILENT_SECONDS}
+        said = {each.server: each for each in view.standby_reports if view.now - each.at <= STALE_AFTER_SECONDS}
         ready = [each for each in standbys if each.name not in silent]
-        ready = [each for each in ready if not against(each, said.get(each.name), seen.key_id, seen.epoch)]
-        yield Finding(NO_STANDBY, "", bool(standbys) and not ready)
-    if seen.created_at is not None:
-        old = (now - seen.created_at).total_seconds() > thresholds.secret_days * 86400
-        yield Finding(SECRET_OLD, "", old, value=str(thresholds.secret_days))
+        ready = [each for each in ready if not ineligibility_reasons(each, said.get(each.name), view.key_id, view.epoch)]
+        yield Condition(NO_STANDBY, "", bool(standbys) and not ready)
+    if view.created_at is not None:
+        old = (now - view.created_at).total_seconds() > thresholds.secret_days * 86400
+        yield Condition(SECRET_OLD, "", old, value=str(thresholds.secret_days))
     enrolled = {"", *(each.name for each in servers)}
-    for sent in seen.sent:
+    for sent in view.sent:
         # A removed server cannot report the end of its events, so end them here. Do not end events that only a newer version of
         # ssod knows.
         if sent.subject not in enrolled and sent.event in KINDS:
-            yield Finding(sent.event, sent.subject, holds=False)
+            yield Condition(sent.event, sent.subject, is_active=False)

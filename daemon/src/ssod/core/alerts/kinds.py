@@ -11,7 +11,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 # After an event has ended, it is not sent again for this many seconds. So a flapping event does not cause many messages.
-HOLD_OFF = 60.0
+HOLD_OFF_SECONDS = 60.0
 
 
 class Severity(StrEnum):
@@ -19,13 +19,13 @@ class Severity(StrEnum):
     WARNING = "warning"
 
 
-class Kind(NamedTuple):
+class AlertKind(NamedTuple):
     """`held` is how many seconds the event must be active before it is sent. `summary` may contain {environment}, {server} and
     {value}.
     """
 
     severity: Severity
-    held: float
+    min_duration: float
     summary: str
     description: str
     runbook: str
@@ -50,105 +50,105 @@ TAKEOVERS_STOPPED = "SsoTakeoversStopped"
 # The alert SsoTwoMasters has no event here. ssod reads the master from the database, which names only one. Only a monitoring system
 # that asks every server can find two masters.
 KINDS = {
-    MASTER_LOST: Kind(
+    MASTER_LOST: AlertKind(
         Severity.CRITICAL,
         15,
         "{environment} has no master: nothing new can be encrypted",
         "Servers that have the keyring can still decrypt. Run ssoctl status on any server. It says why, and what to do.",
         "master-lost",
     ),
-    SERVER_DOWN: Kind(
+    SERVER_DOWN: AlertKind(
         Severity.CRITICAL,
         60,
         "the SSO server {server} of {environment} does not answer",
         "If ssod is down, programs on that host cannot encrypt or decrypt. If only the network is down, they can still decrypt.",
         "server-down",
     ),
-    SERVER_DETACHED: Kind(
+    SERVER_DETACHED: AlertKind(
         Severity.WARNING,
         120,
         "{server} of {environment} does not reach the master",
         "If it has the keyring, it still decrypts. By default, it refuses to encrypt. Run ssoctl status there.",
         "server-detached",
     ),
-    NO_KEYRING: Kind(
+    NO_KEYRING: AlertKind(
         Severity.CRITICAL,
         60,
         "{server} of {environment} can decrypt nothing",
         "Since its start, it has not reached the SSO database. Or it has not reached a master, and has no keyring on its disk.",
         "server-detached",
     ),
-    AUDIT_UNAVAILABLE: Kind(
+    AUDIT_UNAVAILABLE: AlertKind(
         Severity.CRITICAL,
         30,
         "{server} of {environment} cannot write its audit log: it refuses to encrypt and decrypt",
         "Its disk is full, read-only or silent. The server does nothing that it cannot audit.",
         "disk-full",
     ),
-    DATABASE_UNREACHABLE: Kind(
+    DATABASE_UNREACHABLE: AlertKind(
         Severity.CRITICAL,
         60,
         "{server} of {environment} does not reach the SSO database",
         "Unless it was restarted since, it still decrypts and serves cached values. Run ssoctl status there.",
         "database-unreachable",
     ),
-    NO_STANDBY: Kind(
+    NO_STANDBY: AlertKind(
         Severity.WARNING,
         300,
         "no standby of {environment} could be promoted now",
         "None that answers is fit as master. `ssoctl status` on a standby says why.",
         "no-standby",
     ),
-    NOT_BACKED_UP: Kind(
+    NOT_BACKED_UP: AlertKind(
         Severity.CRITICAL,
         300,
         "the master secret of {environment} has no verified backup",
         "Nothing is encrypted under it until there is one.",
         "not-backed-up",
     ),
-    KEY_IDS_DIFFER: Kind(
+    KEY_IDS_DIFFER: AlertKind(
         Severity.CRITICAL,
         180,
         "servers of {environment} hold different master secrets",
         "One of them has missed a rotation or a restore.",
         "key-ids-differ",
     ),
-    ROLLED_BACK: Kind(
+    ROLLED_BACK: AlertKind(
         Severity.CRITICAL,
         60,
         "the SSO database or a server of {environment} was rolled back",
         "`ssoctl status` says what is lost. `ssoctl database repair` writes it back.",
         "rolled-back",
     ),
-    CERTIFICATE_EXPIRES: Kind(
+    CERTIFICATE_EXPIRES: AlertKind(
         Severity.WARNING,
         300,
         "the certificate of {server} of {environment} expires in {value} days",
         "After that, all other servers refuse it.",
         "certificate-expires",
     ),
-    SECRET_OLD: Kind(
+    SECRET_OLD: AlertKind(
         Severity.WARNING,
         3600,
         "the master secret of {environment} is older than {value} days",
         "Rotate it when it suits you. Everything works meanwhile.",
         "secret-old",
     ),
-    MASTER_REPLACED: Kind(
+    MASTER_REPLACED: AlertKind(
         Severity.WARNING,
         10,
         "{server} of {environment} has taken over from a master that was lost",
         "Find out what happened to the old master. Until it is back as a standby, there is one standby less.",
         "old-master-returns",
     ),
-    TAKEOVERS_PAUSED: Kind(
+    TAKEOVERS_PAUSED: AlertKind(
         Severity.WARNING,
         900,
         "takeovers of {environment} are paused: a lost master would not be replaced",
         "`ssoctl status` says who paused them, and what for. `ssoctl master resume` ends it.",
         "no-standby",
     ),
-    TAKEOVERS_STOPPED: Kind(
+    TAKEOVERS_STOPPED: AlertKind(
         Severity.CRITICAL,
         60,
         "{environment} had three masters lost within ten minutes: the next one would not be replaced",
@@ -165,16 +165,16 @@ class Thresholds(NamedTuple):
     certificate_days: int = 21
     secret_days: int = 365
 
-    def held(self, event: str) -> float:
-        return self.master_lost_after if event == MASTER_LOST else KINDS[event].held
+    def min_duration(self, event: str) -> float:
+        return self.master_lost_after if event == MASTER_LOST else KINDS[event].min_duration
 
 
 # The name of an event, and the server that the event is about. The server is "" for an event of the whole environment.
-Key = tuple[str, str]
+AlertKey = tuple[str, str]
 
 
-class Finding(NamedTuple):
-    """Whether an event is active now (`holds`). If a server cannot know this, it makes no finding.
+class Condition(NamedTuple):
+    """Whether an event is active now (`is_active`). If a server cannot know this, it makes no finding.
 
     `held` is how many seconds the event has certainly been active. `value` is for the summary, and `detail` is a sentence for the
     description.
@@ -182,17 +182,17 @@ class Finding(NamedTuple):
 
     event: str
     subject: str
-    holds: bool
-    held: float = 0.0
+    is_active: bool
+    active_for: float = 0.0
     value: str = ""
     detail: str = ""
 
     @property
-    def key(self) -> Key:
+    def key(self) -> AlertKey:
         return self.event, self.subject
 
 
-class SentEvent(NamedTuple):
+class SentAlert(NamedTuple):
     """An event that was sent. `began_at` and `ended_at` are by the database's clock (seconds since 1970). `ended_at` is None while
     the event is active. `value` is the value in its summary.
     """
@@ -204,54 +204,56 @@ class SentEvent(NamedTuple):
     ended_at: float | None
 
     @property
-    def key(self) -> Key:
+    def key(self) -> AlertKey:
         return self.event, self.subject
 
 
-Since = Mapping[Key, float]
+ActiveSince = Mapping[AlertKey, float]
 
 
-def ripen(since: Since, findings: Iterable[Finding], now: float, thresholds: Thresholds) -> tuple[Since, tuple[Finding, ...]]:
+def debounce(
+    since: ActiveSince, conditions: Iterable[Condition], now: float, thresholds: Thresholds
+) -> tuple[ActiveSince, tuple[Condition, ...]]:
     """Select the findings that may cause a message now: events that are not active (they may have ended), and events that have been
     active for long enough. Also return when each active event began (monotonic seconds), as `since` for the next call.
 
     An active event is selected only if it was also active in the previous call. Just after an outage of the database, for example,
     the master seems lost until it confirms its mastership again.
     """
-    holding: dict[Key, float] = {}
-    ripe = []
-    for finding in findings:
-        if not finding.holds:
-            ripe.append(finding)
+    active_since: dict[AlertKey, float] = {}
+    stable = []
+    for condition in conditions:
+        if not condition.is_active:
+            stable.append(condition)
             continue
-        began = holding[finding.key] = min(since.get(finding.key, now), now - finding.held)
-        if finding.key in since and now - began >= thresholds.held(finding.event):
-            ripe.append(finding._replace(held=0.0))
-    return holding, tuple(ripe)
+        started = active_since[condition.key] = min(since.get(condition.key, now), now - condition.active_for)
+        if condition.key in since and now - started >= thresholds.min_duration(condition.event):
+            stable.append(condition._replace(active_for=0.0))
+    return active_since, tuple(stable)
 
 
-class Due(NamedTuple):
+class Notification(NamedTuple):
     """A message to send. If `sent` is None, an event has begun. Otherwise, the event in `sent` has ended."""
 
-    finding: Finding
-    sent: SentEvent | None
+    condition: Condition
+    sent: SentAlert | None
 
 
-def due(ripe: Iterable[Finding], sent: Iterable[SentEvent], now: float) -> list[Due]:
+def due_notifications(stable: Iterable[Condition], sent: Iterable[SentAlert], now: float) -> list[Notification]:
     """The messages that must be sent now. `now` is by the database's clock."""
     known = {each.key: each for each in sent}
-    found = []
-    for finding in ripe:
-        last = known.get(finding.key)
+    notifications = []
+    for condition in stable:
+        last = known.get(condition.key)
         is_open = last is not None and last.ended_at is None
-        if finding.holds and not is_open and (last is None or now - (last.ended_at or 0.0) >= HOLD_OFF):
-            found.append(Due(finding, None))
-        elif not finding.holds and is_open:
-            found.append(Due(finding, last))
-    return found
+        if condition.is_active and not is_open and (last is None or now - (last.ended_at or 0.0) >= HOLD_OFF_SECONDS):
+            notifications.append(Notification(condition, None))
+        elif not condition.is_active and is_open:
+            notifications.append(Notification(condition, last))
+    return notifications
 
 
-def is_settled(ripe: Iterable[Finding], sent: Iterable[SentEvent]) -> bool:
+def is_settled(stable: Iterable[Condition], sent: Iterable[SentAlert]) -> bool:
     """Whether nothing is left to send, now or after HOLD_OFF."""
     known = {each.key for each in sent if each.ended_at is None}
-    return all(finding.holds == (finding.key in known) for finding in ripe)
+    return all(condition.is_active == (condition.key in known) for condition in stable)

@@ -18,7 +18,7 @@ TAG_BYTES = 16
 _BOTH_BLOCKS = 1 << 128 | 1
 
 
-class DoesNotOpen(Exception):
+class DecryptionFailed(Exception):
     """The data cannot be decrypted: the key, nonce, associated data and ciphertext do not belong together."""
 
 
@@ -58,8 +58,8 @@ class Xaes256Gcm:
     def open(self, nonce: bytes, ciphertext: bytes, associated: bytes) -> bytes:
         """Decrypt. Returns the plaintext, or raises DoesNotOpen."""
         if len(nonce) != NONCE_BYTES or len(ciphertext) < TAG_BYTES:
-            raise DoesNotOpen
+            raise DecryptionFailed
         try:
             return self._subkey(nonce).decrypt(nonce[12:], ciphertext, associated)
         except InvalidTag:
-            raise DoesNotOpen from None
+            raise DecryptionFailed from None

@@ -16,7 +16,7 @@ class Expiry(NamedTuple):
     """
 
     at: datetime
-    authority: str | None = None
+    ca_name: str | None = None
 
 
 class Chain(NamedTuple):
@@ -32,37 +32,39 @@ class Chain(NamedTuple):
         # A certificate often expires at the same time as its CA. Then name the CA, because renewing only the certificate would not
         # help.
         first = min(reversed(self.certificates), key=lambda each: each.not_valid_after_utc)
-        return Expiry(first.not_valid_after_utc, name_of(first) if first is not self.certificates[0] else None)
+        return Expiry(first.not_valid_after_utc, display_name(first) if first is not self.certificates[0] else None)
 
 
-def chain_of(own: x509.Certificate, sent: Sequence[x509.Certificate], trusted: Sequence[x509.Certificate]) -> Chain | None:
-    """The chain from `own` to a trusted CA, or None. If there are several, return the one that expires last.
+def build_chain(
+    leaf: x509.Certificate, intermediates: Sequence[x509.Certificate], trusted: Sequence[x509.Certificate]
+) -> Chain | None:
+    """The chain from `leaf` to a trusted CA, or None. If there are several, return the one that expires last.
 
-    `sent` are the other certificates that the server sends. Like OpenSSL, search `trusted` for the issuer of a certificate first,
-    and `sent` only if `trusted` has none.
+    `intermediates` are the other certificates that the server sends. Like OpenSSL, search `trusted` for the issuer of a certificate
+    first, and `intermediates` only if `trusted` has none.
     """
-    found = [
-        Chain(certificates, next(each for each in (*certificates[1:], own) if each in trusted))
-        for certificates in _upwards((own,), tuple(dict.fromkeys(sent)), tuple(dict.fromkeys(trusted)))
+    chains = [
+        Chain(certificates, next(each for each in (*certificates[1:], leaf) if each in trusted))
+        for certificates in _candidate_chains((leaf,), tuple(dict.fromkeys(intermediates)), tuple(dict.fromkeys(trusted)))
         if any(each in trusted for each in certificates)
     ]
-    return max(found, key=lambda chain: chain.expiry.at, default=None)
+    return max(chains, key=lambda chain: chain.expiry.at, default=None)
 
 
-def _upwards(
-    below: tuple[x509.Certificate, ...], sent: tuple[x509.Certificate, ...], trusted: tuple[x509.Certificate, ...]
+def _candidate_chains(
+    partial_chain: tuple[x509.Certificate, ...], intermediates: tuple[x509.Certificate, ...], trusted: tuple[x509.Certificate, ...]
 ) -> Iterator[tuple[x509.Certificate, ...]]:
-    last = below[-1]
-    issuers = [each for each in trusted if each not in below and _issued_by(last, each)]
+    last = partial_chain[-1]
+    issuers = [each for each in trusted if each not in partial_chain and _is_issued_by(last, each)]
     if not issuers and last not in trusted:
-        issuers = [each for each in sent if each not in below and _issued_by(last, each)]
+        issuers = [each for each in intermediates if each not in partial_chain and _is_issued_by(last, each)]
     if not issuers:
-        yield below
+        yield partial_chain
     for issuer in issuers:
-        yield from _upwards((*below, issuer), sent, trusted)
+        yield from _candidate_chains((*partial_chain, issuer), intermediates, trusted)
 
 
-def _issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> bool:
+def _is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> bool:
     try:
         certificate.verify_directly_issued_by(authority)
     except Exception:  # if `authority` is not the issuer, cryptography raises one of three unrelated exceptions
@@ -70,7 +72,7 @@ def _issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> bo
     return True
 
 
-def name_of(certificate: x509.Certificate) -> str:
+def display_name(certificate: x509.Certificate) -> str:
     """A name for people: the common name, or else the whole subject or the serial number."""
     try:
         names = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
@@ -80,12 +82,12 @@ def name_of(certificate: x509.Certificate) -> str:
     return text or f"with the serial number {certificate.serial_number:x}"
 
 
-def name_problem(own: x509.Certificate, name: str) -> str | None:
-    """Why other servers do not accept the certificate `own` for the server `name`, or None. Raises ValueError if the names in the
+def name_problem(leaf: x509.Certificate, name: str) -> str | None:
+    """Why other servers do not accept the certificate `leaf` for the server `name`, or None. Raises ValueError if the names in the
     certificate cannot be read.
     """
     try:
-        names = own.extensions.get_extension_for_class(x509.SubjectAlternativeName).value.get_values_for_type(x509.DNSName)
+        names = leaf.extensions.get_extension_for_class(x509.SubjectAlternativeName).value.get_values_for_type(x509.DNSName)
     except x509.ExtensionNotFound:
         names = []
     if not names:
@@ -95,10 +97,10 @@ def name_problem(own: x509.Certificate, name: str) -> str | None:
     return None
 
 
-def time_problem(chain: Chain, now: datetime) -> str | None:
+def validity_problem(chain: Chain, now: datetime) -> str | None:
     """Which certificate of the chain is not valid now, and why. None if all are valid."""
     for each in chain.certificates:
-        whose = "its certificate" if each is chain.certificates[0] else f"the CA {name_of(each)} of its certificate"
+        whose = "its certificate" if each is chain.certificates[0] else f"the CA {display_name(each)} of its certificate"
         if now > each.not_valid_after_utc:
             return f"{whose} expired at {each.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}"
         if now < each.not_valid_before_utc:

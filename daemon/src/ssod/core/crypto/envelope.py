@@ -1,4 +1,4 @@
-"""The envelope: how an encrypted value is written as bytes and as text. docs/envelope-format.md specifies it.
+"""The envelope: how an encrypted value is written as bytes and as text. docs/reference/formats.md specifies it.
 
 An envelope belongs to one place, such as a field of a configuration. In another place, it cannot be decrypted. The caller chooses
 the key and the nonce.
@@ -10,24 +10,29 @@ import binascii
 import struct
 from typing import NamedTuple
 
-from ssod.core.crypto.aead import NONCE_BYTES, TAG_BYTES, DoesNotOpen, Xaes256Gcm
+from ssod.core.crypto.aead import NONCE_BYTES, TAG_BYTES, DecryptionFailed, Xaes256Gcm
 from ssod.errors import CiphertextRejected
 
 VERSION = 1
 KEY_ID_BYTES = 16
 TEXT_PREFIX = "hf1."
 HEADER_BYTES = 1 + KEY_ID_BYTES
-SMALLEST = HEADER_BYTES + NONCE_BYTES + TAG_BYTES
+MIN_BYTES = HEADER_BYTES + NONCE_BYTES + TAG_BYTES
 
 _VERSION_BYTE = bytes([VERSION])
-_length = struct.Struct(">I").pack
+_pack_length = struct.Struct(">I").pack
 _TO_URL = bytes.maketrans(b"+/", b"-_")
 # Translates base64url to base64. Characters that base64url does not allow become "!", which the decoder refuses.
 _FROM_URL = bytes.maketrans(b"-_+/=", b"+/!!!")
-_ANY_LAST = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
+_BASE64URL_ALPHABET = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
 # The index is the length of a base64url text modulo 4. Each pair has the padding that base64 needs, and the characters with which
 # the text may end. The unused bits of these characters are zero. A length of 1 modulo 4 is impossible, and the decoder refuses it.
-_ENDINGS = ((b"", _ANY_LAST), (b"", _ANY_LAST), (b"==", frozenset(b"AQgw")), (b"=", frozenset(b"AEIMQUYcgkosw048")))
+_ENDINGS = (
+    (b"", _BASE64URL_ALPHABET),
+    (b"", _BASE64URL_ALPHABET),
+    (b"==", frozenset(b"AQgw")),
+    (b"=", frozenset(b"AEIMQUYcgkosw048")),
+)
 
 
 class Place(NamedTuple):
@@ -43,7 +48,7 @@ def associated_data(place: Place) -> bytes:
     """A place as bytes: for each part, its length (32 bits, big-endian) and its UTF-8 text."""
     application, kind, name, field = place
     a, k, n, f = application.encode(), kind.encode(), name.encode(), field.encode()
-    return b"".join((_length(len(a)), a, _length(len(k)), k, _length(len(n)), n, _length(len(f)), f))
+    return b"".join((_pack_length(len(a)), a, _pack_length(len(k)), k, _pack_length(len(n)), n, _pack_length(len(f)), f))
 
 
 def seal(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, plaintext: bytes) -> bytes:
@@ -52,9 +57,9 @@ def seal(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, pla
     return header + nonce + cipher.seal(nonce, plaintext, header + associated)
 
 
-def key_id_of(envelope: bytes) -> bytes:
+def read_key_id(envelope: bytes) -> bytes:
     """The key id in an envelope. Raises CiphertextRejected if this is not an envelope."""
-    if len(envelope) < SMALLEST:
+    if len(envelope) < MIN_BYTES:
         raise CiphertextRejected("the ciphertext is cut off: it is shorter than an empty value's")
     if envelope[0] != VERSION:
         raise CiphertextRejected(f"the ciphertext has version {envelope[0]}; this server reads version {VERSION}")
@@ -67,7 +72,7 @@ def unseal(cipher: Xaes256Gcm, associated: bytes, envelope: bytes) -> bytes:
     nonce = envelope[HEADER_BYTES : HEADER_BYTES + NONCE_BYTES]
     try:
         return cipher.open(nonce, envelope[HEADER_BYTES + NONCE_BYTES :], header + associated)
-    except DoesNotOpen:
+    except DecryptionFailed:
         raise CiphertextRejected(
             "the ciphertext was altered, or belongs to another application, context, name or field",
             next_step="decrypt it with the same application and context that it was encrypted with",

@@ -16,9 +16,9 @@ from ssod.core.crypto import envelope
 from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
 from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.errors import UNREADABLE, CiphertextRejected, UnknownKeyId
+from ssod.errors import DECODE_ERRORS, CiphertextRejected, UnknownKeyId
 
-Random = Callable[[int], bytes]
+RandomBytes = Callable[[int], bytes]
 
 CANARY_TEXT: Final = b"holdfast canary"
 
@@ -47,17 +47,17 @@ class MasterSecret:
         self.id = key_id(secret)
         self.cipher = Xaes256Gcm(secret.reveal())
 
-    def canary(self, random: Random) -> bytes:
+    def make_canary(self, random: RandomBytes) -> bytes:
         """A known text, encrypted with this secret. The database has such a text for each secret, so that servers can check whether
         a keyring has the right secrets.
         """
         place = envelope.associated_data(_canary_place(self.id))
         return envelope.seal(self.cipher, self.id, random(NONCE_BYTES), place, CANARY_TEXT)
 
-    def opens_canary(self, canary: bytes) -> bool:
+    def can_open_canary(self, canary: bytes) -> bool:
         try:
             place = envelope.associated_data(_canary_place(self.id))
-            return envelope.key_id_of(canary) == self.id and envelope.unseal(self.cipher, place, canary) == CANARY_TEXT
+            return envelope.read_key_id(canary) == self.id and envelope.unseal(self.cipher, place, canary) == CANARY_TEXT
         except CiphertextRejected:
             return False
 
@@ -65,7 +65,7 @@ class MasterSecret:
         return f"MasterSecret({self.id.hex()})"
 
 
-def generate(random: Random, created_at: str) -> MasterSecret:
+def generate(random: RandomBytes, created_at: str) -> MasterSecret:
     return MasterSecret(SecretBytes(random(KEY_BYTES)), created_at)
 
 
@@ -87,7 +87,7 @@ class _KeyringDocument(msgspec.Struct, forbid_unknown_fields=True):
 DOCUMENT_FORMAT: Final = "holdfast keyring 1"
 
 
-class BadKeyring(Exception):
+class InvalidKeyring(Exception):
     """The keyring document is malformed, or contradicts itself."""
 
 
@@ -118,7 +118,7 @@ class Keyring:
     def retired(self) -> tuple[MasterSecret, ...]:
         return tuple(key for key in self.keys.values() if key is not self.current)
 
-    def at(self, epoch: int) -> Keyring:
+    def with_epoch(self, epoch: int) -> Keyring:
         return Keyring(self.environment, epoch, self.current, self.retired, backed_up=self.backed_up)
 
     def with_backup(self, backed_up: bool) -> Keyring:
@@ -132,11 +132,11 @@ class Keyring:
     def with_secret(self, secret: MasterSecret) -> Keyring:
         return Keyring(self.environment, self.epoch, self.current, (*self.retired, secret), backed_up=self.backed_up)
 
-    def with_secrets_of(self, other: Keyring | None, leave_out: Collection[bytes] = ()) -> Keyring:
+    def with_secrets_of(self, other: Keyring | None, exclude: Collection[bytes] = ()) -> Keyring:
         """Add the secrets of another keyring, if it belongs to the same environment."""
         if other is None or other.environment != self.environment:
             return self
-        more = [key for key in other.keys.values() if key.id not in self.keys and key.id not in leave_out]
+        more = [key for key in other.keys.values() if key.id not in self.keys and key.id not in exclude]
         return Keyring(self.environment, self.epoch, self.current, (*self.retired, *more), backed_up=self.backed_up)
 
     def without(self, names: Collection[bytes]) -> Keyring:
@@ -153,11 +153,11 @@ class Keyring:
                 next_step="compare key ids with `ssoctl secret show`; restore the backup that has this one",
             ) from None
 
-    def seal(self, place: Place, plaintext: bytes, random: Random) -> bytes:
+    def seal(self, place: Place, plaintext: bytes, random: RandomBytes) -> bytes:
         """Encrypt with the current secret. The caller must have checked that this server may encrypt now."""
         return self.seal_many(place, (plaintext,), random)[0]
 
-    def seal_many(self, place: Place, plaintexts: Sequence[bytes], random: Random) -> list[bytes]:
+    def seal_many(self, place: Place, plaintexts: Sequence[bytes], random: RandomBytes) -> list[bytes]:
         cipher, name = self.current.cipher, self.current.id
         associated = envelope.associated_data(place)
         nonces, at, sealed = random(NONCE_BYTES * len(plaintexts)), 0, []
@@ -173,7 +173,7 @@ class Keyring:
     def open_many(self, place: Place, sealed: Sequence[bytes]) -> list[bytes]:
         """Decrypt several values, or raise the first error."""
         associated = envelope.associated_data(place)
-        return [envelope.unseal(self.find(envelope.key_id_of(each)).cipher, associated, each) for each in sealed]
+        return [envelope.unseal(self.find(envelope.read_key_id(each)).cipher, associated, each) for each in sealed]
 
     def failed_canaries(self, canaries: Mapping[bytes, bytes], pruned: Collection[bytes] = ()) -> list[str]:
         """A sentence for each canary in the database that this keyring cannot decrypt. The keyring may lack `pruned` secrets."""
@@ -182,11 +182,11 @@ class Keyring:
             secret = self.keys.get(name)
             if secret is None and name not in pruned:
                 failed.append(f"key id {name.hex()} is in the database and not in the keyring")
-            elif secret is not None and not secret.opens_canary(canary):
+            elif secret is not None and not secret.can_open_canary(canary):
                 failed.append(f"the canary of key id {name.hex()} does not open")
         return failed
 
-    def document(self) -> bytes:
+    def to_document(self) -> bytes:
         """The whole keyring with its secrets, as JSON. The sealed copy on a server's disk, backups, and answers to enrolled servers
         contain this document.
         """
@@ -208,21 +208,21 @@ class Keyring:
         """
         try:
             parsed = msgspec.json.decode(document, type=_KeyringDocument)
-        except UNREADABLE:
+        except DECODE_ERRORS:
             # The decoder's message can quote secrets from the document, so drop it.
-            raise BadKeyring("it is not a keyring document") from None
+            raise InvalidKeyring("it is not a keyring document") from None
         if parsed.format != DOCUMENT_FORMAT:
-            raise BadKeyring(f"its format is not {DOCUMENT_FORMAT!r}")
+            raise InvalidKeyring(f"its format is not {DOCUMENT_FORMAT!r}")
         keys = {}
         for entry in parsed.keys:
             if len(entry.secret) != KEY_BYTES:
-                raise BadKeyring(f"the secret of key id {entry.id} has the wrong length")
+                raise InvalidKeyring(f"the secret of key id {entry.id} has the wrong length")
             secret = MasterSecret(SecretBytes(entry.secret), entry.created_at)
             if secret.id.hex() != entry.id:
-                raise BadKeyring(f"a secret does not belong to its key id {entry.id}")
+                raise InvalidKeyring(f"a secret does not belong to its key id {entry.id}")
             keys[entry.id] = secret
         if parsed.current not in keys:
-            raise BadKeyring("its current key id is not among its keys")
+            raise InvalidKeyring("its current key id is not among its keys")
         current = keys.pop(parsed.current)
         return cls(parsed.environment, parsed.epoch, current, keys.values(), backed_up=parsed.backed_up)
 

@@ -1,5 +1,5 @@
 """Splits an identity (a private key of the program `age`) into n shares, and restores it from any k of them. This uses the Shamir
-scheme of PyCryptodome. docs/escrow.md specifies the text of a share.
+scheme of PyCryptodome. docs/operations/recovery.md specifies the text of a share.
 
 Fewer than k shares reveal nothing. Each share has a checksum and the name of its identity, so that an error can say which share is
 wrong.
@@ -14,10 +14,10 @@ from typing import Annotated, Final
 import msgspec
 
 from ssod.core.limits import SHARES
-from ssod.errors import UNREADABLE, InvalidValue, SharesRefused
+from ssod.errors import DECODE_ERRORS, InvalidValue, SharesRefused
 
 FORMAT: Final = "holdfast share 1"
-BLOCK: Final = 16  # The scheme splits 16 bytes at a time, so a longer secret is cut into blocks.
+BLOCK_BYTES: Final = 16  # The scheme splits 16 bytes at a time, so a longer secret is cut into blocks.
 Hex = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
 Number = Annotated[int, msgspec.Meta(ge=1, le=SHARES)]
 
@@ -36,12 +36,12 @@ class Share(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     value: bytes
     sum: Hex
 
-    def sum_of(self) -> str:
+    def compute_checksum(self) -> str:
         words = (self.format, self.identity, self.threshold, self.shares, self.number, self.holder, self.value.hex())
         return hashlib.sha256("\n".join(str(word) for word in words).encode()).hexdigest()[:32]
 
 
-def name_of(secret: bytes) -> str:
+def fingerprint(secret: bytes) -> str:
     """A public name of the secret. It reveals nothing, because the secret has 256 random bits."""
     return hashlib.sha256(b"holdfast share 1\0" + secret).hexdigest()[:32]
 
@@ -55,14 +55,14 @@ def split(secret: bytes, threshold: int, holders: Sequence[str]) -> list[bytes]:
             f"{threshold} of {len(holders)} shares cannot be made",
             next_step=f"name 2 to {SHARES} different holders, and require at least 2 of them",
         )
-    padded = secret + b"\n" * (-len(secret) % BLOCK)  # line ends after an identity do no harm
-    blocks = [padded[at : at + BLOCK] for at in range(0, len(padded), BLOCK)]
+    padded = secret + b"\n" * (-len(secret) % BLOCK_BYTES)  # line ends after an identity do no harm
+    blocks = [padded[at : at + BLOCK_BYTES] for at in range(0, len(padded), BLOCK_BYTES)]
     rows = zip(*(Shamir.split(threshold, len(holders), block, ssss=False) for block in blocks), strict=True)
     texts = []
     for holder, parts in zip(holders, rows, strict=True):
         value = b"".join(part for _, part in parts)
-        share = Share(FORMAT, name_of(secret), threshold, len(holders), parts[0][0], holder, value, "0" * 32)
-        whole = msgspec.structs.replace(share, sum=share.sum_of())
+        share = Share(FORMAT, fingerprint(secret), threshold, len(holders), parts[0][0], holder, value, "0" * 32)
+        whole = msgspec.structs.replace(share, sum=share.compute_checksum())
         texts.append(msgspec.json.format(msgspec.json.encode(whole), indent=2) + b"\n")
     return texts
 
@@ -71,11 +71,11 @@ def join(texts: Sequence[str | bytes]) -> bytes:
     """Restore the secret from enough shares. Raises SharesRefused, which names the wrong share."""
     from Crypto.Protocol.SecretSharing import Shamir
 
-    shares = [_read(at, text) for at, text in enumerate(texts, 1)]
+    shares = [_parse_share(at, text) for at, text in enumerate(texts, 1)]
     if not shares:
         raise SharesRefused("no share was given", next_step="give as many shares as the backup's reminder says")
     first = shares[0]
-    if others := [share.holder for share in shares if _kind(share) != _kind(first)]:
+    if others := [share.holder for share in shares if _split_parameters(share) != _split_parameters(first)]:
         raise SharesRefused(
             f"the shares of {', '.join(others)} are of another identity than that of {first.holder}",
             next_step="shares of one making belong together: their member `identity` is the same",
@@ -88,27 +88,27 @@ def join(texts: Sequence[str | bytes]) -> bytes:
             next_step=f"{first.shares} holders have one; have another of them open theirs with `age -d`",
         )
     chosen = list(by_number.values())[: first.threshold]
-    blocks = range(0, len(first.value), BLOCK)
-    padded = b"".join(Shamir.combine([(s.number, s.value[at : at + BLOCK]) for s in chosen], ssss=False) for at in blocks)
+    blocks = range(0, len(first.value), BLOCK_BYTES)
+    padded = b"".join(Shamir.combine([(s.number, s.value[at : at + BLOCK_BYTES]) for s in chosen], ssss=False) for at in blocks)
     secret = padded.rstrip(b"\n")
-    if name_of(secret) != first.identity:
+    if fingerprint(secret) != first.identity:
         raise SharesRefused("the shares do not make the identity that they name", next_step="take another copy of each")
     return secret
 
 
-def _kind(share: Share) -> tuple[str, int, int, int]:
+def _split_parameters(share: Share) -> tuple[str, int, int, int]:
     return share.identity, share.threshold, share.shares, len(share.value)
 
 
-def _read(at: int, text: str | bytes) -> Share:
+def _parse_share(at: int, text: str | bytes) -> Share:
     try:
         share = msgspec.json.decode(text, type=Share)
-    except UNREADABLE:
+    except DECODE_ERRORS:
         share = None
-    if share is None or share.format != FORMAT or not share.value or len(share.value) % BLOCK:
+    if share is None or share.format != FORMAT or not share.value or len(share.value) % BLOCK_BYTES:
         raise SharesRefused(
             f"share {at} is not a valid share", next_step="give the opened share: what `age -d` prints of the holder's file"
         ) from None
-    if share.sum != share.sum_of():
+    if share.sum != share.compute_checksum():
         raise SharesRefused(f"the share of {share.holder} is altered", next_step="open the holder's file again, or take another's")
     return share

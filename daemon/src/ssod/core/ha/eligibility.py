@@ -6,10 +6,12 @@ To add a condition:
   tests/runtime. The function returns the problem or None, and may block. If it raises OSError, ssod reports "this host's disk
   cannot be read", with the reason. The function can read the host's files, but not those in /home and /tmp, nor most of /proc. Add
   the function to `host_checks` in daemon/main.py.
-* If the condition depends on what ssod knows already, check it in `problems` below. Add the values that it needs to `Facts`, and
+* If the condition depends on what ssod knows already, check it in `problems` below. Add the values that it needs to
+`EligibilityFacts`, and
   set them in failover/eligibility.py. Add a row to the table in tests/core/ha/test_eligibility_rules.py. The condition needs no
   other test, because promotions, takeovers and the cluster all call `problems`.
-* List the condition for users in docs/topologies.md, "Which server can be the master". No other page lists the conditions.
+* List the condition for users in docs/operations/topologies.md, "Which server can be the master". No other page lists the
+conditions.
 
 A problem is one text. If the remedy is not obvious, add it after a colon. The text must not contain a number that changes all the
 time, because standbys write each new text to the database.
@@ -23,7 +25,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 
-class Facts(NamedTuple):
+class EligibilityFacts(NamedTuple):
     server: str
     may_become_master: bool
     is_enrolled: bool
@@ -31,7 +33,7 @@ class Facts(NamedTuple):
     host_problems: tuple[str, ...] = ()
 
 
-class Copy(NamedTuple):
+class SealedCopyFacts(NamedTuple):
     """The sealed copy of the keyring on a server's disk. `key_id` is the id of its current secret, and `needed_key_id` the id of
     the environment's current secret (both in hex).
     """
@@ -41,21 +43,21 @@ class Copy(NamedTuple):
     seal_problem: str | None = None
 
 
-def problems(facts: Facts) -> list[str]:
+def eligibility_problems(facts: EligibilityFacts) -> list[str]:
     """Every reason why nobody can promote this server. Empty if it could be the master."""
-    found = []
+    problems = []
     if not facts.may_become_master:
-        found.append("server.may_become_master is false in its configuration")
+        problems.append("server.may_become_master is false in its configuration")
     if not facts.is_enrolled:
-        found.append(f"server {facts.server} is not enrolled")
-    return [*found, *facts.keyring_problems, *facts.host_problems]
+        problems.append(f"server {facts.server} is not enrolled")
+    return [*problems, *facts.keyring_problems, *facts.host_problems]
 
 
-def copy_problem(copy: Copy) -> str | None:
+def sealed_copy_problem(copy: SealedCopyFacts) -> str | None:
     """Why this server would have no keyring after a restart, or None. A server with this problem does not take over automatically.
     People can still promote it, because a promotion writes a new copy.
     """
     if copy.needed_key_id is None or copy.key_id == copy.needed_key_id:
         return None
-    why = f" ({copy.seal_problem})" if copy.seal_problem is not None else ""
-    return f"the sealed copy on this host's disk is {'stale' if copy.key_id else 'missing'}{why}"
+    detail = f" ({copy.seal_problem})" if copy.seal_problem is not None else ""
+    return f"the sealed copy on this host's disk is {'stale' if copy.key_id else 'missing'}{detail}"

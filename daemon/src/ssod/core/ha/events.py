@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ssod.core.ha.state import Elsewhere, Instant
+from ssod.core.ha.state import DuplicateInstance, Instant
 
 
 @dataclass(frozen=True, slots=True)
 class EnvironmentRead:
-    """The database names this master and epoch. `elsewhere` is set if the master may be another running ssod with this
+    """The database names this master and epoch. `duplicate` is set if the master may be another running ssod with this
     server's name.
     """
 
     master: str | None
     epoch: int
     at: Instant
-    elsewhere: Elsewhere | None = None
+    duplicate: DuplicateInstance | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,11 +93,11 @@ Event = (
 
 
 @dataclass(frozen=True, slots=True)
-class Announce:
-    """Write this sentence to the journal. It is a `warning` if somebody may have to act."""
+class LogMessage:
+    """Write this sentence to the journal. It is a `is_warning` if somebody may have to act."""
 
-    sentence: str
-    warning: bool = False
+    text: str
+    is_warning: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,13 +119,13 @@ class SteppedDown:
 
 
 @dataclass(frozen=True, slots=True)
-class ReleaseWaiters:
+class WakeWaiters:
     """Answer the servers that wait for a new keyring from this server."""
 
 
 @dataclass(frozen=True, slots=True)
-class NotifyOthers:
+class NotifyPeers:
     """This server acts as the master from now on. Notify the other servers, so that they need not search for it."""
 
 
-Effect = Announce | ResumeMastership | SteppedDown | ReleaseWaiters | NotifyOthers
+Effect = LogMessage | ResumeMastership | SteppedDown | WakeWaiters | NotifyPeers

@@ -4,44 +4,45 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from ssod.core.audit import Trouble
+from ssod.core.audit import AuditProblem
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.hints import RENEW, RENEW_CA, RETURN, SEPARATE, Context, next_step
+from ssod.core.ha.hints import HINT_ADD_AGAIN, HINT_RENEW, HINT_RENEW_CA, HINT_STOP_DUPLICATE, HintFacts, next_step
 from ssod.core.ha.lease import Rival
-from ssod.core.ha.state import NO_MASTER, Attachment, Instant, Mastership, State, awaits_successor, is_attached, mastership_at
+from ssod.core.ha.state import NO_MASTER, Attachment, Instant, Mastership, State, is_attached, is_awaiting_successor, mastership_at
 from ssod.errors import MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, Unavailable
 
 # site.yml renews a certificate within its last 30 days (sso_certificate_renew_days). So if fewer than 21 days are left, site.yml
 # was not run in time.
 EXPIRES_SOON_DAYS = 21
 # A master secret counts as old after this many days: eleven months.
-OLD_DAYS = 335
-ROTATE = "run rotate_secret.yml"
+MAX_SECRET_AGE_DAYS = 335
+HINT_ROTATE = "run rotate_secret.yml"
 # If PostgreSQL refuses a revoked certificate, OpenSSL's error message contains this text.
 REVOKED_ALERT = "certificate revoked"
 
-MEND_LOG = "free space for the audit log, or repair its disk; no restart is necessary"
+HINT_FIX_AUDIT_LOG = "free space for the audit log, or repair its disk; no restart is necessary"
 
 
-def _seconds(state: State, now: Instant) -> int:
+def _seconds_in_state(state: State, now: Instant) -> int:
     return max(0, round(now.monotonic - state.since.monotonic))
 
 
-def lost(state: State, now: Instant) -> str:
-    if state.elsewhere is not None or state.older_epoch is not None:
+def describe_lost_master(state: State, now: Instant) -> str:
+    if state.duplicate is not None or state.older_epoch is not None:
         return state.reason
-    if state.master is None and state.database_lost is not None:
-        return f"the master is unknown, as the SSO database cannot be reached ({state.database_lost})"
+    if state.master is None and state.database_error is not None:
+        return f"the master is unknown, as the SSO database cannot be reached ({state.database_error})"
     if state.master is None:
         return NO_MASTER if state.reason == NO_MASTER else f"{NO_MASTER} ({state.reason})"
     if state.master == state.server:
-        return f"the master is this server, but it does not act ({state.database_lost or state.reason})"
+        return f"the master is this server, but it does not act ({state.database_error or state.reason})"
     return (
-        f"master {state.master} not seen for {_seconds(state, now)} s, since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
+        f"master {state.master} not seen for {_seconds_in_state(state, now)} s, "
+        f"since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
     )
 
 
-def since(state: State, now: Instant, silent_since: float | None = None) -> Instant:
+def state_since(state: State, now: Instant, silent_since: float | None = None) -> Instant:
     """When this server became attached or detached. `silent_since` is the last confirmation of a master that the database shows as
     lost (monotonic seconds). That is more exact, because this server notices a frozen master only after up to a minute.
     """
@@ -55,46 +56,46 @@ def since(state: State, now: Instant, silent_since: float | None = None) -> Inst
 
 
 def encrypt_refusal(
-    state: State, keyring: Keyring | None, now: Instant, context: Context, *, while_detached: bool, decrypts: bool = True
+    state: State, keyring: Keyring | None, now: Instant, context: HintFacts, *, while_detached: bool, decrypts: bool = True
 ) -> Unavailable | None:
     """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master.
     `decrypts`: nothing prevents decryption with the keyring.
     """
     if keyring is None:
-        return no_keyring(state, now, context)
+        return no_keyring_error(state, now, context)
     if not keyring.backed_up:
-        return not_backed_up(keyring)
-    if is_attached(state, now.monotonic) or while_detached or awaits_successor(state, now.monotonic):
+        return not_backed_up_error(keyring)
+    if is_attached(state, now.monotonic) or while_detached or is_awaiting_successor(state, now.monotonic):
         return None
     if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
         return MastershipUnconfirmed(
-            f"this server is the master and cannot confirm it: {state.database_lost or state.reason}",
+            f"this server is the master and cannot confirm it: {state.database_error or state.reason}",
             next_step=next_step(state, context),
         )
     decryption = "decryption goes on from the cache" if decrypts else "this server cannot decrypt either"
-    return MasterLost(f"{lost(state, now)}; {decryption}", next_step=next_step(state, context))
+    return MasterLost(f"{describe_lost_master(state, now)}; {decryption}", next_step=next_step(state, context))
 
 
-def not_backed_up(keyring: Keyring) -> NotBackedUp:
+def not_backed_up_error(keyring: Keyring) -> NotBackedUp:
     return NotBackedUp(
         f"the master secret {keyring.current.id.hex()} has never been backed up; nothing is encrypted under it",
         next_step="run backup_secret.yml, or `ssoctl secret backup` on the master",
     )
 
 
-def no_keyring(state: State, now: Instant, context: Context, cache: str | None = None) -> NoKeyring:
+def no_keyring_error(state: State, now: Instant, context: HintFacts, cache: str | None = None) -> NoKeyring:
     """The error of a server without a keyring. `cache` says why its sealed cache is not used."""
     if is_attached(state, now.monotonic):
         return NoKeyring("the environment has no master secret yet", next_step="run site.yml, or `ssoctl secret generate`")
     why = f"; {cache}" if cache is not None else ""
-    return NoKeyring(f"this server holds no keyring: {lost(state, now)}{why}", next_step=next_step(state, context))
+    return NoKeyring(f"this server holds no keyring: {describe_lost_master(state, now)}{why}", next_step=next_step(state, context))
 
 
 def rival_warning(rival: Rival | None, server: str) -> str | None:
     if rival is None:
         return None
     where = f", which connects to the SSO database from {rival.address}," if rival.address is not None else ""
-    return f"another running ssod{where} calls itself {server} too: {SEPARATE}"
+    return f"another running ssod{where} calls itself {server} too: {HINT_STOP_DUPLICATE}"
 
 
 def certificate_warning(expires: datetime | None, now: Instant, authority: str | None = None) -> str | None:
@@ -107,20 +108,22 @@ def certificate_warning(expires: datetime | None, now: Instant, authority: str |
     if left >= EXPIRES_SOON_DAYS:
         return None
     when = f"expires in {left} days" if left >= 0 else "HAS EXPIRED"
-    which, next_step = ("its certificate", RENEW) if authority is None else (f"the CA {authority} of its certificate", RENEW_CA)
+    which, next_step = (
+        ("its certificate", HINT_RENEW) if authority is None else (f"the CA {authority} of its certificate", HINT_RENEW_CA)
+    )
     return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {next_step}"
 
 
-def age_warning(keyring: Keyring | None, now: Instant) -> str | None:
+def secret_age_warning(keyring: Keyring | None, now: Instant) -> str | None:
     if keyring is None:
         return None
     age = (now.utc - datetime.fromisoformat(keyring.current.created_at)).days
-    return f"the master secret is {age} days old: {ROTATE}" if age >= OLD_DAYS else None
+    return f"the master secret is {age} days old: {HINT_ROTATE}" if age >= MAX_SECRET_AGE_DAYS else None
 
 
-def refuses_all(attachment: Attachment, trouble: Trouble) -> str:
-    """The status of a server that cannot write its audit log. For all other servers, use `sentence`."""
-    return f"{attachment}: refusing to encrypt and decrypt, as no act can be audited: {trouble.what}"
+def audit_failure_summary(attachment: Attachment, problem: AuditProblem) -> str:
+    """The status of a server that cannot write its audit log. For all other servers, use `health_summary`."""
+    return f"{attachment}: refusing to encrypt and decrypt, as no act can be audited: {problem.message}"
 
 
 def days_left(expires: datetime, now: Instant) -> int:
@@ -128,30 +131,30 @@ def days_left(expires: datetime, now: Instant) -> int:
     return (expires - now.utc).days
 
 
-def removed(since: datetime) -> str:
-    return f"REMOVED: this server's certificate has been revoked since {since:%Y-%m-%dT%H:%M:%SZ}; {RETURN}"
+def removal_message(since: datetime) -> str:
+    return f"REMOVED: this server's certificate has been revoked since {since:%Y-%m-%dT%H:%M:%SZ}; {HINT_ADD_AGAIN}"
 
 
-def refused_by_database(state: State) -> str | None:
+def database_revocation_message(state: State) -> str | None:
     """The status of a server if the database refuses its certificate as revoked. Otherwise None."""
-    if state.database_lost is None or REVOKED_ALERT not in state.database_lost:
+    if state.database_error is None or REVOKED_ALERT not in state.database_error:
         return None
-    return f"REMOVED: the SSO database refuses this server's certificate as revoked; {RETURN}"
+    return f"REMOVED: the SSO database refuses this server's certificate as revoked; {HINT_ADD_AGAIN}"
 
 
-def lacks_applications(attachment: Attachment, state: State) -> str:
+def no_access_policy_summary(attachment: Attachment, state: State) -> str:
     """The health of a server that has a keyring, but has not reached the database since its start."""
     unknown = "this server has not yet read who may use the applications"
-    return f"{attachment}: {state.database_lost}; {unknown}, so it cannot encrypt or decrypt"
+    return f"{attachment}: {state.database_error}; {unknown}, so it cannot encrypt or decrypt"
 
 
-def _encrypting_on(state: State, now: Instant) -> str:
-    if awaits_successor(state, now.monotonic):
+def _detached_encrypting_summary(state: State, now: Instant) -> str:
+    if is_awaiting_successor(state, now.monotonic):
         return f"detached: {state.reason}; decrypting and encrypting, as another master is about to follow"
-    return f"detached: {lost(state, now)}; decrypting and, as configured, encrypting from cache"
+    return f"detached: {describe_lost_master(state, now)}; decrypting and, as configured, encrypting from cache"
 
 
-def sentence(
+def health_summary(
     state: State, keyring: Keyring | None, now: Instant, refusal: Unavailable | None, until: datetime | None = None
 ) -> str:
     """One sentence about the health of this server. `refusal` is why it does not encrypt. `until` is when a keyring from the sealed
@@ -163,7 +166,7 @@ def sentence(
     if refusal is None and is_attached(state, now.monotonic):
         return f"attached: {who}, epoch {state.epoch}, key id {keyring.current.id.hex()}"
     if refusal is None:
-        return _encrypting_on(state, now)
+        return _detached_encrypting_summary(state, now)
     if isinstance(refusal, NotBackedUp) or is_attached(state, now.monotonic):
         # After a rollback, core/ha/rollback.py adds the reason.
         why = refusal.detail if isinstance(refusal, NotBackedUp) else "decrypting, refusing to encrypt"
@@ -171,4 +174,4 @@ def sentence(
     if isinstance(refusal, MastershipUnconfirmed):
         return f"detached: {refusal.detail}; decrypting from cache, refusing to encrypt"
     cache = f"the sealed cache until {until:%Y-%m-%dT%H:%M:%SZ}" if until is not None else "cache"
-    return f"detached: {lost(state, now)}; decrypting from {cache}, refusing to encrypt"
+    return f"detached: {describe_lost_master(state, now)}; decrypting from {cache}, refusing to encrypt"

@@ -11,10 +11,10 @@ from ssod.core.ha.state import CONFIRMATION_WINDOW
 
 
 class Instance(NamedTuple):
-    """One run of ssod. `before` is the id of the previous run on this host, or None if that run may not have ended."""
+    """One run of ssod. `previous_id` is the id of the previous run on this host, or None if that run may not have ended."""
 
     id: str
-    before: str | None = None
+    previous_id: str | None = None
 
     @property
     def ids(self) -> frozenset[str]:
@@ -22,22 +22,22 @@ class Instance(NamedTuple):
         return frozenset(filter(None, self))
 
 
-class Holder(NamedTuple):
+class LeaseHolder(NamedTuple):
     """The instance (running ssod) that is the master, according to the database. `id` is None if the instance is an older version
     of ssod, which records no id.
 
-    `at` is when the instance last confirmed its mastership, by the database's clock, or None if it has stepped down. `ago` is how
-    many seconds ago that was. `address` is the address from which the instance connects to the database.
+    `confirmed_at` is when the instance last confirmed its mastership, by the database's clock, or None if it has stepped down.
+    `age` is how many seconds ago that was. `address` is the address from which the instance connects to the database.
     """
 
     id: str | None
-    at: float | None
-    ago: float
+    confirmed_at: float | None
+    age: float
     address: str | None = None
 
     @property
     def is_live(self) -> bool:
-        return self.at is not None and self.ago <= CONFIRMATION_WINDOW
+        return self.confirmed_at is not None and self.age <= CONFIRMATION_WINDOW
 
 
 class Rival(NamedTuple):
@@ -58,7 +58,7 @@ class Claim(Enum):
     TAKEN = auto()
 
 
-class Tenure:
+class LeaseOwnership:
     """Decides, at each read of the database, whether this instance may be the master.
 
     If another instance with the same name keeps confirming the mastership, this instance assumes that its own machine is a copy of
@@ -68,22 +68,22 @@ class Tenure:
     def __init__(self, instance: Instance) -> None:
         self.instance = instance
         self._epoch = 0
-        self._seen: tuple[float, float] | None = None
+        self._last_confirmation: tuple[float, float] | None = None
         self._is_copy = False
 
-    def judge(self, epoch: int, holder: Holder, now: float) -> Claim:
+    def evaluate(self, epoch: int, holder: LeaseHolder, now: float) -> Claim:
         """What this instance may do. `now` is in monotonic seconds, because the database's clock may be set back."""
         if epoch != self._epoch:
-            self._epoch, self._seen, self._is_copy = epoch, None, False
+            self._epoch, self._last_confirmation, self._is_copy = epoch, None, False
         if holder.id in self.instance.ids:
-            self._seen, self._is_copy = None, False
+            self._last_confirmation, self._is_copy = None, False
             return Claim.OURS
-        if holder.at is not None:
-            if self._seen is None or self._seen[0] != holder.at:
+        if holder.confirmed_at is not None:
+            if self._last_confirmation is None or self._last_confirmation[0] != holder.confirmed_at:
                 # After a second confirmation, the other instance is certainly running.
-                self._is_copy = self._is_copy or self._seen is not None
-                self._seen = holder.at, now
-            silent = max(holder.ago, now - self._seen[1]) > CONFIRMATION_WINDOW
-            if not self._is_copy and not silent:
+                self._is_copy = self._is_copy or self._last_confirmation is not None
+                self._last_confirmation = holder.confirmed_at, now
+            has_expired = max(holder.age, now - self._last_confirmation[1]) > CONFIRMATION_WINDOW
+            if not self._is_copy and not has_expired:
                 return Claim.UNCLEAR
         return Claim.TAKEN if self._is_copy else Claim.FREE

@@ -1,4 +1,4 @@
-"""The ledger: everything that a server has seen and that a restore must not undo (docs/adr/0015). It contains no secret.
+"""The ledger: everything that a server has seen and that a restore must not undo (docs/internals/adr/0015). It contains no secret.
 
 A ledger only grows. So the ledgers of the database and of all servers can be merged in any order.
 """
@@ -14,7 +14,7 @@ import msgspec
 
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, Random
+from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.errors import Rejected
 
 PRUNE: Final = "prune"
@@ -93,38 +93,38 @@ class Ledger(msgspec.Struct, frozen=True):
     def digest(self) -> str:
         """Two servers with the same digest have nothing to tell each other."""
         secrets = [(each.key_id, each.retired_at is None, each.backup is None) for each in self.secrets]
-        revocations = sorted({cancellation(each) for each in self.revocations})
+        revocations = sorted({cancellation_record(each) for each in self.revocations})
         content = (self.environment, self.epoch, secrets, revocations, self.records)
         return hashlib.sha256(msgspec.json.encode(content)).hexdigest()
 
-    def revoked(self, now: datetime) -> list[LedgerRevocation]:
+    def active_revocations(self, now: datetime) -> list[LedgerRevocation]:
         """The revocations that are neither cancelled nor expired."""
         records = set(self.records)
-        return [each for each in self.revocations if each.expires_at > now and cancellation(each) not in records]
+        return [each for each in self.revocations if each.expires_at > now and cancellation_record(each) not in records]
 
     def has_removed(self, server: str, enrolled_at: datetime | None) -> bool:
-        return enrolled_at is not None and removal(server, enrolled_at) in self.records
+        return enrolled_at is not None and removal_record(server, enrolled_at) in self.records
 
     def newest_secret(self, keyring: Keyring) -> LedgerSecret | None:
         """The newest secret in the keyring that has been the current one, and is not retired."""
         usable = keyring.keys.keys() - self.retired
-        found = [each for each in self.secrets if bytes.fromhex(each.key_id) in usable]
-        return max(found, key=lambda each: (each.created_at, each.key_id), default=None)
+        candidates = [each for each in self.secrets if bytes.fromhex(each.key_id) in usable]
+        return max(candidates, key=lambda each: (each.created_at, each.key_id), default=None)
 
 
-def record_time(moment: datetime) -> str:
+def format_record_time(moment: datetime) -> str:
     return f"{moment.astimezone(UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
 
 
-def cancellation(revocation: LedgerRevocation) -> LedgerRecord:
-    return LedgerRecord(CANCEL_REVOCATION, revocation.key, record_time(revocation.revoked_at))
+def cancellation_record(revocation: LedgerRevocation) -> LedgerRecord:
+    return LedgerRecord(CANCEL_REVOCATION, revocation.key, format_record_time(revocation.revoked_at))
 
 
-def removal(server: str, enrolled_at: datetime) -> LedgerRecord:
-    return LedgerRecord(REMOVE_SERVER, server, record_time(enrolled_at))
+def removal_record(server: str, enrolled_at: datetime) -> LedgerRecord:
+    return LedgerRecord(REMOVE_SERVER, server, format_record_time(enrolled_at))
 
 
-def merge(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
+def merge_ledgers(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
     """Everything that is in one of two ledgers of the same environment."""
     secrets: dict[str, LedgerSecret] = {}
     for each in (*ours.secrets, *theirs.secrets):
@@ -154,7 +154,7 @@ def _place(record: LedgerRecord) -> Place:
     return Place("", f"record {record.kind}", record.subject, record.at)
 
 
-def sign(records: Iterable[LedgerRecord], keyring: Keyring, random: Random) -> dict[LedgerRecord, bytes]:
+def sign_records(records: Iterable[LedgerRecord], keyring: Keyring, random: RandomBytes) -> dict[LedgerRecord, bytes]:
     """Authenticate records with the current secret. The tag is the envelope of an empty text, with the record as its place."""
     return {record: keyring.seal(_place(record), b"", random) for record in records}
 
@@ -162,6 +162,6 @@ def sign(records: Iterable[LedgerRecord], keyring: Keyring, random: Random) -> d
 def is_authentic(record: LedgerRecord, tag: bytes, keyring: Keyring, retired: frozenset[bytes]) -> bool:
     """Whether a server with the keyring has written this record. A retired secret proves nothing: a removed server has it too."""
     try:
-        return envelope.key_id_of(tag) not in retired and keyring.open(_place(record), tag) == b""
+        return envelope.read_key_id(tag) not in retired and keyring.open(_place(record), tag) == b""
     except Rejected:
         return False

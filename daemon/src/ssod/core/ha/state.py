@@ -20,7 +20,7 @@ NO_MASTER = "no server is the master"
 ATTACHMENT_SLACK = 15.0
 
 
-# If a master leaves in good order (docs/adr/0012), the servers that were attached to it continue to encrypt for this long
+# If a master leaves in good order (docs/internals/adr/0012), the servers that were attached to it continue to encrypt for this long
 # (seconds). This is longer than CONFIRMATION_WINDOW, because the next master may have to wait that long before it can act.
 HANDOVER_LIMIT = 10.0
 
@@ -46,7 +46,7 @@ class Instant:
 
 
 @dataclass(frozen=True, slots=True)
-class Elsewhere:
+class DuplicateInstance:
     """Another running ssod may be the master under this server's name. If `is_copy` is true, the other ssod certainly is the
     master, and one of the two machines is a copy of the other.
     """
@@ -55,7 +55,7 @@ class Elsewhere:
     is_copy: bool
 
 
-BEGINNING = Instant(0.0, datetime.fromtimestamp(0, UTC))
+TIME_ZERO = Instant(0.0, datetime.fromtimestamp(0, UTC))
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,13 +66,13 @@ class State:
     mastership: Mastership = Mastership.PASSIVE
     master: str | None = None
     epoch: int = 0
-    since: Instant = BEGINNING
+    since: Instant = TIME_ZERO
     last_seen: Instant | None = None
     reason: str = "starting"
-    database_lost: str | None = None
+    database_error: str | None = None
     # The time at which the master left in good order. It is set only if this server was that master, or was attached to it.
-    left: Instant | None = None
-    elsewhere: Elsewhere | None = None
+    master_left_at: Instant | None = None
+    duplicate: DuplicateInstance | None = None
     # The epoch in the database. It is set only if this server has already seen a higher epoch. Each change of the master raises the
     # epoch, so a lower one shows that somebody has restored an older copy of the database.
     older_epoch: int | None = None
@@ -90,16 +90,16 @@ def is_attached(state: State, now: float) -> bool:
     return now - state.last_seen.monotonic <= state.refresh_interval * 1.1 + ATTACHMENT_SLACK
 
 
-def awaits_successor(state: State, now: float) -> bool:
+def is_awaiting_successor(state: State, now: float) -> bool:
     """Whether the master has left in good order less than HANDOVER_LIMIT ago."""
-    return state.left is not None and now - state.left.monotonic < HANDOVER_LIMIT
+    return state.master_left_at is not None and now - state.master_left_at.monotonic < HANDOVER_LIMIT
 
 
 def may_act_as_master(state: State, now: float) -> bool:
     return state.mastership is Mastership.ACTIVE and is_attached(state, now)
 
 
-def must_wait(earlier_master_confirmed: float | None) -> float:
+def takeover_wait_seconds(earlier_master_confirmed: float | None) -> float:
     """How many seconds a new master must wait until the earlier one can no longer act. The argument is how many seconds ago the
     earlier master last confirmed its mastership, or None if it has stepped down.
     """

@@ -10,24 +10,24 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from ssod.core.ha.lease import Holder
-from ssod.core.ha.staleness import SILENT_SECONDS
+from ssod.core.ha.lease import LeaseHolder
+from ssod.core.ha.staleness import STALE_AFTER_SECONDS
 from ssod.core.ha.state import CONFIRMATION_WINDOW
 
 # The standbys take over in a fixed order. Each one waits this much longer than the one before it (seconds).
-STEP = 2.0
+STAGGER_SECONDS = 2.0
 # If a master stops in good order, standbys wait this long for it to come back (seconds). This is so short that, if the first
 # standby fails, the second one can still take over before encryption stops (HANDOVER_LIMIT).
-RETURN_SECONDS = 6.0
+RESTART_GRACE_SECONDS = 6.0
 # After MOST_TAKEOVERS takeovers within PERIOD seconds, ssod pauses takeovers, because another one would not solve the problem.
-MOST_TAKEOVERS = 3
-PERIOD = 600.0
-TOO_MANY = f"{MOST_TAKEOVERS} takeovers within {PERIOD / 60:g} minutes"
+MAX_TAKEOVERS = 3
+TAKEOVER_WINDOW = 600.0
+TOO_MANY_TAKEOVERS = f"{MAX_TAKEOVERS} takeovers within {TAKEOVER_WINDOW / 60:g} minutes"
 # If ssod itself has acted, and not a person, the audit log and the pauses show this name as the caller.
-ITSELF = "ssod"
+SYSTEM_CALLER = "ssod"
 
 
-class Promotion(NamedTuple):
+class PromotionPolicy(NamedTuple):
     """How this server becomes the master. If `is_automatic`, it takes over when the master has not confirmed its mastership for
     `after` seconds. The standby with the lowest `rank` is first.
     """
@@ -66,12 +66,12 @@ class Takeover(NamedTuple):
         """How many seconds there was no master. None if the new one does not act yet."""
         return None if self.acted_at is None else max(0.0, self.acted_at - self.lost_at)
 
-    def sentence(self) -> str:
+    def describe(self) -> str:
         took = "" if self.seconds is None else f"; it acted {self.seconds:.1f} s after {self.earlier} was last heard of"
-        return f"{self.server} took over from {self.earlier} at {time_of(self.at)}, as {self.reason}{took}"
+        return f"{self.server} took over from {self.earlier} at {format_time(self.at)}, as {self.reason}{took}"
 
 
-class Situation(NamedTuple):
+class TakeoverState(NamedTuple):
     """What the database shows about the master, at `now` by its clock. `key_id` is the id of the current secret, in hex.
     `takeovers` has the last takeovers, newest first. `newest_epoch` is the highest epoch that this server had seen before this
     read, and `newest_master` is the master of that epoch. `master_problems` is why the master cannot serve, by its own report.
@@ -80,7 +80,7 @@ class Situation(NamedTuple):
     now: float
     master: str | None
     epoch: int
-    holder: Holder
+    holder: LeaseHolder
     key_id: str | None = None
     pauses: tuple[Pause, ...] = ()
     takeovers: tuple[Takeover, ...] = ()
@@ -102,15 +102,15 @@ class Situation(NamedTuple):
         return self.master == server and not self.is_rolled_back
 
 
-class Said(NamedTuple):
-    """The last report of a standby about itself. `after` is None if it does not take over automatically. `unfit` says why it could
-    not be the master. `at` is by the database's clock.
+class StandbyReport(NamedTuple):
+    """The last report of a standby about itself. `after` is None if it does not take over automatically. `problems` says why it
+    could not be the master. `at` is by the database's clock.
     """
 
     server: str
     rank: int
     after: float | None
-    unfit: tuple[str, ...]
+    problems: tuple[str, ...]
     at: float
 
 
@@ -118,12 +118,12 @@ class Standby(NamedTuple):
     """The standby that decides. `position` is the number of standbys that would take over before it."""
 
     name: str
-    promotion: Promotion
+    promotion: PromotionPolicy
     position: int = 0
-    unfit: tuple[str, ...] = ()
+    problems: tuple[str, ...] = ()
 
 
-class Watch:
+class SilenceTimer:
     """Measures, by the standby's own clock, how long the master has not confirmed its mastership, or has been unfit.
 
     The times in the database are not enough: after an outage of the database, or if its clock was set forward, the last
@@ -131,95 +131,98 @@ class Watch:
     """
 
     def __init__(self) -> None:
-        self._seen: tuple[int, str | None, float | None] | None = None
-        self._since = self._last = float("-inf")
+        self._last_confirmation: tuple[int, str | None, float | None] | None = None
+        self._since = self._measured_at = float("-inf")
 
-    def look(self, situation: Situation, now: float) -> float:
+    def measure(self, state: TakeoverState, now: float) -> float:
         """How many seconds the master has been silent. `now` is in monotonic seconds."""
-        seen = (situation.epoch, situation.holder.id, situation.holder.at)
-        if situation.is_master_unfit:
-            seen = (situation.epoch, None, -1.0)  # its confirmations do not count
+        confirmation = (state.epoch, state.holder.id, state.holder.confirmed_at)
+        if state.is_master_unfit:
+            confirmation = (state.epoch, None, -1.0)  # its confirmations do not count
         # If the last check was long ago, this standby may have missed a confirmation. So start the measurement again.
-        if seen != self._seen or now - self._last > CONFIRMATION_WINDOW:
-            self._seen, self._since = seen, now
-        self._last = now
+        if confirmation != self._last_confirmation or now - self._measured_at > CONFIRMATION_WINDOW:
+            self._last_confirmation, self._since = confirmation, now
+        self._measured_at = now
         return now - self._since
 
-    def begin_anew(self) -> None:
-        self._seen = None
+    def reset(self) -> None:
+        self._last_confirmation = None
 
 
-def time_of(seconds: float) -> str:
+def format_time(seconds: float) -> str:
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
 
 
-def has_left(holder: Holder) -> bool:
+def has_stopped_cleanly(holder: LeaseHolder) -> bool:
     """Whether the master stopped in good order. False if it runs an earlier version of ssod, which does not record this."""
-    return holder.at is None and holder.id is not None
+    return holder.confirmed_at is None and holder.id is not None
 
 
-def patience(after: float, position: int, holder: Holder) -> float:
+def takeover_delay(after: float, position: int, holder: LeaseHolder) -> float:
     """How many seconds the master may be silent before this standby takes over."""
-    return (RETURN_SECONDS if has_left(holder) else after) + position * STEP
+    return (RESTART_GRACE_SECONDS if has_stopped_cleanly(holder) else after) + position * STAGGER_SECONDS
 
 
-def silence(holder: Holder, watched: float) -> float:
-    """How many seconds the master has not confirmed its mastership. `holder` has this time by the database's clock, and `watched`
-    by the standby's own clock. The longer time counts, because the database's clock may have been set back.
+def silence_seconds(holder: LeaseHolder, watched_seconds: float) -> float:
+    """How many seconds the master has not confirmed its mastership. `holder` has this time by the database's clock, and
+    `watched_seconds` by the standby's own clock. The longer time counts, because the database's clock may have been set back.
     """
-    return watched if holder.at is None else max(holder.ago, watched)
+    return watched_seconds if holder.confirmed_at is None else max(holder.age, watched_seconds)
 
 
-def lasting(pauses: Iterable[Pause], now: float) -> tuple[Pause, ...]:
+def active_pauses(pauses: Iterable[Pause], now: float) -> tuple[Pause, ...]:
     return tuple(each for each in pauses if each.until is None or each.until > now)
 
 
-def paused(pause: Pause) -> str:
-    until = f"until {time_of(pause.until)}" if pause.until is not None else "until somebody runs `ssoctl master resume`"
+def describe_pause(pause: Pause) -> str:
+    until = f"until {format_time(pause.until)}" if pause.until is not None else "until somebody runs `ssoctl master resume`"
     reason = f" ({pause.reason})" if pause.reason else ""
-    return f"takeovers are paused {until}, by {pause.by} since {time_of(pause.since)}{reason}"
+    return f"takeovers are paused {until}, by {pause.by} since {format_time(pause.since)}{reason}"
 
 
-def prevented(situation: Situation) -> list[str]:
+def global_blockers(state: TakeoverState) -> list[str]:
     """Why no standby may take over from the master, even if it is lost."""
-    found = [paused(each) for each in lasting(situation.pauses, situation.now)]
-    if (situation.newest_master if situation.is_rolled_back else situation.master) is None:
-        found.append(
+    blockers = [describe_pause(each) for each in active_pauses(state.pauses, state.now)]
+    if (state.newest_master if state.is_rolled_back else state.master) is None:
+        blockers.append(
             "no server is the master, because nobody was made it yet or somebody deactivated it: a person activates the next"
         )
-    return found
+    return blockers
 
 
-def waits(standby: Standby, situation: Situation, watched: float) -> str | None:
+def wait_reason(standby: Standby, state: TakeoverState, watched_seconds: float) -> str | None:
     """Why it is too early for this standby to take over. None if the master has been silent for long enough."""
-    holder, master = situation.holder, situation.master
-    silent, limit = silence(holder, watched), patience(standby.promotion.after, standby.position, situation.holder)
+    holder, master = state.holder, state.master
+    silent, limit = (
+        silence_seconds(holder, watched_seconds),
+        takeover_delay(standby.promotion.after, standby.position, state.holder),
+    )
     if silent < limit:
-        what = "stopped in good order" if has_left(holder) else "confirmed its mastership"
+        what = "stopped in good order" if has_stopped_cleanly(holder) else "confirmed its mastership"
         return f"{master} {what} {silent:.1f} s ago; {standby.name} takes over after {limit:g} s"
-    if watched < CONFIRMATION_WINDOW:
-        return f"{standby.name} has watched {master} for {watched:.1f} s, and gives it {CONFIRMATION_WINDOW:g} s to confirm"
+    if watched_seconds < CONFIRMATION_WINDOW:
+        return f"{standby.name} has watched {master} for {watched_seconds:.1f} s, and gives it {CONFIRMATION_WINDOW:g} s to confirm"
     return None
 
 
-def objections(standby: Standby, situation: Situation) -> list[str]:
+def standby_blockers(standby: Standby, state: TakeoverState) -> list[str]:
     """Every reason why this standby does not take over, however long the master is silent."""
-    found = prevented(situation)
+    blockers = global_blockers(state)
     if not standby.promotion.is_automatic:
-        found.append(f'{standby.name} does not take over by itself: master.promotion is "manual" in its ssod.toml')
-    if situation.is_master(standby.name):
-        found.append(f"{standby.name} is the master itself")
-    return [*found, *standby.unfit]
+        blockers.append(f'{standby.name} does not take over by itself: master.promotion is "manual" in its ssod.toml')
+    if state.is_master(standby.name):
+        blockers.append(f"{standby.name} is the master itself")
+    return [*blockers, *standby.problems]
 
 
-def why_not(standby: Standby, situation: Situation, watched: float) -> list[str]:
+def takeover_blockers(standby: Standby, state: TakeoverState, watched_seconds: float) -> list[str]:
     """Every reason why this standby does not take over now. Empty if it does."""
-    can_replace = situation.is_rolled_back or situation.master not in {None, standby.name}
-    early = waits(standby, situation, watched) if can_replace else None
-    return [*objections(standby, situation), *filter(None, [early])]
+    can_replace = state.is_rolled_back or state.master not in {None, standby.name}
+    early = wait_reason(standby, state, watched_seconds) if can_replace else None
+    return [*standby_blockers(standby, state), *filter(None, [early])]
 
 
-class News(NamedTuple):
+class TakeoverSummary(NamedTuple):
     """What to report about takeovers. `stopped`: ssod has paused takeovers, because there were too many. `paused`: a person has
     paused them. `replaced`: the last takeover, if it was less than PERIOD seconds ago.
     """
@@ -231,37 +234,39 @@ class News(NamedTuple):
 
 def is_recent(takeover: Takeover, now: float) -> bool:
     """Whether the takeover counts toward MOST_TAKEOVERS. If the database's clock was set back, a takeover can be in the future."""
-    return abs(now - takeover.at) < PERIOD
+    return abs(now - takeover.at) < TAKEOVER_WINDOW
 
 
-def news(situation: Situation | None) -> News:
-    """What to report now. `situation` is None if no server takes over automatically."""
-    if situation is None:
-        return News()
-    own = [each.by == ITSELF for each in lasting(situation.pauses, situation.now)]
-    newest = situation.takeovers[0] if situation.takeovers else None
-    return News(any(own), not all(own), newest if newest is not None and is_recent(newest, situation.now) else None)
+def summarize_takeovers(state: TakeoverState | None) -> TakeoverSummary:
+    """What to report now. `state` is None if no server takes over automatically."""
+    if state is None:
+        return TakeoverSummary()
+    is_automatic = [each.by == SYSTEM_CALLER for each in active_pauses(state.pauses, state.now)]
+    newest = state.takeovers[0] if state.takeovers else None
+    return TakeoverSummary(
+        any(is_automatic), not all(is_automatic), newest if newest is not None and is_recent(newest, state.now) else None
+    )
 
 
-def cause(situation: Situation, watched: float) -> str:
+def takeover_reason(state: TakeoverState, watched_seconds: float) -> str:
     """Why the master is replaced, as the end of a sentence."""
-    silent = f"{silence(situation.holder, watched):.1f} s"
-    if situation.is_rolled_back:
-        return f"the SSO database had gone back from epoch {situation.newest_epoch} to epoch {situation.epoch}"
-    if situation.master_problems:
-        return f"{situation.master} could not hand out the keyring for {silent} ({'; '.join(situation.master_problems)})"
-    if has_left(situation.holder):
-        return f"{situation.master} stopped in good order and was not back after {silent}"
-    return f"{situation.master} had not confirmed its mastership for {silent}"
+    silent = f"{silence_seconds(state.holder, watched_seconds):.1f} s"
+    if state.is_rolled_back:
+        return f"the SSO database had gone back from epoch {state.newest_epoch} to epoch {state.epoch}"
+    if state.master_problems:
+        return f"{state.master} could not hand out the keyring for {silent} ({'; '.join(state.master_problems)})"
+    if has_stopped_cleanly(state.holder):
+        return f"{state.master} stopped in good order and was not back after {silent}"
+    return f"{state.master} had not confirmed its mastership for {silent}"
 
 
-def order(said: Iterable[Said], master: str | None, now: float) -> list[Said]:
+def takeover_order(reports: Iterable[StandbyReport], master: str | None, now: float) -> list[StandbyReport]:
     """The standbys that would take over from `master`, in the order in which they would do so."""
-    automatic = [each for each in said if each.after is not None and each.server != master]
-    able = [each for each in automatic if not each.unfit and now - each.at <= SILENT_SECONDS]
-    return sorted(able, key=lambda each: (each.rank, each.server))
+    automatic = [each for each in reports if each.after is not None and each.server != master]
+    eligible = [each for each in automatic if not each.problems and now - each.at <= STALE_AFTER_SECONDS]
+    return sorted(eligible, key=lambda each: (each.rank, each.server))
 
 
-def position(name: str, rank: int, said: Iterable[Said], situation: Situation) -> int:
+def takeover_position(name: str, rank: int, reports: Iterable[StandbyReport], state: TakeoverState) -> int:
     """How many standbys would take over before the standby `name`."""
-    return sum((each.rank, each.server) < (rank, name) for each in order(said, situation.master, situation.now))
+    return sum((each.rank, each.server) < (rank, name) for each in takeover_order(reports, state.master, state.now))

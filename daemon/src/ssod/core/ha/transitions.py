@@ -12,23 +12,32 @@ from dataclasses import replace
 
 from ssod.core.ha.events import (
     Activated,
-    Announce,
     DatabaseLost,
     Deactivated,
     Effect,
     EnvironmentRead,
     EpochRemembered,
     Event,
+    LogMessage,
     MandateWithdrawn,
     MasterAnswered,
     MasterLeft,
     MasterLost,
-    NotifyOthers,
-    ReleaseWaiters,
+    NotifyPeers,
     ResumeMastership,
     SteppedDown,
+    WakeWaiters,
 )
-from ssod.core.ha.state import CONFIRMATION_WINDOW, NO_MASTER, Attachment, Elsewhere, Instant, Mastership, State, is_attached
+from ssod.core.ha.state import (
+    CONFIRMATION_WINDOW,
+    NO_MASTER,
+    Attachment,
+    DuplicateInstance,
+    Instant,
+    Mastership,
+    State,
+    is_attached,
+)
 
 Result = tuple[State, tuple[Effect, ...]]
 
@@ -48,15 +57,15 @@ def _detach(state: State, reason: str, at: Instant) -> State:
 
 def _hand_over(before: State, after: State, reason: str, at: Instant) -> State:
     """Detach this server from a master that will have a successor."""
-    return replace(_detach(after, reason, at), left=at if is_attached(before, at.monotonic) else before.left)
+    return replace(_detach(after, reason, at), master_left_at=at if is_attached(before, at.monotonic) else before.master_left_at)
 
 
 def _attach(state: State, reason: str, at: Instant) -> State:
     since = state.since if state.attachment is Attachment.ATTACHED else at
-    return replace(state, attachment=Attachment.ATTACHED, since=since, last_seen=at, reason=reason, left=None)
+    return replace(state, attachment=Attachment.ATTACHED, since=since, last_seen=at, reason=reason, master_left_at=None)
 
 
-def _older_database(state: State, after: State, event: EnvironmentRead) -> Result:
+def _database_rolled_back(state: State, after: State, event: EnvironmentRead) -> Result:
     """Somebody has restored an older copy of the database. Ignore the earlier master that this copy names. But detach this server,
     because the present master cannot confirm its mastership in this copy.
     """
@@ -64,10 +73,10 @@ def _older_database(state: State, after: State, event: EnvironmentRead) -> Resul
         f"the SSO database is at epoch {event.epoch}, and this server has seen epoch {state.epoch}: "
         "an older copy of the database was restored"
     )
-    detached = replace(_detach(after, reason, event.at), database_lost=None, older_epoch=event.epoch, left=None)
+    detached = replace(_detach(after, reason, event.at), database_error=None, older_epoch=event.epoch, master_left_at=None)
     if state.older_epoch == event.epoch:
         return detached, ()
-    return detached, (Announce(f"{reason}; nothing is taken from it", warning=True), ReleaseWaiters())
+    return detached, (LogMessage(f"{reason}; nothing is taken from it", is_warning=True), WakeWaiters())
 
 
 def _epoch_remembered(state: State, event: EpochRemembered) -> Result:
@@ -75,117 +84,119 @@ def _epoch_remembered(state: State, event: EpochRemembered) -> Result:
     if event.epoch < state.epoch or (event.epoch == state.epoch and state.master is not None):
         return state, ()
     after = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch)
-    return after, () if state.mastership is Mastership.PASSIVE else (SteppedDown(state.epoch), ReleaseWaiters())
+    return after, () if state.mastership is Mastership.PASSIVE else (SteppedDown(state.epoch), WakeWaiters())
 
 
-def _held_elsewhere(state: State, seen: State, event: EnvironmentRead, elsewhere: Elsewhere) -> Result:
+def _held_by_duplicate(state: State, updated: State, event: EnvironmentRead, duplicate: DuplicateInstance) -> Result:
     """The database names this server as the master, but the name may refer to another running ssod. So this server does not act. If
     the name refers to an earlier run of this server's ssod, for example before a reboot, this server can act after
     CONFIRMATION_WINDOW.
     """
-    where = f" (it connects to the SSO database from {elsewhere.address})" if elsewhere.address is not None else ""
-    if not elsewhere.is_copy:
-        return _detach(seen, f"another running ssod may still be the master as {state.server}{where}", event.at), ()
+    where = f" (it connects to the SSO database from {duplicate.address})" if duplicate.address is not None else ""
+    if not duplicate.is_copy:
+        return _detach(updated, f"another running ssod may still be the master as {state.server}{where}", event.at), ()
     reason = f"another running ssod is the master as {state.server}{where}: one of the two machines is a copy of the other"
-    after = _detach(seen, reason, event.at)
-    return after, () if state.elsewhere == elsewhere else (Announce(reason, warning=True),)
+    after = _detach(updated, reason, event.at)
+    return after, () if state.duplicate == duplicate else (LogMessage(reason, is_warning=True),)
 
 
 def _passive_environment_read(state: State, event: EnvironmentRead) -> Result:
     if event.epoch < state.epoch:
-        return _older_database(state, state, event)
-    seen = replace(state, master=event.master, epoch=event.epoch, database_lost=None, elsewhere=event.elsewhere, older_epoch=None)
-    if event.elsewhere is not None:
-        return _held_elsewhere(state, seen, event, event.elsewhere)
+        return _database_rolled_back(state, state, event)
+    updated = replace(
+        state, master=event.master, epoch=event.epoch, database_error=None, duplicate=event.duplicate, older_epoch=None
+    )
+    if event.duplicate is not None:
+        return _held_by_duplicate(state, updated, event, event.duplicate)
     if event.master == state.server:
-        waiting = _hand_over(state, seen, "the database names this server as the master, and it does not act yet", event.at)
+        waiting = _hand_over(state, updated, "the database names this server as the master, and it does not act yet", event.at)
         return waiting, (ResumeMastership(event.epoch),)
     if event.master is None:
-        return _hand_over(state, seen, NO_MASTER, event.at), ()
+        return _hand_over(state, updated, NO_MASTER, event.at), ()
     if state.attachment is Attachment.STARTING and 0 < state.epoch < event.epoch:
         # This server was away while the master changed. If it was the earlier master, it is not the master any more.
-        sentence = f"while this server was away, epoch {event.epoch} has begun (master: {event.master}); it was {state.epoch}"
-        return seen, (Announce(sentence),)
-    return seen, ()
+        message = f"while this server was away, epoch {event.epoch} has begun (master: {event.master}); it was {state.epoch}"
+        return updated, (LogMessage(message),)
+    return updated, ()
 
 
 def _passive_master_answered(state: State, event: MasterAnswered) -> Result:
     if event.epoch < state.epoch:
         reason = f"{event.master} answered with epoch {event.epoch}, older than epoch {state.epoch}: its keyring is refused"
-        return _detach(state, reason, event.at), (Announce(reason, warning=True),)
+        return _detach(state, reason, event.at), (LogMessage(reason, is_warning=True),)
     attached = _attach(state, f"refreshed from {event.master}", event.at)
-    after = replace(attached, master=event.master, epoch=event.epoch, elsewhere=None, older_epoch=None)
+    after = replace(attached, master=event.master, epoch=event.epoch, duplicate=None, older_epoch=None)
     if state.attachment is Attachment.ATTACHED and state.master == event.master:
         return after, ()
-    return after, (Announce(f"attached to master {event.master}, epoch {event.epoch}"),)
+    return after, (LogMessage(f"attached to master {event.master}, epoch {event.epoch}"),)
 
 
-def _detached(state: State, after: State, event: MasterLost | MasterLeft) -> Result:
+def _log_if_newly_detached(state: State, after: State, event: MasterLost | MasterLeft) -> Result:
     if state.attachment is Attachment.DETACHED:
         return after, ()
-    return after, (Announce(f"detached: {event.reason}", warning=True),)
+    return after, (LogMessage(f"detached: {event.reason}", is_warning=True),)
 
 
 def _passive_master_lost(state: State, event: MasterLost) -> Result:
-    return _detached(state, _detach(state, event.reason, event.at), event)
+    return _log_if_newly_detached(state, _detach(state, event.reason, event.at), event)
 
 
 def _passive_master_left(state: State, event: MasterLeft) -> Result:
-    return _detached(state, _hand_over(state, state, event.reason, event.at), event)
+    return _log_if_newly_detached(state, _hand_over(state, state, event.reason, event.at), event)
 
 
-def _note_database_lost(state: State, event: DatabaseLost) -> Result:
-    if state.database_lost is not None:
-        return replace(state, database_lost=event.reason), ()
-    return replace(state, database_lost=event.reason), (
-        Announce(f"the SSO database cannot be reached: {event.reason}", warning=True),
+def _database_lost(state: State, event: DatabaseLost) -> Result:
+    if state.database_error is not None:
+        return replace(state, database_error=event.reason), ()
+    return replace(state, database_error=event.reason), (
+        LogMessage(f"the SSO database cannot be reached: {event.reason}", is_warning=True),
     )
 
 
 def _activated(state: State, event: Activated) -> Result:
     attached = _attach(state, "this server is the master", event.at)
     after = replace(
-        attached, mastership=Mastership.ACTIVE, master=state.server, epoch=event.epoch, database_lost=None, elsewhere=None
+        attached, mastership=Mastership.ACTIVE, master=state.server, epoch=event.epoch, database_error=None, duplicate=None
     )
     after = replace(after, older_epoch=None)
-    return after, (Announce(f"this server is the master, epoch {event.epoch}"), ReleaseWaiters(), NotifyOthers())
+    return after, (LogMessage(f"this server is the master, epoch {event.epoch}"), WakeWaiters(), NotifyPeers())
 
 
 def _master_environment_read(state: State, event: EnvironmentRead) -> Result:
     if event.epoch < state.epoch:
-        return _older_database(state, replace(state, mastership=Mastership.UNCONFIRMED), event)
+        return _database_rolled_back(state, replace(state, mastership=Mastership.UNCONFIRMED), event)
     state = replace(state, older_epoch=None)
-    if event.epoch == state.epoch and event.master == state.server and event.elsewhere is not None:
-        passive = replace(state, mastership=Mastership.PASSIVE, database_lost=None, elsewhere=event.elsewhere)
-        after, told = _held_elsewhere(state, passive, event, event.elsewhere)
-        return after, (*told, SteppedDown(state.epoch), ReleaseWaiters())
+    if event.epoch == state.epoch and event.master == state.server and event.duplicate is not None:
+        passive = replace(state, mastership=Mastership.PASSIVE, database_error=None, duplicate=event.duplicate)
+        after, effects = _held_by_duplicate(state, passive, event, event.duplicate)
+        return after, (*effects, SteppedDown(state.epoch), WakeWaiters())
     if event.epoch == state.epoch and event.master == state.server:
         attached = _attach(state, "this server is the master", event.at)
-        after = replace(attached, mastership=Mastership.ACTIVE, database_lost=None)
+        after = replace(attached, mastership=Mastership.ACTIVE, database_error=None)
         if state.mastership is Mastership.ACTIVE:
             return after, ()
-        return after, (Announce(f"mastership of epoch {state.epoch} is confirmed again"), ReleaseWaiters(), NotifyOthers())
-    sentence = (
+        return after, (LogMessage(f"mastership of epoch {state.epoch} is confirmed again"), WakeWaiters(), NotifyPeers())
+    message = (
         f"this server was master in epoch {state.epoch}; the database is at epoch {event.epoch} "
         f"(master: {event.master or 'none'}). It has stepped down. Nothing to do here"
     )
-    passive = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch, database_lost=None)
+    passive = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch, database_error=None)
     return _hand_over(state, passive, f"stepped down: epoch {event.epoch} has begun", event.at), (
-        Announce(sentence, warning=True),
+        LogMessage(message, is_warning=True),
         SteppedDown(state.epoch),
-        ReleaseWaiters(),
+        WakeWaiters(),
     )
 
 
 def _active_database_lost(state: State, event: DatabaseLost) -> Result:
-    noted, effects = _note_database_lost(state, event)
+    updated, effects = _database_lost(state, event)
     if state.last_seen is not None and event.at.monotonic - state.last_seen.monotonic <= CONFIRMATION_WINDOW:
-        return noted, effects
-    unconfirmed = _detach(noted, "this master cannot confirm its mastership: the SSO database cannot be reached", event.at)
+        return updated, effects
+    unconfirmed = _detach(updated, "this master cannot confirm its mastership: the SSO database cannot be reached", event.at)
     return replace(unconfirmed, mastership=Mastership.UNCONFIRMED), (
         *effects,
-        Announce("mastership is unconfirmed: the SSO database cannot be reached", warning=True),
-        ReleaseWaiters(),
+        LogMessage("mastership is unconfirmed: the SSO database cannot be reached", is_warning=True),
+        WakeWaiters(),
     )
 
 
@@ -194,9 +205,9 @@ def _deactivated(state: State, event: Deactivated) -> Result:
     # used twice.
     passive = replace(state, mastership=Mastership.PASSIVE, master=None, epoch=max(state.epoch, event.epoch))
     return _hand_over(state, passive, NO_MASTER, event.at), (
-        Announce(f"this server is no longer the master, epoch {event.epoch}"),
+        LogMessage(f"this server is no longer the master, epoch {event.epoch}"),
         SteppedDown(state.epoch),
-        ReleaseWaiters(),
+        WakeWaiters(),
     )
 
 
@@ -204,9 +215,9 @@ def _mandate_withdrawn(state: State, event: MandateWithdrawn) -> Result:
     # The database may still name this server as the master. This server acts again only if it gets a new mandate.
     passive = replace(state, mastership=Mastership.PASSIVE)
     return _hand_over(state, passive, "the mandate to act as master was withdrawn from this server", event.at), (
-        Announce(f"this server has stepped down from epoch {state.epoch}: its mandate to act as master was withdrawn"),
+        LogMessage(f"this server has stepped down from epoch {state.epoch}: its mandate to act as master was withdrawn"),
         SteppedDown(state.epoch),
-        ReleaseWaiters(),
+        WakeWaiters(),
     )
 
 
@@ -226,7 +237,7 @@ _P, _A, _U = Mastership.PASSIVE, Mastership.ACTIVE, Mastership.UNCONFIRMED
 TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_P, EnvironmentRead): _passive_environment_read,
     (_P, EpochRemembered): _epoch_remembered,
-    (_P, DatabaseLost): _note_database_lost,
+    (_P, DatabaseLost): _database_lost,
     (_P, MasterAnswered): _passive_master_answered,
     (_P, MasterLost): _passive_master_lost,
     (_P, MasterLeft): _passive_master_left,
@@ -244,7 +255,7 @@ TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_A, MandateWithdrawn): _mandate_withdrawn,
     (_U, EnvironmentRead): _master_environment_read,
     (_U, EpochRemembered): _epoch_remembered,
-    (_U, DatabaseLost): _note_database_lost,
+    (_U, DatabaseLost): _database_lost,
     (_U, MasterAnswered): _ignore,
     (_U, MasterLost): _ignore,
     (_U, MasterLeft): _ignore,

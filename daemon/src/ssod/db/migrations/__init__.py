@@ -13,7 +13,7 @@ from sqlalchemy import Connection, Engine, delete, insert, inspect, text
 from ssod import __version__
 from ssod.db.engine import connect
 from ssod.db.schema import REVISION, master_key, tolerance
-from ssod.db.schema_version import Found, look, refusal
+from ssod.db.schema_version import SchemaVersion, find_incompatibility, read_version
 from ssod.errors import SchemaRefused
 
 if TYPE_CHECKING:
@@ -48,12 +48,12 @@ def _head() -> str | None:
     return ScriptDirectory.from_config(_config()).get_current_head()
 
 
-def pending(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
+def is_pending(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
     """Whether `migrate` would change the schema. Raises the same errors as `migrate`."""
     engine = connect(url, password_file, restored=restored)
     try:
         with engine.connect() as connection:
-            return _must_change(connection, look(connection), stopped)
+            return _needs_upgrade(connection, read_version(connection), stopped)
     finally:
         engine.dispose()
 
@@ -73,18 +73,18 @@ def migrate(url: str, password_file: str | None = None, *, stopped: bool = False
 
 def upgrade(engine: Engine, target: str = "head", *, stopped: bool = False) -> bool:
     with engine.begin() as connection:
-        return bring_up(connection, target, stopped=stopped)
+        return upgrade_in_transaction(connection, target, stopped=stopped)
 
 
-def bring_up(connection: Connection, target: str = "head", *, stopped: bool = False) -> bool:
+def upgrade_in_transaction(connection: Connection, target: str = "head", *, stopped: bool = False) -> bool:
     """Like `migrate`, but in a transaction of the caller."""
     if connection.dialect.name == "postgresql":
         connection.execute(_LOCK, {"key": _ADVISORY_LOCK})
         # Remove the time limit for statements, because a change of a large table may take minutes. Keep the limit for locks,
         # because the SSO servers may have to wait while this transaction waits for a lock.
         connection.execute(text("SET LOCAL statement_timeout = 0"))
-    found = look(connection)
-    if found.revision == target or (target == "head" and not _must_change(connection, found, stopped)):
+    stored = read_version(connection)
+    if stored.revision == target or (target == "head" and not _needs_upgrade(connection, stored, stopped)):
         return False
     from alembic import command
 
@@ -95,29 +95,30 @@ def bring_up(connection: Connection, target: str = "head", *, stopped: bool = Fa
     return True
 
 
-def _must_change(connection: Connection, found: Found, stopped: bool) -> bool:
+def _needs_upgrade(connection: Connection, stored: SchemaVersion, stopped: bool) -> bool:
     inspector = inspect(connection)
     if inspector.has_table("alembic_version") and not inspector.has_table(master_key.name):
         raise SchemaRefused(
             "the database has a table alembic_version, but no SSO database: another program seems to use it",
-            next_step="give Holdfast its own database or schema (docs/configuration.md)",
+            next_step="give Holdfast its own database or schema (docs/reference/configuration.md)",
         )
-    if not found.is_behind:
-        refused = refusal(found)
+    if not stored.is_behind:
+        refused = find_incompatibility(stored)
         if refused is not None:
             raise refused
         return False
-    if found.revision is None and connection.dialect.name == "postgresql":
+    if stored.revision is None and connection.dialect.name == "postgresql":
         encoding = connection.execute(text("SHOW server_encoding")).scalar_one()
         if encoding != "UTF8":
             raise SchemaRefused(
                 f"the new SSO database has the encoding {encoding}, which cannot store every text",
                 next_step="create it again: CREATE DATABASE ... ENCODING 'UTF8' LOCALE 'C' TEMPLATE template0",
             )
-    if found.revision is not None and found.revision < OLDEST_TOLERATED and not stopped:
+    if stored.revision is not None and stored.revision < OLDEST_TOLERATED and not stopped:
         raise SchemaRefused(
-            f"the SSO database has schema {found.revision}, and ssod {__version__} would bring it to {REVISION}, on which no ssod"
+            f"the SSO database has schema {stored.revision}, and ssod {__version__} would bring it to {REVISION}, on which no ssod"
             f" works that is older than schema {OLDEST_TOLERATED}: the servers that run now would fail",
-            next_step="upgrade by way of the release between; or stop ssod everywhere and use --stopped (docs/upgrade.md)",
+            next_step="upgrade by way of the release between; "
+            "or stop ssod everywhere and use --stopped (docs/operations/upgrade.md)",
         )
     return True
