@@ -23,7 +23,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
-SURFACES = {"ssod.json": HERE / "ssod_surface.py", "collection.json": PROJECT / "tests/unit/collection_surface.py"}
+SURFACES = {"ssod.json": HERE / "ssod_surface.py", "collection.json": PROJECT / "tests/project/collection_surface.py"}
 
 
 README = """\

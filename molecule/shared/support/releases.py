@@ -35,8 +35,8 @@ class Release:
     def __init__(self, collection: Path) -> None:
         self.collection = collection
         self._source = collection / "daemon" / "src" / "ssod"
-        self.number = self._constant("__init__.py", "__version__")
-        self.revision = self._constant("db/schema.py", "REVISION")
+        self.number = _read_constant(self._source / "__init__.py", "__version__")
+        self.revision = _read_constant(_first_existing(self._source, "db/schema.py", "storage/schema.py"), "REVISION")
 
     @property
     def collections(self) -> Path:
@@ -51,12 +51,6 @@ class Release:
     def directory(self, python: str) -> str:
         """The name of its directory in /opt/ssod, on a host with this version of Python."""
         return _wheelhouse(self.collection, python)["directory"]
-
-    def _constant(self, file: str, name: str) -> str:
-        match = re.search(rf'^{name} = "(.*)"$', (self._source / file).read_text(encoding="utf-8"), re.MULTILINE)
-        if match is None:
-            raise LookupError(f"{name} is not in {file}")
-        return match[1]
 
     def _copy(self, directory: Path) -> Path:
         collection = directory / "ansible_collections" / "holdfast" / "sso"
@@ -82,12 +76,12 @@ class Release:
         version, revision = f"{major}.{int(minor) + 1}.0", f"{int(self.revision) + 1:04}"
         for file in ("galaxy.yml", "daemon/pyproject.toml", "daemon/src/ssod/__init__.py"):
             _replace(collection / file, self.number, version)
-        source = collection / "daemon" / "src" / "ssod" / "storage"
+        source = collection / "daemon" / "src" / "ssod" / "db"
         _replace(source / "schema.py", f'REVISION = "{self.revision}"', f'REVISION = "{revision}"')
         migration = MIGRATION.format(revision=revision, before=self.revision)
         (source / "migrations" / "versions" / f"{revision}_next.py").write_text(migration, encoding="utf-8")
         if not tolerates_this:
-            oldest = self._constant("storage/migrations/__init__.py", "OLDEST_TOLERATED")
+            oldest = _read_constant(source / "migrations" / "__init__.py", "OLDEST_TOLERATED")
             _replace(source / "migrations" / "__init__.py", f'OLDEST_TOLERATED = "{oldest}"', f'OLDEST_TOLERATED = "{revision}"')
         return Release(collection)
 
@@ -114,6 +108,13 @@ def _wheelhouse(collection: Path, python: str) -> dict[str, str]:
 def _first_existing(directory: Path, *names: str) -> Path:
     """Find a file that has another path in earlier releases."""
     return next(directory / name for name in names if (directory / name).exists())
+
+
+def _read_constant(file: Path, name: str) -> str:
+    match = re.search(rf'^{name} = "(.*)"$', file.read_text(encoding="utf-8"), re.MULTILINE)
+    if match is None:
+        raise LookupError(f"{name} is not in {file}")
+    return match[1]
 
 
 def _replace(file: Path, old: str, new: str) -> None:
