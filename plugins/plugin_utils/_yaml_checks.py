@@ -31,7 +31,7 @@ except ImportError:  # _find_origin warns
 _PLAIN_SCALAR = re.compile(r"[^\s,\[\]{}#]*")
 _ANCHOR = re.compile(r"&([^\s,\[\]{}]+)\s+(?=[^\s\"'|>#&*])")
 # A comment that may be a part of the value, as in `password: abc #1`. Real comments have a space after the #, or are the mark
-# `#gitleaks:allow`, which a scanner for secrets reads. ssod has the same pattern in mapping_files.py.
+# `#gitleaks:allow`, which a scanner for secrets reads. ssod has the same pattern in mapping_reader.py.
 _SUSPICIOUS_COMMENT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
 _NUMBER = re.compile(r"[-+.\d]")
 # YAML reads these as octal or base-60 numbers. Other unusual numbers, such as 0x1F, are what they look like.

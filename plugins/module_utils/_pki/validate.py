@@ -197,7 +197,7 @@ def _name_errors(certificate: PemFile, leaf: t.Any, requirements: Requirements) 
     names = alternatives.get_values_for_type(x509.DNSName) if alternatives else []
     addresses = alternatives.get_values_for_type(x509.IPAddress) if alternatives else []
     errors = []
-    # ssod has the same rule (name_problem in its core/chains.py).
+    # ssod has the same rule (name_problem in its core/crypto/cert_chain.py).
     if requirements.server_name and requirements.server_name.lower() not in [each.lower() for each in names]:
         errors.append(f"{path} is for {', '.join(names) or 'no DNS name'}, and the other servers know this host as {requirements.server_name}")
     if requirements.database_login and common != requirements.database_login:
