@@ -1,5 +1,4 @@
-"""Compares ratios with those that docs/internals/benchmarks.md publishes. Ratios hold on other machines, absolute figures do not.
-"""
+"""Compares ratios with those in docs/internals/benchmarks.md. Ratios hold on other machines, absolute figures do not."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Measures environments with many servers: how soon 50 servers have a new key, how much load 5,000 servers cause on their master,
 and how long a promotion takes.
 
-docs/operations/scaling.md describes the measurement and its results. Prints a table and writes reports/benchmark-scaling.json. Exit
+docs/internals/benchmarks.md describes the measurement and its results. Prints a table and writes reports/benchmark-scaling.json. Exit
 code 1: a target was missed. 2: the measurement failed.
 """
 

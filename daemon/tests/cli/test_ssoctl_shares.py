@@ -69,14 +69,14 @@ def test_enough_shares_decrypt_data_for_the_recipient(ssoctl: Ssoctl, holders: d
 
 
 def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
-    """docs/operations/recovery.md contains a program that needs only PyCryptodome. The test runs it exactly as printed there."""
+    """docs/reference/formats.md contains a program that needs only PyCryptodome. The test runs it exactly as printed there."""
     made = tmp_path / "escrow"
     assert shares(ssoctl, holders, made) == 0
     files = []
     for name in ("bob", "carol"):
         files.append(tmp_path / f"{name}.share")
         files[-1].write_bytes(opened(made, name))
-    page = (Path(__file__).parents[3] / "docs" / "operations" / "recovery.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "reference" / "formats.md").read_text()
     program = page.split("```python\n")[1].split("```")[0]
     done = subprocess.run([sys.executable, "-c", program, *files], check=True, capture_output=True)
     assert done.stdout.strip() == join([file.read_bytes() for file in files])

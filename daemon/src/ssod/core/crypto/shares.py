@@ -1,5 +1,5 @@
 """Splits an identity (a private key of the program `age`) into n shares, and restores it from any k of them. This uses the Shamir
-scheme of PyCryptodome. docs/operations/recovery.md specifies the text of a share.
+scheme of PyCryptodome. docs/reference/formats.md specifies the text of a share.
 
 Fewer than k shares reveal nothing. Each share has a checksum and the name of its identity, so that an error can say which share is
 wrong.
