@@ -1,8 +1,8 @@
 """Measures environments with many servers: how soon 50 servers have a new key, how much load 5,000 servers cause on their master,
 and how long a promotion takes.
 
-docs/internals/benchmarks.md describes the measurement and its results. Prints a table and writes reports/benchmark-scaling.json. Exit
-code 1: a target was missed. 2: the measurement failed.
+docs/internals/benchmarks.md describes the measurement and its results. Prints a table and writes reports/benchmark-scaling.json.
+Exit code 1: a target was missed. 2: the measurement failed.
 """
 
 from __future__ import annotations
