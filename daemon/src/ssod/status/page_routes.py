@@ -13,7 +13,7 @@ from ssod.core.audit import AuditLine
 from ssod.errors import WrongHost
 from ssod.failover.pauses import PauseService
 from ssod.node.state import Node
-from ssod.status import page_schemas as a
+from ssod.schemas import page as a
 from ssod.status.assets import HEADERS, PAGE
 from ssod.status.page import LastKnown, StatusPage
 from ssod.status.routes import StatusRoutes

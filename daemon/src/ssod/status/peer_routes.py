@@ -10,7 +10,7 @@ from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ENROLLED, RouteSpec
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.node.sync import NodeSync
-from ssod.status import peer_schemas as a
+from ssod.schemas import peers as a
 from ssod.status.peer_status import PeerStatusCollector
 
 
