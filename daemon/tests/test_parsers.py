@@ -35,7 +35,6 @@ from ssod.api.peer_client import _decode_problem, decode_notice_answer
 from ssod.api.protocol import UnixPeer
 from ssod.api.response import json_response
 from ssod.api.route_spec import ANYBODY, DRY_RUN, WAIT, RouteSpec
-from ssod.api.shapes import entity_tags
 from ssod.audit import files
 from ssod.audit.writer import AuditWriter
 from ssod.cli.common.errors import CliError
@@ -330,7 +329,7 @@ PARSERS = [
     Parser("query", read_query, mutated(b"dry_run=true&wait=5", b"wait=%35"), Malformed),
     Parser("path", APP._match_pattern, mutated(b"/v1/applications/a%2Fb/config/n"), Malformed, NoSuchPath),
     Parser("url", lambda content: APP.find_fast_route(b"GET", content), mutated(b"/v1/applications/a/config/n?wait=1")),
-    Parser("If-None-Match", lambda content: entity_tags(asked({}, [(b"if-none-match", content)])), mutated(b'W/"7", "8"')),
+    Parser("If-None-Match", lambda content: asked({}, [(b"if-none-match", content)]).entity_tags(), mutated(b'W/"7", "8"')),
     Parser("address of a unit", parse_address, mutated(b"\x00f1e2/unit/job.service/password"), Malformed),
     Parser(
         "control groups", as_text(unit_from_cgroup), mutated(b"0::/system.slice/job.service\n", b"1:name=systemd:/init.scope\n")

@@ -8,8 +8,8 @@ import pytest
 from simulation import ADMIN, APP, NOBODY, World
 
 from ssod.applications.configs import Configuration
-from ssod.db.records import Field
 from ssod.errors import Forbidden
+from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 

@@ -21,13 +21,14 @@ from ssod.api.protocol import PeerProtocol, UnixPeer
 from ssod.api.request_body import MEMORY_WAIT_SECONDS, BodyBudget, BodyReader
 from ssod.api.response import json_response
 from ssod.api.route_spec import ENROLLED, RouteSpec
-from ssod.api.shapes import get_ciphertexts
+from ssod.applications.routes import get_ciphertexts
 from ssod.core.access import Caller
 from ssod.core.limits import BODY_BYTES, LARGE_BODIES_BYTES, SMALL_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import BodyTooLarge, Busy, Forbidden, Malformed, SsodError
+from ssod.schemas.applications import Ciphertexts
 
 ALICE, BOB = Caller("user:alice", frozenset()), Caller("user:bob", frozenset())
-BATCH = RouteSpec("Encrypt", "encrypt", d.Ciphertexts, d.EncryptBatchBody)
+BATCH = RouteSpec("Encrypt", "encrypt", Ciphertexts, d.EncryptBatchBody)
 JSON = (b"content-type", b"application/json")
 
 

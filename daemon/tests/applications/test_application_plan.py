@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from ssod.applications.plan import ApplicationSpec, Plan, incomplete_reasons, plan_change
-from ssod.db.records import Application, ApplicationType, ApplicationUsage, Field, Flags, UsageCounts
+from ssod.db.records import Application, ApplicationUsage, UsageCounts
+from ssod.schemas.applications import ApplicationType, Field, Flags
 
 FIELDS = (Field("host"), Field("password", masked=True))
 APP = Application("app", "d", "c", True, ("group:owners",), ("group:users",), FIELDS, 3)

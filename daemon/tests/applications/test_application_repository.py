@@ -18,8 +18,9 @@ from waiting import LIMIT
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.records import Application, ApplicationType, ConfigRecord, Field, KeyRecord
+from ssod.db.records import Application, ConfigRecord, KeyRecord
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
+from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY, OTHER = secret(1).id, secret(2).id

@@ -14,7 +14,7 @@ from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.db.records import Application, ApplicationType, ApplicationUsage, Field, UsageCounts
+from ssod.db.records import Application, ApplicationUsage, UsageCounts
 from ssod.errors import (
     ApplicationDisabled,
     ApplicationIncomplete,
@@ -27,6 +27,7 @@ from ssod.errors import (
     InvalidValue,
     VersionConflict,
 )
+from ssod.schemas.applications import ApplicationType, Field
 
 T = TypeVar("T")
 Run = Callable[[Callable[[World], Awaitable[None]]], None]

@@ -16,22 +16,12 @@ from ssod.applications.batch_delete import START, Cursor
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository, read_environment
-from ssod.db.records import (
-    ALL_FIELDS,
-    Application,
-    ApplicationType,
-    ConfigRecord,
-    Field,
-    KeyRecord,
-    Mapping,
-    MappingChange,
-    SealedMapping,
-    UnitCredential,
-)
+from ssod.db.records import ALL_FIELDS, Application, ConfigRecord, KeyRecord, Mapping, MappingChange, SealedMapping, UnitCredential
 from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue
 from ssod.export.export_repository import ExportRepository
 from ssod.export.import_repository import ImportRepository, OwnedMapping, Rows
 from ssod.mappings.repository import MappingRepository
+from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id

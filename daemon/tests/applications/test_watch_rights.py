@@ -15,7 +15,8 @@ from ssod.common.denial_log import DenialLog
 from ssod.core.access import Caller
 from ssod.daemon.routes import ApplicationRoutes, WatchRoutes
 from ssod.db.changes import Change
-from ssod.db.records import Application, Field
+from ssod.db.records import Application
+from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 

@@ -15,7 +15,17 @@ from ssod.cli.secret.rotation import BATCH_SIZE
 
 BACKUP = b"age-encryption.org/v1\n\x00\xff"
 DIGEST = hashlib.sha256(BACKUP).hexdigest()
-ABOUT = {"format": "holdfast backup 1", "environment_id": ENVIRONMENT, "current_key_id": KEY, "made_at": "", "sha256": DIGEST}
+ABOUT = {
+    "format": "holdfast backup 1",
+    "environment_id": ENVIRONMENT,
+    "current_key_id": KEY,
+    "key_ids": [KEY],
+    "made_at": "",
+    "made_by": "m1",
+    "protection": "passphrase",
+    "reminder": None,
+    "sha256": DIGEST,
+}
 PLACE = {"kind": "config", "application": "a", "owner": "in", "field": "x"}
 BACKED_UP = ["backup", "verify", "verify"]
 RENEWED = ["renew"] * (1500 // BATCH_SIZE + 1)  # the last batch is empty

@@ -15,18 +15,9 @@ from ssod.access.revocation_repository import CertificateRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.changes import APPLICATION_KINDS, MAX_CHANGES, Change, announce, decode_changes
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
-from ssod.db.records import (
-    Application,
-    ApplicationType,
-    Certificate,
-    ConfigRecord,
-    Field,
-    KeyRecord,
-    Mapping,
-    MappingChange,
-    UnitCredential,
-)
+from ssod.db.records import Application, Certificate, ConfigRecord, KeyRecord, Mapping, MappingChange, UnitCredential
 from ssod.mappings.repository import MappingRepository
+from ssod.schemas.applications import ApplicationType, Field
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

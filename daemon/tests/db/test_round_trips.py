@@ -14,8 +14,9 @@ from postgres import Postgres
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
-from ssod.db.records import Application, ConfigRecord, Field, KeyRecord
+from ssod.db.records import Application, ConfigRecord, KeyRecord
 from ssod.mappings.repository import MappingRepository
+from ssod.schemas.applications import Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id

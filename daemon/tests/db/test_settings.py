@@ -19,8 +19,9 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository
 from ssod.db.migrations import is_pending, migrate
-from ssod.db.records import Application, ConfigRecord, Field, KeyRecord
+from ssod.db.records import Application, ConfigRecord, KeyRecord
 from ssod.errors import DatabaseUnavailable, SchemaRefused
+from ssod.schemas.applications import Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id

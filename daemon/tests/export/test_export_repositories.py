@@ -13,12 +13,13 @@ from sqlalchemy import insert, text
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.records import Application, ApplicationType, ConfigRecord, Field, KeyRecord, Mapping, SealedMapping, UnitCredential
+from ssod.db.records import Application, ConfigRecord, KeyRecord, Mapping, SealedMapping, UnitCredential
 from ssod.db.schema import master_key
 from ssod.errors import StaleKey, VersionConflict
 from ssod.export.export_repository import PAGE_BYTES, Cursor, ExportRepository
 from ssod.export.import_repository import ImportRepository, OwnedMapping, Rows
 from ssod.mappings.repository import MappingRepository
+from ssod.schemas.applications import ApplicationType, Field
 
 
 def test_no_application_is_left_out_between_two_pages(database: Database) -> None:

@@ -14,8 +14,9 @@ from timeline import Timeline, drain
 from ssod.common.ports import LedgerRequest
 from ssod.core.ha.ledger import PRUNE, LedgerRecord, cancellation_record, sign_records
 from ssod.core.ha.takeover import PromotionPolicy
-from ssod.db.records import Certificate, Field
+from ssod.db.records import Certificate
 from ssod.errors import ActivationRefused, DatabaseRolledBack, NoKeyring, NotMaster, RevocationNotFound
+from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 JOB = Certificate("job", "c" * 64, "9", BEGAN + timedelta(days=99))

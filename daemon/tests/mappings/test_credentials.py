@@ -10,9 +10,10 @@ from simulation import ADMIN, BEGAN, Host, World
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.db.changes import Change
-from ssod.db.records import Application, ApplicationType, Field, Flags
+from ssod.db.records import Application
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, Forbidden, MappingNotFound, MasterLost, NotBackedUp, TicketRejected
 from ssod.mappings.service import MappingSpec
+from ssod.schemas.applications import ApplicationType, Field, Flags
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 

@@ -13,10 +13,11 @@ from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.records import Application, ApplicationType, Field, KeyRecord, Mapping, MappingChange
+from ssod.db.records import Application, KeyRecord, Mapping, MappingChange
 from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, StaleKey, VersionConflict
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.ticket_repository import RETENTION, TicketRepository
+from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY, OTHER = secret(1).id, secret(2).id

@@ -30,4 +30,4 @@ def test_a_field_that_a_release_does_not_send_has_a_default(release: Path) -> No
         new += [line for line in required - set(sent) if any(each.startswith(line.rpartition(".")[0] + ".") for each in sent)]
         needed += len(required)
     assert needed
-    assert new == [], "give these fields a default in ssod.wire"
+    assert new == [], "give these fields a default in ssod.schemas"

@@ -14,20 +14,11 @@ from sqlalchemy import text
 from ssod.applications.repository import ApplicationRepository
 from ssod.core.ha.ledger import PRUNE, LedgerRecord
 from ssod.db.environment import Database, EnvironmentRepository
-from ssod.db.records import (
-    Application,
-    ApplicationType,
-    BackupRecord,
-    ConfigRecord,
-    Environment,
-    Field,
-    KeyRecord,
-    Mapping,
-    MappingChange,
-)
+from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, KeyRecord, Mapping, MappingChange
 from ssod.errors import StaleEpoch, VersionConflict
 from ssod.mappings.repository import MappingRepository
 from ssod.rotation.repository import RotationRepository, StoredValue, ValuePlace
+from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 OLD, NEW = secret(1).id, secret(2).id

@@ -12,9 +12,10 @@ import pytest
 from simulation import ADMIN, APP, BEGAN, NOBODY, Host, World
 
 from ssod.core.crypto.envelope import read_key_id
-from ssod.db.records import BackupRecord, Field
+from ssod.db.records import BackupRecord
 from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleKey
 from ssod.rotation.service import RetainedSecret
+from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 

@@ -6,8 +6,9 @@ import pytest
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.environment import Database
-from ssod.db.records import Application, Field, UnitCredential
+from ssod.db.records import Application, UnitCredential
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
+from ssod.schemas.applications import Field
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 SFTP = Application("sftp", "", "", True, (), (), (Field("password", masked=True),), 1)

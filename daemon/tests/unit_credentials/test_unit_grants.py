@@ -9,8 +9,9 @@ from simulation import ADMIN, APP, Host, World
 
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.db.records import Field, UnitCredential
+from ssod.db.records import UnitCredential
 from ssod.errors import ApplicationDisabled, Forbidden
+from ssod.schemas.applications import Field
 from ssod.unit_credentials.repository import UnitCredentialRepository
 from ssod.unit_credentials.service import UnitCredentialService
 

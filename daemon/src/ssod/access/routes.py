@@ -11,9 +11,9 @@ from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, DRY_RUN, RouteSpec
-from ssod.api.shapes import format_optional_time
 from ssod.errors import DatabaseUnavailable, InvalidValue, RoleNotFound, VersionConflict, WouldLockOut
 from ssod.schemas import access as w
+from ssod.schemas.base import format_timestamp
 
 
 class RoleRoutes:
@@ -74,4 +74,4 @@ class RoleRoutes:
 
     @staticmethod
     def _answer(disabled_at: datetime | None) -> Response:
-        return json_response({"enabled": disabled_at is None, "disabled_at": format_optional_time(disabled_at)})
+        return json_response({"enabled": disabled_at is None, "disabled_at": format_timestamp(disabled_at)})

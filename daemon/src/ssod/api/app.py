@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
+import re
+from collections.abc import Awaitable, Callable, Container, Coroutine, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple, cast
 from urllib.parse import parse_qs, unquote
@@ -41,6 +42,15 @@ URL_CACHE_SIZE = 4096
 MAX_CACHED_URL_BYTES = 512
 
 _PRECONDITIONS = frozenset({b"if-match", b"if-none-match"})
+# Weak tags lose their W/, because If-None-Match ignores it (RFC 9110, 13.1.2). A tag may contain a comma.
+_ENTITY_TAG = re.compile(r'"[^"]*"')
+
+
+class _AnyTag:
+    """The tags that match `If-None-Match: *`."""
+
+    def __contains__(self, tag: object) -> bool:
+        return True
 
 
 class Request(NamedTuple):
@@ -82,6 +92,14 @@ class Request(NamedTuple):
         values = [value for key, value in self.headers if key == name]
         return b", ".join(values) if values else None
 
+    def entity_tags(self) -> Container[str]:
+        """The tags in If-None-Match, which name what the caller already has."""
+        header = self.header(b"if-none-match")
+        if header is None:
+            return ()
+        text = header.decode("latin-1")
+        return _AnyTag() if text.strip() == "*" else _ENTITY_TAG.findall(text)
+
 
 async def identify(callers: CallerResolver, peer: Peer) -> Caller:
     """Identify the peer. If a user must be looked up, this waits for the host's name service. Raises UnknownCaller,
@@ -94,6 +112,13 @@ async def identify(callers: CallerResolver, peer: Peer) -> Caller:
 
 
 Handler = Callable[[Request], Awaitable[Response] | Response]
+
+
+async def retry_after(prerequisite: Callable[[], Awaitable[object]], handler: Handler, request: Request) -> Response:
+    """Wait until `prerequisite` is done, or raise its error. Then handle the request from the beginning."""
+    await prerequisite()
+    outcome = handler(request)
+    return outcome if isinstance(outcome, Response) else await outcome
 
 
 class FastRoute(NamedTuple):

@@ -1,4 +1,4 @@
-"""The bodies of the API's requests and some answers, as in docs/reference/api.md. Unknown members are refused."""
+"""The bodies of the API's requests, as in docs/api.md. Unknown members are refused."""
 
 from __future__ import annotations
 
@@ -9,16 +9,14 @@ import msgspec
 
 from ssod.core import limits
 from ssod.core.validation_messages import PORT_PATTERN
-from ssod.db.records import ApplicationType, Field, TicketTimeout
+from ssod.schemas.applications import ApplicationType, Field, TicketTimeout
+from ssod.schemas.base import Bytes, Name, Principal
+from ssod.schemas.secret import ValuePlace
 
 EncryptionContext = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.CONTEXT_CHARACTERS)]
-# This is also the type of principals. Names have a lower limit, which is checked where something gets its name.
-Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
 ShortText = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
 
 BATCH = limits.BATCH
-_BASE64 = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$"
-Bytes = Annotated[bytes, msgspec.Meta(extra_json_schema={"pattern": _BASE64})]
 FieldValue = Annotated[str, msgspec.Meta(max_length=limits.FIELD_CHARACTERS)]
 
 
@@ -52,22 +50,6 @@ class DecryptBatchBody(RequestBody):
     application: Name
     context: EncryptionContext
     ciphertexts: Annotated[list[str], msgspec.Meta(min_length=1, max_length=BATCH)]
-
-
-class Ciphertext(msgspec.Struct):
-    ciphertext: str
-
-
-class Plaintext(msgspec.Struct):
-    plaintext: Bytes
-
-
-class Ciphertexts(msgspec.Struct):
-    ciphertexts: list[str]
-
-
-class Plaintexts(msgspec.Struct):
-    plaintexts: list[Bytes]
 
 
 class FlagsBody(RequestBody):
@@ -116,7 +98,6 @@ class UnitCredentialBody(RequestBody):
     field: Name
 
 
-Principal = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.PRINCIPAL_CHARACTERS)]
 Account = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.ACCOUNT_CHARACTERS)]
 Position = Annotated[int, msgspec.Meta(ge=0, le=limits.POSITION)]
 CredentialValues = dict[str, FieldValue]
@@ -182,15 +163,6 @@ class RestoreBody(CompareBody, kw_only=True):
 class DistributeBody(RequestBody):
     servers: list[Name] | None = None
     timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
-
-
-class ValuePlace(RequestBody):
-    """`owner` is the name of a configuration, or the principal of a mapping."""
-
-    kind: Literal["config", "mapping"]
-    application: Name
-    owner: Principal
-    field: Name
 
 
 class SwitchBody(RequestBody):

@@ -9,6 +9,7 @@ import msgspec
 from uvicorn.protocols.http.httptools_impl import STATUS_LINE
 
 from ssod.errors import MethodNotAllowed, SsodError
+from ssod.schemas.base import Problem
 
 PROBLEM_PREFIX = "urn:holdfast:problem:"
 
@@ -24,18 +25,6 @@ class Response(NamedTuple):
     status: int = 200
     content_type: bytes = JSON
     headers: tuple[tuple[bytes, bytes], ...] = ()
-
-
-class Problem(msgspec.Struct, omit_defaults=True):
-    """A problem document (RFC 9457)."""
-
-    type: str
-    title: str
-    status: int
-    detail: str
-    tracking_id: str
-    next: str | None = None
-    conditions: list[str] = []
 
 
 def json_response(value: object) -> Response:
@@ -68,9 +57,8 @@ def response_headers(response: Response) -> list[tuple[bytes, bytes]]:
 
 def serialize_response(response: Response) -> bytes:
     """The whole answer as it is sent. It has the headers of `response_headers`, written directly for speed."""
-    if response.status in _BODILESS:
-        content_headers = b""
-    else:
+    content_headers = b""
+    if response.status not in _BODILESS:
         content_headers = b"content-type: %b\r\ncontent-length: %d\r\n" % (response.content_type, len(response.body))
     return b"%b%bcache-control: no-store\r\n%b\r\n%b" % (
         STATUS_LINE[response.status],

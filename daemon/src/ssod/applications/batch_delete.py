@@ -11,8 +11,9 @@ from typing import NamedTuple
 from sqlalchemy import Connection, Table, delete, exists, select, update
 
 from ssod.db import schema as t
-from ssod.db.changes import Change, ChangeKind, announce
+from ssod.db.changes import Change, announce
 from ssod.db.records import ALL_FIELDS, Application
+from ssod.schemas.applications import ChangeKind
 
 # One transaction deletes or changes at most this many configurations or mappings.
 BATCH_SIZE = 2000

@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 import msgspec
 
-from ssod.db.records import Application, ApplicationType, ApplicationUsage, Field, Flags, UsageCounts
+from ssod.db.records import Application, ApplicationUsage, UsageCounts
+from ssod.schemas.applications import ApplicationType, Field, Flags
 
 _NOUNS = ("configuration", "mapping", "unit credential")
 

@@ -17,17 +17,9 @@ from ssod.db.applications import DELETING_PREFIX, application_from_row, read_app
 from ssod.db.changes import APPLICATION_KINDS, Change, announce
 from ssod.db.environment import Database, as_utc, read_environment
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import (
-    ALL_FIELDS,
-    Application,
-    ApplicationType,
-    ApplicationUsage,
-    ConfigEntry,
-    ConfigRecord,
-    Field,
-    UsageCounts,
-)
+from ssod.db.records import ALL_FIELDS, Application, ApplicationUsage, ConfigEntry, ConfigRecord, UsageCounts
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
+from ssod.schemas.applications import ApplicationType, Field
 
 
 def application_to_row(application: Application, version: int) -> dict[str, Any]:

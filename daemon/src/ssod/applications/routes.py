@@ -5,14 +5,15 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable
 from functools import partial
+from typing import Any
 
 import msgspec
 
 from ssod.access.authorizer import Authorizer
-from ssod.api import answers as a
 from ssod.api import requests as d
-from ssod.api.app import Request, Route
+from ssod.api.app import Request, Route, retry_after
 from ssod.api.bodies import body_decoder
+from ssod.api.request_body import body_too_large
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import (
     ANYBODY,
@@ -25,13 +26,14 @@ from ssod.api.route_spec import (
     QueryParameter,
     RouteSpec,
 )
-from ssod.api.shapes import application_document, encode_config, entity_tags, format_optional_time, get_ciphertexts, retry_after
-from ssod.applications.configs import ConfigResponse, ConfigService
+from ssod.applications.ciphertexts import Ciphertexts
+from ssod.applications.configs import ConfigResponse, ConfigService, Configuration
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.service import ApplicationService
 from ssod.common.change_feed import ChangeFeed
-from ssod.core.limits import SEALED_BODY_BYTES, WAIT_SECONDS
+from ssod.core.limits import BODY_BYTES, SEALED_BODY_BYTES, WAIT_SECONDS
+from ssod.db.records import Application
 from ssod.errors import (
     ApplicationIncomplete,
     ApplicationInUse,
@@ -44,8 +46,9 @@ from ssod.errors import (
     VersionConflict,
 )
 from ssod.node.state import Node
+from ssod.schemas import applications as a
 from ssod.schemas.applications import ApplicationDeleted, Config, Configs, ConfigWritten
-from ssod.schemas.base import Deleted
+from ssod.schemas.base import Deleted, format_timestamp
 
 REVEAL = QueryParameter("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
 WITH_DATA = QueryParameter("with_data", bool, "Delete its configurations and mappings with it.")
@@ -81,7 +84,7 @@ class ApplicationRoutes:
                 "/v1/encrypt",
                 self.encrypt,
                 RouteSpec(
-                    "Encrypt a value", "encrypt", d.Ciphertext, d.EncryptBody, problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS)
+                    "Encrypt a value", "encrypt", a.Ciphertext, d.EncryptBody, problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS)
                 ),
                 fast=True,
             ),
@@ -92,7 +95,7 @@ class ApplicationRoutes:
                 RouteSpec(
                     "Decrypt a value",
                     "decrypt",
-                    d.Plaintext,
+                    a.Plaintext,
                     d.DecryptBody,
                     problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
                     max_body_bytes=SEALED_BODY_BYTES,
@@ -106,7 +109,7 @@ class ApplicationRoutes:
                 RouteSpec(
                     "Encrypt up to 1,000 values",
                     "encrypt",
-                    d.Ciphertexts,
+                    a.Ciphertexts,
                     d.EncryptBatchBody,
                     problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS),
                 ),
@@ -118,7 +121,7 @@ class ApplicationRoutes:
                 RouteSpec(
                     "Decrypt up to 1,000 values: all, or none",
                     "decrypt",
-                    d.Plaintexts,
+                    a.Plaintexts,
                     d.DecryptBatchBody,
                     problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
                     max_body_bytes=SEALED_BODY_BYTES,
@@ -225,7 +228,7 @@ class ApplicationRoutes:
             (ciphertext,) = self._encryption.encrypt(request.call, application, body.context, (body.plaintext,))
         except MasterLost:
             return retry_after(self._encryption.keyring_for_encryption, self.encrypt, request)
-        return json_response(d.Ciphertext(ciphertext))
+        return json_response(a.Ciphertext(ciphertext))
 
     def decrypt(self, request: Request) -> Response | Awaitable[Response]:
         body = self._decrypt_body(request.body)
@@ -233,7 +236,7 @@ class ApplicationRoutes:
         if application is None:
             return retry_after(partial(self._authority.get_application, body.application), self.decrypt, request)
         (plaintext,) = self._encryption.decrypt(request.call, application, body.context, (body.ciphertext,))
-        return json_response(d.Plaintext(plaintext))
+        return json_response(a.Plaintext(plaintext))
 
     async def encrypt_batch(self, request: Request) -> Response:
         body = self._encrypt_batch_body(request.body)
@@ -242,14 +245,14 @@ class ApplicationRoutes:
         )
         if not self._node.is_attached:
             await self._encryption.keyring_for_encryption()
-        return json_response(d.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts)))
+        return json_response(a.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts)))
 
     async def decrypt_batch(self, request: Request) -> Response:
         body = self._decrypt_batch_body(request.body)
         application = self._authority.cached_application(body.application) or await self._authority.get_application(
             body.application
         )
-        return json_response(d.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts)))
+        return json_response(a.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts)))
 
     async def list_applications(self, request: Request) -> Response:
         found = await self._applications.list_visible(request.call)
@@ -288,13 +291,11 @@ class ApplicationRoutes:
 
     async def list_configs(self, request: Request) -> Response:
         entries = await self._configurations.list_configs(request.call, request.path[0])
-        return json_response(
-            {"configs": [each._asdict() | {"updated_at": format_optional_time(each.updated_at)} for each in entries]}
-        )
+        return json_response({"configs": [each._asdict() | {"updated_at": format_timestamp(each.updated_at)} for each in entries]})
 
     def get_config(self, request: Request) -> Response | Awaitable[Response]:
         application, name = request.path
-        reveal, known, wait = request.flag("reveal"), entity_tags(request), request.seconds("wait", WAIT_SECONDS)
+        reveal, known, wait = request.flag("reveal"), request.entity_tags(), request.seconds("wait", WAIT_SECONDS)
         found = self._configurations.cached_response(request.call, application, name, known, reveal=reveal)
         if found is None or (found.body is None and wait):
             return self._get_config(request)
@@ -303,7 +304,7 @@ class ApplicationRoutes:
     async def _get_config(self, request: Request) -> Response:
         """If the caller already has the newest version, wait for a new one, for as long as the caller asked."""
         application, name = request.path
-        reveal, known = request.flag("reveal"), entity_tags(request)
+        reveal, known = request.flag("reveal"), request.entity_tags()
         loop = asyncio.get_running_loop()
         until = loop.time() + request.seconds("wait", WAIT_SECONDS)
         while True:
@@ -333,3 +334,41 @@ class ApplicationRoutes:
         application, name = request.path
         version = await self._configurations.delete(request.call, application, name, dry_run=request.flag("dry_run"))
         return json_response({"version": version})
+
+
+def application_document(application: Application) -> dict[str, Any]:
+    document = application._asdict()
+    del document["leaving"]
+    return document
+
+
+def encode_config(found: Configuration) -> bytes:
+    return msgspec.json.encode(
+        {
+            "application": found.record.application,
+            "name": found.record.name,
+            "version": found.record.version,
+            "updated_at": format_timestamp(found.record.updated_at),
+            "key_id": found.key_id,
+            "properties": found.properties,
+            "masked": found.masked,
+            "cached_at": format_timestamp(found.cached_at),
+        }
+    )
+
+
+def get_ciphertexts(
+    request: Request, ciphertexts: dict[str, str] | None, name: str, values: dict[str, str] | None
+) -> Ciphertexts | None:
+    """The ciphertexts of a body, or None if it has plain values. Refuses a body that has both. `name` is what the error message
+    calls the plain values.
+
+    Raises BodyTooLarge if the plain values are so long that their ciphertexts would not fit into a body.
+    """
+    if ciphertexts is None:
+        if len(request.body) > BODY_BYTES:
+            raise body_too_large(BODY_BYTES)
+        return None
+    if values is not None:
+        raise InvalidValue(f"the body holds {name} and ciphertexts", next_step="give one of them")
+    return Ciphertexts(ciphertexts)

@@ -5,16 +5,17 @@ from __future__ import annotations
 import asyncio
 
 from ssod.access.authorizer import Authorizer
-from ssod.api import answers as a
-from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter, RouteSpec
 from ssod.common.change_feed import ChangeFeed, ChangesSince
 from ssod.core.access import RIGHTS, Caller
 from ssod.core.limits import WAIT_SECONDS
-from ssod.db.changes import Change, ChangeKind
+from ssod.db.changes import Change
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
+from ssod.schemas import applications as a
+from ssod.schemas.applications import ChangeKind
+from ssod.schemas.base import Name
 
 # For each kind of data, the act that reads it. A caller that may do this act is also told about changes of this data.
 _ACTS: dict[ChangeKind, str] = {
@@ -44,7 +45,7 @@ class WatchRoutes:
                     ANYBODY,
                     a.Watched,
                     query=(
-                        QueryParameter("application", d.Name, "Of this application only."),
+                        QueryParameter("application", Name, "Of this application only."),
                         QueryParameter("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
                         WAIT,
                     ),

@@ -14,8 +14,9 @@ from typing import Generic, TypeVar
 
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import Clock
-from ssod.db.changes import Change, ChangeKind
+from ssod.db.changes import Change
 from ssod.errors import DatabaseUnavailable, NotFound
+from ssod.schemas.applications import ChangeKind
 
 V = TypeVar("V")
 

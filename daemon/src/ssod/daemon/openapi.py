@@ -11,12 +11,12 @@ from typing import Any
 import msgspec
 
 from ssod.api.app import Route
-from ssod.api.response import PROBLEM_PREFIX, Problem
+from ssod.api.response import PROBLEM_PREFIX
 from ssod.api.route_spec import Html
 from ssod.core.access import RIGHTS, Role
 from ssod.errors import NotFound, PreconditionNotSupported, SsodError
 from ssod.openbao.app import AbsentRefusal, Refusal, openbao_status
-from ssod.schemas.base import Answer
+from ssod.schemas.base import Answer, Problem
 
 _REFERENCE = "#/components/schemas/{name}"
 _PATH_PARAMETER = re.compile(r"\{([a-z_]+)\}")

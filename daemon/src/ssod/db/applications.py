@@ -7,7 +7,8 @@ import msgspec
 from sqlalchemy import Connection, select
 
 from ssod.db import schema as t
-from ssod.db.records import ALL_FIELDS, Application, ApplicationType, Field, Flags
+from ssod.db.records import ALL_FIELDS, Application
+from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
 # there is also a field whose name is only the prefix. People cannot choose such names.

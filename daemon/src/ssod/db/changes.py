@@ -9,12 +9,13 @@ Servers keep copies of most data. If a transaction changes such data, it must ca
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 from sqlalchemy import ARRAY, Connection, Text, bindparam, text
 
 from ssod.db.search_path import SCHEMA_KEY
+from ssod.schemas.applications import ChangeKind
 
 CHANNEL = "ssod"
 # All environments in a database share its channels. Version 0.1.0 must still understand CHANNEL, so the schema cannot be in its
@@ -33,7 +34,6 @@ _NOTIFY = text("SELECT pg_notify(channel, payload) FROM unnest(:channels, :paylo
     bindparam("channels", type_=ARRAY(Text)), bindparam("payloads", type_=ARRAY(Text))
 )
 
-ChangeKind = Literal["application", "config", "mapping", "unit-credential", "role", "sso", "certificate", "environment"]
 # The kinds of data that belong to an application.
 APPLICATION_KINDS: tuple[ChangeKind, ...] = ("config", "mapping", "unit-credential")
 

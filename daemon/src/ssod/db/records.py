@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from datetime import datetime
-from enum import StrEnum
-from typing import Annotated, NamedTuple, TypeVar
-
-import msgspec
+from typing import NamedTuple, TypeVar
 
 from ssod.core.ha.lease import LeaseHolder, Rival
 from ssod.core.ha.ledger import Ledger, LedgerRecord
-from ssod.core.limits import LABEL_CHARACTERS, TICKET_SECONDS
+from ssod.schemas.applications import ApplicationType, Field, Flags
 
 T = TypeVar("T")
 
@@ -147,38 +144,6 @@ class EnvironmentSnapshot(NamedTuple):
     stored: StoredLedger
     servers: tuple[ServerRecord, ...] | None
     read_at: float | None = None
-
-
-class Field(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A field of an application. Fields stay in the order of the list. `label` is the text that people see."""
-
-    name: str
-    masked: bool = False
-    label: Annotated[str, msgspec.Meta(max_length=LABEL_CHARACTERS)] = ""
-
-
-class ApplicationType(StrEnum):
-    """What an application stores: credentials for single users, for groups or for hosts, or configurations."""
-
-    INDIVIDUAL = "individual"
-    GROUP = "group"
-    HOST_GROUP = "host_group"
-    CONFIG_STORE = "config_store"
-
-
-# How long a ticket is valid (seconds). The limit is a day, because a ticket keeps the groups that the user had when it was
-# issued, even if they have changed since.
-TicketTimeout = Annotated[int, msgspec.Meta(ge=1, le=TICKET_SECONDS)]
-
-
-class Flags(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Options of an application. With `tickets_validated`, a program that redeems a ticket must also name its sender."""
-
-    tickets_allowed: bool = False
-    tickets_validated: bool = True
-    tickets_single_use: bool = False
-    ticket_timeout: TicketTimeout = 120
-    credential_cache: bool = True
 
 
 # If `Application.leaving` contains this, all data of the application is being deleted.

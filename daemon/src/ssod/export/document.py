@@ -7,7 +7,7 @@ from typing import Annotated, Final, Literal
 import msgspec
 
 from ssod.core import limits
-from ssod.db.records import ApplicationType, Field, Flags
+from ssod.schemas.applications import ApplicationType, Field, Flags
 
 FORMAT: Final = "holdfast store 1"
 
@@ -94,20 +94,3 @@ class StorePage(Store, frozen=True):
     """One page of an export. To get the next page, send `next` as the parameter `after`. On the last page, `next` is null."""
 
     next: str | None = None
-
-
-class Counts(Entry, frozen=True):
-    applications: int = 0
-    roles: int = 0
-    configs: int = 0
-    mappings: int = 0
-    unit_credentials: int = 0
-
-
-class Imported(Entry, frozen=True):
-    """The result of an import: how many entries were created (or would be, in a dry run), and how many existed already with the
-    same content.
-    """
-
-    created: Counts
-    unchanged: Counts

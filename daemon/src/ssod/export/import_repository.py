@@ -18,9 +18,10 @@ from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
 from ssod.db.environment import Database, as_utc, read_environment
 from ssod.db.pagination import Key, index_scan_transaction
-from ssod.db.records import Application, ApplicationType, ConfigRecord, SealedMapping, UnitCredential
+from ssod.db.records import Application, ConfigRecord, SealedMapping, UnitCredential
 from ssod.errors import StaleKey, VersionConflict
 from ssod.mappings.repository import mapping_from_row, mapping_to_row
+from ssod.schemas.applications import ApplicationType
 
 
 class OwnedMapping(NamedTuple):

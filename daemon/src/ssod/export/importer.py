@@ -23,11 +23,12 @@ from ssod.core.mappings import has_unique_accounts
 from ssod.db.records import Application
 from ssod.db.records import Mapping as MappingRecord
 from ssod.errors import ImportRefused, Rejected
-from ssod.export.document import Counts, Imported, Store
+from ssod.export.document import Store
 from ssod.export.import_repository import ImportRepository, Rows
 from ssod.export.rows import config_label, count_rows, find_errors, mapping_label, row_labels, to_rows, unit_label
 from ssod.mappings.service import credential_place as mapping_place
 from ssod.node.state import Node
+from ssod.schemas.export import Counts, Imported
 
 # Other requests wait while values are decrypted. So let them run after this many entries.
 YIELD_EVERY = 50

@@ -8,9 +8,10 @@ from ssod.api.response import Response, json_response
 from ssod.api.route_spec import DRY_RUN, WRITE_ERRORS, QueryParameter, RouteSpec
 from ssod.core.limits import SEALED_BODY_BYTES
 from ssod.errors import ImportRefused, InvalidValue
-from ssod.export.document import Imported, Store, StorePage
+from ssod.export.document import Store, StorePage
 from ssod.export.exporter import Exporter
 from ssod.export.importer import Importer
+from ssod.schemas.export import Imported
 
 AFTER = QueryParameter("after", str, "The `next` of the page before; the first page without it.")
 

@@ -18,6 +18,7 @@ from ssod.db import records as r
 from ssod.errors import Rejected
 from ssod.export import document as d
 from ssod.export.import_repository import OwnedMapping, Rows
+from ssod.schemas.export import Counts
 from ssod.unit_credentials.service import check_unit_names
 
 # A placeholder for the time of the last change. A row gets its real time when it is stored.
@@ -139,8 +140,8 @@ def row_labels(rows: Rows) -> Iterator[str]:
     yield from (unit_label(each.unit, each.credential) for each in rows.unit_credentials)
 
 
-def count_rows(rows: Rows) -> d.Counts:
-    return d.Counts(len(rows.applications), len(rows.roles), len(rows.configs), len(rows.mappings), len(rows.unit_credentials))
+def count_rows(rows: Rows) -> Counts:
+    return Counts(len(rows.applications), len(rows.roles), len(rows.configs), len(rows.mappings), len(rows.unit_credentials))
 
 
 def find_errors(store: d.Store, imported: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import msgspec
 
 from ssod.access.authorizer import Authorizer
-from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
@@ -16,6 +15,7 @@ from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirm
 from ssod.failover.rollback_repair import RepairService
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.node.sync import NodeSync
+from ssod.schemas import peers as a
 from ssod.schemas.rollback import Repaired
 
 

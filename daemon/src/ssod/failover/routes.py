@@ -7,13 +7,11 @@ from typing import Any
 
 from ssod import __version__
 from ssod.access.authorizer import Authorizer
-from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ENROLLED, WAIT, RouteSpec
-from ssod.api.shapes import entity_tags, noticed_documents, revocation_document, server_document
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit
 from ssod.core.ha.state import Mastership
@@ -38,8 +36,10 @@ from ssod.failover.rollback_repair import RepairService
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.node.state import Node
 from ssod.node.sync import NodeSync
+from ssod.schemas import peers as a
 from ssod.schemas.master import Activated, Deactivated
 from ssod.schemas.servers import NoticeTaken, Server, ServerRemoved, Servers
+from ssod.servers.answers import noticed_documents, revocation_document, server_document
 from ssod.servers.removal import remove_server
 from ssod.servers.states import ServerStates
 
@@ -186,7 +186,7 @@ class MasterRoutes:
         name = await self._enrolled.authenticate(request)
         wait = request.seconds("wait", WAIT_SECONDS)
         held = self._node.keyring
-        etag = held.etag if held is not None and held.etag in entity_tags(request) else None
+        etag = held.etag if held is not None and held.etag in request.entity_tags() else None
         epoch, current, document = await self._mastership.serve_keyring(request.call, name, etag, wait)
         await request.reidentify()  # the certificate may have been revoked during the wait
         headers = [(b"holdfast-epoch", str(epoch).encode()), (b"holdfast-ledger", self._node.ledger.digest.encode())]

@@ -10,12 +10,12 @@ from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import RouteSpec
-from ssod.api.shapes import format_optional_time
 from ssod.core.ha.takeover import Pause, Takeover, TakeoverState, global_blockers
 from ssod.errors import InvalidValue
 from ssod.failover.pauses import PauseService
 from ssod.node.state import Node
 from ssod.schemas import master as w
+from ssod.schemas.base import format_timestamp
 
 
 class TakeoverRoutes:
@@ -90,4 +90,4 @@ def _takeover_document(takeover: Takeover) -> dict[str, Any]:
 
 
 def _text(seconds: float | None) -> str | None:
-    return format_optional_time(datetime.fromtimestamp(seconds, UTC)) if seconds is not None else None
+    return format_timestamp(datetime.fromtimestamp(seconds, UTC)) if seconds is not None else None

@@ -11,7 +11,7 @@ from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN, WRITE_ERRORS, QueryParameter, RouteSpec
-from ssod.api.shapes import format_optional_time, get_ciphertexts
+from ssod.applications.routes import get_ciphertexts
 from ssod.core.limits import SEALED_BODY_BYTES
 from ssod.db.records import Mapping
 from ssod.errors import (
@@ -32,7 +32,7 @@ from ssod.mappings.credentials import CredentialService, DecryptedCredentials
 from ssod.mappings.service import MappingResult, MappingService, MappingSpec, format_key_ids
 from ssod.mappings.tickets import TicketService
 from ssod.schemas import mappings as w
-from ssod.schemas.base import Deleted
+from ssod.schemas.base import Deleted, format_timestamp
 
 PAGE = (
     QueryParameter("after", str, "Begin behind this principal."),
@@ -54,7 +54,7 @@ def mapping_document(mapping: Mapping) -> dict[str, Any]:
         "fields": sorted(mapping.key_ids),
         "key_id": format_key_ids(mapping) or None,
         "version": mapping.version,
-        "updated_at": format_optional_time(mapping.updated_at),
+        "updated_at": format_timestamp(mapping.updated_at),
     }
 
 
@@ -63,7 +63,7 @@ def _written_document(written: MappingResult) -> dict[str, Any]:
 
 
 def _disclosed_document(disclosed: DecryptedCredentials) -> dict[str, Any]:
-    return disclosed._asdict() | {"cached_at": format_optional_time(disclosed.cached_at)}
+    return disclosed._asdict() | {"cached_at": format_timestamp(disclosed.cached_at)}
 
 
 class MappingRoutes:
@@ -274,7 +274,7 @@ class MappingRoutes:
     async def issue(self, request: Request) -> Response:
         body_decoder(d.Empty)(request.body)
         ticket, expires_at = await self._tickets.issue(request.call, request.path[0])
-        return json_response({"ticket": ticket, "expires_at": format_optional_time(expires_at)})
+        return json_response({"ticket": ticket, "expires_at": format_timestamp(expires_at)})
 
     async def redeem(self, request: Request) -> Response:
         body = self._redeem_body(request.body)

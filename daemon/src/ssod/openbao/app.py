@@ -16,8 +16,9 @@ import msgspec
 from ssod.api.app import App, FastRoute, Handler, Request, Route
 from ssod.api.protocol import Peer, Send
 from ssod.api.request_body import Headers, require_uncompressed
-from ssod.api.response import JSON, Problem, Response, problem_document, problem_response
+from ssod.api.response import JSON, Response, problem_document, problem_response
 from ssod.errors import Forbidden, NoSuchPath, NotFound, NotSupported, SsodError
+from ssod.schemas.base import Problem
 
 DOCS_HINT = "see docs/guide/openbao-api.md"
 

@@ -15,13 +15,14 @@ from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, APPLICATION_ERRORS, DECRYPT_ERRORS, WRITE_ERRORS, QueryParameter, RouteSpec
-from ssod.api.shapes import encode_config, format_optional_time
 from ssod.applications.configs import ConfigService
+from ssod.applications.routes import encode_config
 from ssod.applications.service import ApplicationService
 from ssod.core.limits import AGENT_SECONDS
 from ssod.db.records import ConfigEntry
 from ssod.errors import ApplicationNotFound, ConfigNotFound, DatabaseUnavailable, Malformed, NotSupported, VersionConflict
 from ssod.openbao import schemas as d
+from ssod.schemas.base import format_timestamp
 
 VERSION = QueryParameter("version", Annotated[int, msgspec.Meta(ge=0)], "The newest version, or 0 for that.")
 LIST = QueryParameter("list", str, "Clients set it to `true`. Here it changes nothing.")
@@ -208,7 +209,7 @@ class OpenBaoKvRoutes:
         return json_response(
             d.Answer(
                 request_id=request.call.tracking_id,
-                data=d.Metadata(entry.version, cast("str", format_optional_time(entry.updated_at))),
+                data=d.Metadata(entry.version, format_timestamp(entry.updated_at)),
             )
         )
 
@@ -231,7 +232,7 @@ class OpenBaoKvRoutes:
         entry = await self._entry(request)
         if "list" in request.query:
             return _keys(request, [])  # a configuration has nothing below it
-        time = cast("str", format_optional_time(entry.updated_at))
+        time = format_timestamp(entry.updated_at)
         versions = {str(entry.version): d.VersionTimes(time)}
         return json_response(
             d.Answer(request_id=request.call.tracking_id, data=d.SecretMetadata(entry.version, entry.version, time, time, versions))

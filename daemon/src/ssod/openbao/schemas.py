@@ -6,8 +6,9 @@ from typing import Annotated, Generic, TypeVar
 
 import msgspec
 
-from ssod.api.requests import BATCH, Bytes, FieldValue
+from ssod.api.requests import BATCH, FieldValue
 from ssod.core import limits
+from ssod.schemas.base import Bytes
 
 T = TypeVar("T")
 # Like OpenBao, ssod accepts numbers and flags as text, because `bao write` sends only text. A member may be null.

@@ -18,7 +18,7 @@ from ssod.common.ports import Audit
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, Malformed
 from ssod.node.state import Node
 from ssod.openbao import schemas as d
-from ssod.secret.service import instant_text
+from ssod.schemas.base import format_timestamp
 
 # Sent instead of a token, because the connection identifies the caller.
 TOKEN = "none-needed"  # noqa: S105
@@ -95,8 +95,8 @@ class OpenBaoSystemRoutes:
             display_name=caller.name,
             path="auth/cert/login",
             creation_time=int(now.timestamp()),
-            issue_time=instant_text(now),
-            expire_time=instant_text(now + timedelta(seconds=TOKEN_SECONDS)),
+            issue_time=format_timestamp(now),
+            expire_time=format_timestamp(now + timedelta(seconds=TOKEN_SECONDS)),
             ttl=TOKEN_SECONDS,
             creation_ttl=TOKEN_SECONDS,
         )

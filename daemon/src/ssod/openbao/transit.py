@@ -10,11 +10,10 @@ from typing import TypeVar
 import msgspec
 
 from ssod.access.authorizer import Authorizer
-from ssod.api.app import Request, Route
+from ssod.api.app import Request, Route, retry_after
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRORS, RouteSpec
-from ssod.api.shapes import retry_after
 from ssod.applications.encryption import EncryptionService
 from ssod.core.limits import CONTEXT_CHARACTERS, SEALED_BODY_BYTES
 from ssod.errors import InvalidValue, Malformed, MasterLost, NotSupported, Rejected

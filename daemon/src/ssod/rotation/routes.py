@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import msgspec
 
-from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import RouteSpec
-from ssod.api.shapes import backup_document, format_optional_time, noticed_documents
 from ssod.errors import (
     DatabaseRolledBack,
     InvalidValue,
@@ -26,6 +24,9 @@ from ssod.errors import (
 from ssod.rotation.repository import ValuePlace
 from ssod.rotation.service import RotationService
 from ssod.schemas import secret as w
+from ssod.schemas.base import format_timestamp
+from ssod.secret.routes import backup_document
+from ssod.servers.answers import noticed_documents
 
 AS_MASTER = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
 
@@ -74,7 +75,7 @@ class RotationRoutes:
                 RouteSpec(
                     "Re-encrypt a batch of values with the current secret",
                     "manage secret",
-                    a.RenewedValues,
+                    w.RenewedValues,
                     d.RenewBody,
                     problems=(*AS_MASTER, VersionConflict, InvalidValue),
                 ),
@@ -103,7 +104,7 @@ class RotationRoutes:
                 "next": coming
                 and {
                     "key_id": coming.key_id.hex(),
-                    "created_at": format_optional_time(coming.created_at),
+                    "created_at": format_timestamp(coming.created_at),
                     "backup": coming.backup and backup_document(coming.backup),
                 },
                 "values": {key.hex(): count for key, count in progress.counts.items()},

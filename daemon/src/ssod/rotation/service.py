@@ -33,7 +33,7 @@ from ssod.node.sync import NodeSync
 from ssod.rotation.batch import BatchResult
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
-from ssod.secret.service import instant_text
+from ssod.schemas.base import format_timestamp
 from ssod.system import audit_barrier
 
 # How long to wait for a server to answer which secret it uses (seconds).
@@ -152,7 +152,7 @@ class RotationService:
             # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
             # the lost secret.
             now = self._node.clock.now().utc
-            secret = generate(self._random, instant_text(now))
+            secret = generate(self._random, format_timestamp(now))
             self._audit.record(call, "prepare rotation", "", secret.id.hex())
             # First store the secret on this host's disk, then record it in the database, and then distribute it.
             try:
@@ -310,7 +310,7 @@ def _select_prunable(
         elif number < count:
             kept.append(RetainedSecret(key, f"it is one of the {count} that were retired last"))
         elif retired_at[key] > before:
-            kept.append(RetainedSecret(key, f"it is retired since {instant_text(retired_at[key])} only"))
+            kept.append(RetainedSecret(key, f"it is retired since {format_timestamp(retired_at[key])} only"))
         else:
             pruned.append(key)
     return pruned, kept

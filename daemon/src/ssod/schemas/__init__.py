@@ -1,3 +1,1 @@
-"""Defines the answers of ssod's API. The routes use these structs to describe their answers, and `ssoctl` uses them to read the
-answers.
-"""
+"""The answers of ssod's API. The routes return these structs, and `ssoctl` reads the answers with them."""

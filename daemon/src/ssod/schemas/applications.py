@@ -1,8 +1,65 @@
-"""Answers about configurations, grants to systemd units, and changes of applications."""
+"""Answers about applications and their data: encrypted values, configurations, and grants to systemd units."""
 
 from __future__ import annotations
 
-from ssod.schemas.base import Answer, Time
+from enum import StrEnum
+from typing import Annotated, Literal
+
+import msgspec
+
+from ssod.core.limits import LABEL_CHARACTERS, TICKET_SECONDS
+from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, Time
+
+ChangeKind = Literal["application", "config", "mapping", "unit-credential", "role", "sso", "certificate", "environment"]
+
+
+class Field(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A field of an application. Fields stay in the order of the list. `label` is the text that people see."""
+
+    name: str
+    masked: bool = False
+    label: Annotated[str, msgspec.Meta(max_length=LABEL_CHARACTERS)] = ""
+
+
+class ApplicationType(StrEnum):
+    """What an application stores: credentials for single users, for groups or for hosts, or configurations."""
+
+    INDIVIDUAL = "individual"
+    GROUP = "group"
+    HOST_GROUP = "host_group"
+    CONFIG_STORE = "config_store"
+
+
+# How long a ticket is valid (seconds). The limit is a day, because a ticket keeps the groups that the user had when it was
+# issued, even if they have changed since.
+TicketTimeout = Annotated[int, msgspec.Meta(ge=1, le=TICKET_SECONDS)]
+
+
+class Flags(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Options of an application. With `tickets_validated`, a program that redeems a ticket must also name its sender."""
+
+    tickets_allowed: bool = False
+    tickets_validated: bool = True
+    tickets_single_use: bool = False
+    ticket_timeout: TicketTimeout = 120
+    credential_cache: bool = True
+
+
+class Application(Answer, frozen=True, kw_only=True):
+    name: str
+    description: str = ""
+    contact: str = ""
+    enabled: bool
+    administrators: list[str]
+    users: list[str]
+    fields: list[Field]
+    version: int
+    type: Annotated[ApplicationType, EXTENSIBLE] = ApplicationType.CONFIG_STORE
+    flags: Flags = Flags()
+
+
+class Applications(Answer, frozen=True, kw_only=True):
+    applications: list[Application]
 
 
 # What a change of an application does, as two lists of sentences: `changes` says what changes, and `destroys` says which stored
@@ -10,6 +67,10 @@ from ssod.schemas.base import Answer, Time
 class Plan(Answer, frozen=True, kw_only=True):
     changes: list[str]
     destroys: list[str]
+
+
+class ApplicationWritten(Application, frozen=True, kw_only=True):
+    plan: Plan
 
 
 class ApplicationDeleted(Answer, frozen=True, kw_only=True):
@@ -63,3 +124,31 @@ class UnitCredentialWritten(UnitCredential, frozen=True, kw_only=True):
 
 class UnitCredentials(Answer, frozen=True, kw_only=True):
     unit_credentials: list[UnitCredential]
+
+
+class Change(Answer, frozen=True):
+    kind: Annotated[ChangeKind, EXTENSIBLE]
+    application: str
+    name: str
+
+
+class Watched(Answer, frozen=True):
+    cursor: str
+    changes: list[Change]
+    lost: bool
+
+
+class Ciphertext(msgspec.Struct):
+    ciphertext: str
+
+
+class Plaintext(msgspec.Struct):
+    plaintext: Bytes
+
+
+class Ciphertexts(msgspec.Struct):
+    ciphertexts: list[str]
+
+
+class Plaintexts(msgspec.Struct):
+    plaintexts: list[Bytes]

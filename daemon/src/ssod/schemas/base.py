@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from datetime import datetime
+from typing import Annotated, overload
 
 import msgspec
+
+from ssod.core import limits
 
 KeyId = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
 Hash = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{64}$")]
 Time = Annotated[str, msgspec.Meta(extra_json_schema={"format": "date-time"})]
+# This is also the type of principals. Names have a lower limit, which is checked where something gets its name.
+Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
+Principal = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.PRINCIPAL_CHARACTERS)]
+_BASE64 = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$"
+Bytes = Annotated[bytes, msgspec.Meta(extra_json_schema={"pattern": _BASE64})]
+
+# In `Annotated`, this marks a set of words to which a newer ssod may add. `ssoctl` then accepts any text.
+EXTENSIBLE = "extensible"
 
 
 # ssod sends all fields of an answer. The defaults are for `ssoctl`, if an older ssod does not send a field. Unknown fields are
@@ -17,9 +28,30 @@ class Answer(msgspec.Struct, frozen=True):
     pass
 
 
+class Problem(msgspec.Struct, omit_defaults=True):
+    """A problem document (RFC 9457)."""
+
+    type: str
+    title: str
+    status: int
+    detail: str
+    tracking_id: str
+    next: str | None = None
+    conditions: list[str] = []
+
+
 class Nothing(Answer, frozen=True):
     pass
 
 
 class Deleted(Answer, frozen=True):
     version: int
+
+
+@overload
+def format_timestamp(moment: datetime) -> Time: ...
+@overload
+def format_timestamp(moment: None) -> None: ...
+def format_timestamp(moment: datetime | None) -> Time | None:
+    """RFC 3339, in whole seconds. `moment` must be in UTC."""
+    return f"{moment:%Y-%m-%dT%H:%M:%SZ}" if moment else None

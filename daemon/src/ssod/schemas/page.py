@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 from ssod.core.ha.staleness import ServerCondition
 from ssod.schemas.base import Answer, Time
 from ssod.schemas.servers import Server
 from ssod.schemas.status import Environment, Status
-from ssod.servers.states import Position
-from ssod.status.page import Level
+
+Position = Literal["master", "standby", "server"]
+Level = Literal["well", "warning", "alarm"]
 
 
 class Standing(Answer, frozen=True):

@@ -1,9 +1,12 @@
-"""What a server reports about itself, to other servers and to administrators who ask through another server."""
+"""What a server reports to other servers: its state, its keyring and its ledger."""
 
 from __future__ import annotations
 
+from typing import Literal
+
+from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Attachment, Mastership
-from ssod.schemas.base import Answer, KeyId
+from ssod.schemas.base import Answer, Bytes, KeyId, Time
 
 
 class PeerLook(Answer, frozen=True):
@@ -38,3 +41,23 @@ class Looked(Answer, frozen=True):
 
 class Looks(Answer, frozen=True):
     servers: list[Looked]
+
+
+class KeptKey(Answer, frozen=True):
+    id: KeyId
+    secret: Bytes
+    created_at: Time
+
+
+class Keyring(Answer, frozen=True):
+    format: Literal["holdfast keyring 1"]
+    environment: str
+    epoch: int
+    current: KeyId
+    backed_up: bool
+    keys: list[KeptKey]
+
+
+class PeerLedger(Answer, frozen=True):
+    ledger: Ledger
+    keyring: Keyring | None

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
-from ssod.schemas.base import Answer, KeyId, Time
+import msgspec
+
+from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, KeyId, Name, Principal, Time
 from ssod.schemas.servers import Noticed
 
 
@@ -32,6 +34,25 @@ class Secret(Answer, frozen=True, kw_only=True):
     held_key_ids: list[KeyId]
     sealed_key_id: KeyId | None = None
     backup: VerifiedBackup | None = None
+
+
+class About(msgspec.Struct, frozen=True):
+    """The part of a backup's description that can be read without its passphrase."""
+
+    format: str
+    environment_id: str
+    current_key_id: str
+    key_ids: list[str]
+    made_at: str
+    made_by: str
+    protection: str
+    reminder: str | None
+    sha256: str
+
+
+class Backup(Answer, frozen=True):
+    backup: Bytes
+    about: About
 
 
 class BackupVerified(Answer, frozen=True, kw_only=True):
@@ -87,6 +108,21 @@ class Switched(Answer, frozen=True, kw_only=True):
     changed: bool
     current_key_id: KeyId
     servers: list[Noticed]
+
+
+class ValuePlace(msgspec.Struct, forbid_unknown_fields=True):
+    """`owner` is the name of a configuration, or the principal of a mapping."""
+
+    kind: Annotated[Literal["config", "mapping"], EXTENSIBLE]
+    application: Name
+    owner: Principal
+    field: Name
+
+
+class RenewedValues(Answer, frozen=True, kw_only=True):
+    renewed: int
+    last: ValuePlace | None = None
+    damaged: list[ValuePlace]
 
 
 class KeptKeyId(Answer, frozen=True, kw_only=True):

@@ -20,20 +20,6 @@ FORMAT = "holdfast backup 1"
 BINARY_HEADER, ARMOR_HEADER = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
 
 
-class About(msgspec.Struct, frozen=True):
-    """The part of a backup's description that can be read without its passphrase."""
-
-    format: str
-    environment_id: str
-    current_key_id: str
-    key_ids: list[str]
-    made_at: str
-    made_by: str
-    protection: str
-    reminder: str | None
-    sha256: str
-
-
 class BackupKey(msgspec.Struct, frozen=True):
     """What decrypts a backup: a passphrase, an age identity (a private key), or enough decrypted shares of an identity."""
 

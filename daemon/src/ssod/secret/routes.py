@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ssod.api import answers as a
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import RouteSpec
-from ssod.api.shapes import backup_document, format_optional_time, noticed_documents
-from ssod.db.records import Environment
+from ssod.db.records import BackupRecord, Environment
 from ssod.errors import (
     BackupDamaged,
     BackupOfAnotherEnvironment,
@@ -30,8 +28,10 @@ from ssod.errors import (
 )
 from ssod.node.state import Node
 from ssod.schemas import secret as w
+from ssod.schemas.base import format_timestamp
 from ssod.secret.backup import BackupKey
 from ssod.secret.service import SecretService
+from ssod.servers.answers import noticed_documents
 
 UNOPENED = (InvalidValue, WrongPassphrase, SharesRefused, BackupDamaged)
 BAD_BACKUP = (*UNOPENED, BackupOfAnotherEnvironment, BackupTooOld)
@@ -76,7 +76,7 @@ class SecretRoutes:
                 "/v1/secret/backup",
                 self.backup,
                 RouteSpec(
-                    "Make a backup of the keyring", "manage secret", a.Backup, d.BackupBody, problems=(NoSecret, InvalidValue)
+                    "Make a backup of the keyring", "manage secret", w.Backup, d.BackupBody, problems=(NoSecret, InvalidValue)
                 ),
             ),
             Route(
@@ -134,15 +134,15 @@ class SecretRoutes:
         keys = [
             {
                 "key_id": key.key_id.hex(),
-                "created_at": format_optional_time(key.created_at),
-                "retired_at": format_optional_time(key.retired_at),
+                "created_at": format_timestamp(key.created_at),
+                "retired_at": format_timestamp(key.retired_at),
                 "state": "current" if key.key_id == current else "retired",
             }
             for key in environment.keys
         ]
         coming = environment.next_key
         if coming is not None:
-            created = format_optional_time(coming.created_at)
+            created = format_timestamp(coming.created_at)
             keys.append({"key_id": coming.key_id.hex(), "created_at": created, "retired_at": None, "state": "next"})
         return {
             "environment_id": environment.id,
@@ -217,3 +217,7 @@ class SecretRoutes:
                 "servers": noticed_documents(noticed),
             }
         )
+
+
+def backup_document(backup: BackupRecord) -> dict[str, Any]:
+    return backup._asdict() | {"key_id": backup.key_id.hex(), "verified_at": format_timestamp(backup.verified_at)}

@@ -29,8 +29,10 @@ from ssod.errors import (
 from ssod.node.keyring_store import reconcile_keyring
 from ssod.node.state import Node
 from ssod.node.sync import NodeSync
+from ssod.schemas.base import format_timestamp
+from ssod.schemas.secret import About
 from ssod.secret import backup as backups
-from ssod.secret.backup import About, BackupKey
+from ssod.secret.backup import BackupKey
 from ssod.system import audit_barrier
 
 MAX_TEST_IDENTITIES = 8
@@ -58,11 +60,6 @@ def _missing_secrets(keyring: Keyring, environment: Environment, pruned: Collect
         return failed
     is_current = environment.current_key_id in {keyring.current.id, *pruned}
     return [] if is_current else ["its current key is not the database's current key"]
-
-
-def instant_text(timestamp: object) -> str:
-    """A time as text: RFC 3339, UTC, in whole seconds."""
-    return f"{timestamp:%Y-%m-%dT%H:%M:%SZ}"
 
 
 class SecretService:
@@ -107,7 +104,7 @@ class SecretService:
                     next_step="nothing to do; to change it, rotate it",
                 )
             now = self._node.clock.now().utc
-            secret = generate(self._random, instant_text(now))
+            secret = generate(self._random, format_timestamp(now))
             self._audit.record(call, "generate secret", "", secret.id.hex())
             # An earlier, interrupted attempt to generate a secret may have left one in the sealed copy. Keep that secret, because
             # the database may record it later.
@@ -148,7 +145,7 @@ class SecretService:
             keyring.environment,
             keyring.current.id.hex(),
             sorted(key.hex() for key in keyring.keys),
-            instant_text(self._node.clock.now().utc),
+            format_timestamp(self._node.clock.now().utc),
             self._node.state.server,
             "passphrase" if passphrase is not None else "recipients",
             reminder,

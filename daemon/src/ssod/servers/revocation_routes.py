@@ -7,11 +7,11 @@ from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import RouteSpec
-from ssod.api.shapes import revocation_document
 from ssod.db.records import Certificate
 from ssod.errors import InvalidValue, LastCertificate, RevocationNotFound, VersionConflict
 from ssod.schemas.base import Nothing
 from ssod.schemas.servers import Revocations
+from ssod.servers.answers import revocation_document
 from ssod.servers.revocations import RevocationService
 
 

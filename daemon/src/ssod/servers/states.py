@@ -5,15 +5,14 @@ sees itself.
 from __future__ import annotations
 
 from datetime import datetime, timedelta
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from ssod.core.alerts.candidates import Candidate
 from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS, ServerCondition, is_stale
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.db.records import Environment, ServerRecord
 from ssod.node.sync import NodeSync
-
-Position = Literal["master", "standby", "server"]
+from ssod.schemas.page import Position
 
 
 class ServerStatus(NamedTuple):

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from datetime import datetime, timedelta
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from ssod.access.authorizer import Authorizer
 from ssod.common.ports import Audit
@@ -19,9 +19,8 @@ from ssod.db.records import Environment
 from ssod.errors import DatabaseUnavailable, Forbidden
 from ssod.node.state import Node
 from ssod.node.sync import NodeSync
+from ssod.schemas.page import Level
 from ssod.servers.states import ServerStates, ServerStatus
-
-Level = Literal["well", "warning", "alarm"]
 
 
 class LastKnown(NamedTuple):

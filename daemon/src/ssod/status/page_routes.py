@@ -8,12 +8,12 @@ from typing import Any
 from ssod.api.app import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, Html, RouteSpec
-from ssod.api.shapes import format_optional_time
 from ssod.core.audit import AuditLine
 from ssod.errors import WrongHost
 from ssod.failover.pauses import PauseService
 from ssod.node.state import Node
 from ssod.schemas import page as a
+from ssod.schemas.base import format_timestamp
 from ssod.status.assets import HEADERS, PAGE
 from ssod.status.page import LastKnown, StatusPage
 from ssod.status.routes import StatusRoutes
@@ -58,11 +58,11 @@ class PageRoutes:
         ]
         return json_response(
             {
-                "now": format_optional_time(self._node.clock.now().utc),
+                "now": format_timestamp(self._node.clock.now().utc),
                 "level": page.level(status["server"]["unfit"] + unfit),
                 "status": status,
                 "remembered": self._remembered_document(page.last_known()),
-                "standings": [each._asdict() | {"since": format_optional_time(each.since)} for each in page.server_states()],
+                "standings": [each._asdict() | {"since": format_timestamp(each.since)} for each in page.server_states()],
                 "concerns": page.concerns() + unfit,
                 "next": self._node.next_step,
                 "candidates": page.candidates(fit),
@@ -73,12 +73,12 @@ class PageRoutes:
 
     def _remembered_document(self, remembered: LastKnown | None) -> dict[str, Any] | None:
         return remembered and {
-            "at": format_optional_time(remembered.at),
+            "at": format_timestamp(remembered.at),
             "environment": self._status.environment_document(remembered.environment),
             "servers": self._status.server_documents(),
         }
 
 
 def _act_document(line: AuditLine) -> dict[str, Any]:
-    at = format_optional_time(datetime.fromtimestamp(line.time / 1e9, UTC))
+    at = format_timestamp(datetime.fromtimestamp(line.time / 1e9, UTC))
     return {"time": at, "caller": line.caller, "act": line.act, "object": line.subject, "outcome": line.outcome}

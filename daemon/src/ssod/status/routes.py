@@ -15,7 +15,6 @@ from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, ENCRYPT_ERRORS, RouteSpec
-from ssod.api.shapes import format_optional_time, server_document
 from ssod.applications.encryption import EncryptionService
 from ssod.common.ports import Audit
 from ssod.core.ha.health_messages import days_left
@@ -27,7 +26,9 @@ from ssod.failover.takeover_routes import takeovers_document
 from ssod.node.state import Node
 from ssod.node.sync import NodeSync
 from ssod.schemas import master as m
+from ssod.schemas.base import format_timestamp
 from ssod.schemas.status import Health, SelfTest, Status
+from ssod.servers.answers import server_document
 from ssod.servers.states import ServerStates
 from ssod.system.tls import Identity
 
@@ -118,7 +119,7 @@ class StatusRoutes:
                 "name": state.server,
                 "version": __version__,
                 "state": node.attachment,
-                "since": format_optional_time(node.since.utc),
+                "since": format_timestamp(node.since.utc),
                 "sentence": node.health_summary(),
                 "next": node.next_step,
                 "key_id": node.key_id,
@@ -136,7 +137,7 @@ class StatusRoutes:
                 "can_encrypt": node.can_encrypt,
                 "can_decrypt": node.can_decrypt,
                 "audit_problem": node.audit_problem.message if node.audit_problem is not None else "",
-                "certificate_expires_at": format_optional_time(self._certificate().expiry.at),
+                "certificate_expires_at": format_timestamp(self._certificate().expiry.at),
                 "certificate": self._certificate_document(),
                 "uptime_seconds": round(node.clock.monotonic() - self._started),
             },
@@ -147,9 +148,7 @@ class StatusRoutes:
             },
             "environment": environment and self.environment_document(environment),
             "servers": self.server_documents() if environment else None,
-            "servers_read_at": format_optional_time(self._standings.read_at())
-            if environment and self._membership.enrolled
-            else None,
+            "servers_read_at": format_timestamp(self._standings.read_at()) if environment and self._membership.enrolled else None,
             "standbys": standbys,
             "takeovers": takeovers_document(node),
             "rollback": self._rollback_document(),
@@ -180,12 +179,12 @@ class StatusRoutes:
             "id": environment.id,
             "master": environment.master,
             "epoch": environment.epoch,
-            "epoch_since": format_optional_time(environment.epoch_since),
+            "epoch_since": format_timestamp(environment.epoch_since),
             "master_confirmed_seconds": self._master_confirmed_seconds(environment),
             "current_key_id": environment.current_key_id.hex() if environment.current_key_id else None,
-            "backup_verified_at": format_optional_time(backup.verified_at) if backup else None,
+            "backup_verified_at": format_timestamp(backup.verified_at) if backup else None,
             "backup_place": backup.place if backup else None,
-            "disabled_at": format_optional_time(self._authority.disabled_at),
+            "disabled_at": format_timestamp(self._authority.disabled_at),
         }
 
     def _master_confirmed_seconds(self, environment: Environment) -> float | None:
@@ -204,10 +203,10 @@ class StatusRoutes:
             "cache": cache
             and {
                 "max_age_seconds": cache.max_age,
-                "vouched_at": format_optional_time(datetime.fromtimestamp(cache.last_confirmed.at, UTC))
+                "vouched_at": format_timestamp(datetime.fromtimestamp(cache.last_confirmed.at, UTC))
                 if cache.last_confirmed
                 else None,
-                "used_until": format_optional_time(node.borrowed_until),
+                "used_until": format_timestamp(node.borrowed_until),
                 "refusal": node.cache_refusal,
             },
         }
@@ -218,7 +217,7 @@ class StatusRoutes:
         return {
             "key": certificate.key,
             "serial": certificate.serial,
-            "expires_at": format_optional_time(expires),
+            "expires_at": format_timestamp(expires),
             "days_left": days_left(expires, self._node.clock.now()),
             "expiring_authority": authority or "",
             "issuer": certificate.issuer,

@@ -18,9 +18,10 @@ from ssod.common.ports import Audit, Call
 from ssod.core.limits import UNIT_CHARACTERS
 from ssod.core.names import check_name
 from ssod.core.units import UNIT_NAME, template_name
-from ssod.db.records import ApplicationType, UnitCredential
+from ssod.db.records import UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.node.state import Node
+from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 CACHE_ENTRIES = 2000

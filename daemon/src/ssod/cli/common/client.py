@@ -14,9 +14,10 @@ from urllib.parse import quote, urlencode
 import msgspec
 
 from ssod.cli.common.errors import CliError, NotAllowed, ProblemError, UnexpectedResponse, Unreachable, UsageError
-from ssod.cli.common.responses import Problem
 from ssod.cli.common.steps import Step, StepLog
 from ssod.errors import DECODE_ERRORS
+from ssod.schemas.base import Problem
+from ssod.schemas.decoding import decode_answer, decode_partial
 
 # The time limit for reading (seconds). It is longer than ssod's time limit for a lost database, and shorter than the time that
 # monitoring systems give ssoctl.
@@ -101,7 +102,7 @@ class Client:
         if status != http.HTTPStatus.OK:
             raise _unexpected_response_error(f"an answer with HTTP status {status}", step)
         try:
-            return Response(raw, msgspec.json.decode(raw, type=response_type))
+            return Response(raw, decode_answer(raw, response_type))
         except DECODE_ERRORS as error:
             raise _unexpected_response_error(f"a document of another shape ({error})", step) from None
 
@@ -158,7 +159,7 @@ class Client:
 
 def parse_problem(status: int, raw: bytes) -> CliError:
     try:
-        problem = msgspec.json.decode(raw, type=Problem)
+        problem = decode_partial(raw, Problem, type="", status=status, detail="", tracking_id="")
     except DECODE_ERRORS:
         return _unexpected_response_error(f"HTTP status {status} without a problem document", None)
     return ProblemError(
@@ -166,8 +167,8 @@ def parse_problem(status: int, raw: bytes) -> CliError:
         name=problem.type.rpartition(":")[2],
         status=status,
         next_step=problem.next or "",
-        conditions=problem.conditions or (),
-        tracking_id=problem.tracking_id or "",
+        conditions=problem.conditions,
+        tracking_id=problem.tracking_id,
     )
 
 

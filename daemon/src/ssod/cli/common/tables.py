@@ -6,12 +6,13 @@ from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
+import msgspec
+
 from ssod.cli.common.client import READ_TIMEOUT
 from ssod.cli.common.output import escape_line
-from ssod.cli.common.responses import Application
 from ssod.core.ha import staleness
 from ssod.schemas.access import Role
-from ssod.schemas.applications import Config, ConfigLine, UnitCredential
+from ssod.schemas.applications import Application, Config, ConfigLine, UnitCredential
 from ssod.schemas.mappings import Credentials, Mapping
 from ssod.schemas.master import Master
 from ssod.schemas.secret import Key, Rotation, Secret
@@ -321,7 +322,10 @@ def application_table(application: Application) -> Table:
             ("administrators", ", ".join(application.administrators)),
             ("users", ", ".join(application.users)),
             ("fields", _field_names(application)),
-            ("flags", ", ".join(f"{name} {_format_flag(value)}" for name, value in application.flags.items())),
+            (
+                "flags",
+                ", ".join(f"{name} {_format_flag(value)}" for name, value in msgspec.structs.asdict(application.flags).items()),
+            ),
             ("version", format_number(application.version)),
         ]
     )

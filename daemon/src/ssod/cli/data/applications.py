@@ -14,11 +14,10 @@ from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.principals import exclude_principals, warn_of_unknown
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.responses import Application, Applications, ApplicationWritten
 from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import application_table, applications_table
-from ssod.schemas.applications import ApplicationDeleted
+from ssod.schemas.applications import Application, ApplicationDeleted, Applications, ApplicationWritten
 
 app = typer.Typer(no_args_is_help=True, help="The applications, their users and their fields.")
 

@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import base64
-import binascii
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.errors import Unreachable, UsageError
+from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN, read_input
 from ssod.cli.common.output import print_bytes
-from ssod.cli.common.responses import Ciphertext, Plaintext
 from ssod.cli.common.session import get_session
 from ssod.core.text import NotText, text_of
+from ssod.schemas.applications import Ciphertext, Plaintext
 
 ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 EncryptionContext = Annotated[
@@ -40,9 +39,4 @@ def decrypt(context: typer.Context, application: ApplicationName, place: Encrypt
     except NotText:
         raise UsageError("that is no ciphertext of ssod's", next_step="it is one line of ASCII that begins with hf1.") from None
     body = {"application": application, "context": place, "ciphertext": ciphertext}
-    document = get_session(context).client.query(api_path("decrypt"), body, Plaintext).document
-    try:
-        plaintext = base64.b64decode(document.plaintext, validate=True)
-    except binascii.Error:
-        raise Unreachable("ssod's answer holds no base64", next_step="see that ssoctl and ssod are of one version") from None
-    print_bytes(plaintext)
+    print_bytes(get_session(context).client.query(api_path("decrypt"), body, Plaintext).document.plaintext)

@@ -16,14 +16,13 @@ from ssod.cli.common.files import STDIN
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
-from ssod.cli.common.responses import Application
 from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import config_table, configs_table
 from ssod.cli.data.execute import CommandWithProgram
 from ssod.cli.data.field_values import read_file_value, read_piped_value
 from ssod.cli.data.watch import watch
-from ssod.schemas.applications import Config, Configs, ConfigWritten
+from ssod.schemas.applications import Application, Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted
 
 app = typer.Typer(no_args_is_help=True, help="The configurations of an application.")

@@ -16,12 +16,12 @@ from ssod.cli.common.errors import CliError, ProblemError
 from ssod.cli.common.files import check_output_path, publish, staged_file, stream_size
 from ssod.cli.common.output import echo, print_document
 from ssod.cli.common.progress import progress_bar
-from ssod.cli.common.responses import Counts, Imported
 from ssod.cli.common.session import AsJson, DryRun, Session, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import Page, render_export
 from ssod.cli.formats.import_batches import ImportBatch, split_batches
+from ssod.schemas.export import Counts, Imported
 
 
 def export(

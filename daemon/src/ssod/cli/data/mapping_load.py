@@ -24,13 +24,13 @@ from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.principals import BulkPrincipalCheck
 from ssod.cli.common.progress import ProgressCallback, progress_bar
 from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
-from ssod.cli.common.responses import Application
 from ssod.cli.common.session import AsJson, DryRun, Session, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.formats.csv_reader import LineError, MappingEntry
 from ssod.cli.formats.mapping_reader import Format, read_mappings
 from ssod.core.mappings import has_paste_error
 from ssod.errors import DECODE_ERRORS
+from ssod.schemas.applications import Application
 from ssod.schemas.mappings import Loaded, MappingWritten
 
 # A request is full when it has this many mappings, or when their credentials have more than this many characters. ssod accepts much

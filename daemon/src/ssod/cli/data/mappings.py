@@ -15,11 +15,11 @@ from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.principals import warn_of_unknown
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
-from ssod.cli.common.responses import Application
 from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import mapping_table, mappings_table
 from ssod.cli.data.mapping_load import load
+from ssod.schemas.applications import Application
 from ssod.schemas.base import Deleted
 from ssod.schemas.mappings import Mapping, Mappings, MappingWritten
 

@@ -14,11 +14,10 @@ import typer
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError, Unreachable, UsageError
 from ssod.cli.common.output import escape_line, warn
-from ssod.cli.common.responses import Watched
 from ssod.cli.common.session import get_session
 from ssod.cli.data.execute import PROGRAM_KEY
 from ssod.cli.data.startup_retry import retry_during_startup
-from ssod.schemas.applications import Config
+from ssod.schemas.applications import Config, Watched
 
 # How many seconds one request waits for a change. This is shorter than the client's time limit.
 LONG_POLL_SECONDS = 10

@@ -13,7 +13,6 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import check_output_path, publish, staged_file
 from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.progress import progress_bar
-from ssod.cli.common.responses import Applications
 from ssod.cli.common.session import DryRun, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.entsso.accounts import AccountMap, add_missing_accounts, read_accounts
@@ -24,6 +23,7 @@ from ssod.entsso.accounts import is_placeholder
 from ssod.entsso.merge import ImportOptions, merge_files
 from ssod.entsso.names import unique_names
 from ssod.entsso.principals import find_account_uses
+from ssod.schemas.applications import Applications
 
 app = typer.Typer(no_args_is_help=True, help="Import from Microsoft's Enterprise Single Sign-On.")
 

@@ -6,16 +6,17 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+import msgspec
+
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError
 from ssod.cli.common.progress import ProgressCallback
-from ssod.cli.common.responses import Application, ApplicationWritten
 from ssod.core.access import normalize_principal
 from ssod.core.mappings import has_unique_accounts
 from ssod.entsso.principals import MappingSpec
 from ssod.entsso.translate import ApplicationSpec
 from ssod.schemas.access import Roles
-from ssod.schemas.applications import ConfigWritten
+from ssod.schemas.applications import Application, ApplicationWritten, ConfigWritten
 from ssod.schemas.mappings import Mapping as Stored
 from ssod.schemas.mappings import Mappings
 
@@ -232,7 +233,7 @@ def _request_body(desired: ApplicationSpec, before: Application | None) -> Docum
         "users": list(base.users if desired.users is None else desired.users),
         "administrators": list(base.administrators if desired.administrators is None else desired.administrators),
         "fields": list(fields.values()),
-        "flags": {**base.flags, **desired.flags},
+        "flags": {**msgspec.structs.asdict(base.flags), **desired.flags},
     }
 
 
@@ -244,7 +245,7 @@ def _find_differences(desired: ApplicationSpec, before: Application) -> Iterator
     for name in ("users", "administrators"):
         if set(map(normalize_principal, document[name])) != set(map(normalize_principal, getattr(before, name))):
             yield name
-    yield from (name for name, value in desired.flags.items() if before.flags.get(name) != value)
+    yield from (name for name, value in desired.flags.items() if getattr(before.flags, name) != value)
     current = {each.name: {"name": each.name, "masked": each.masked, "label": each.label} for each in before.fields}
     yield from (f"field {each['name']}" for each in document["fields"] if each["name"] in current and current[each["name"]] != each)
 

@@ -14,7 +14,6 @@ from ssod.cli.common.files import STDIN, is_readable_by_others, read_input, read
 from ssod.cli.common.output import warn
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.common.prompts import is_interactive
-from ssod.cli.common.responses import Application
 from ssod.cli.entsso.accounts import MAX_FILE_BYTES, AccountMap
 from ssod.cli.entsso.plan import Plan, Planner
 from ssod.cli.secret.backup_keys import AGE_HEADERS, read_backup_keys
@@ -26,6 +25,7 @@ from ssod.entsso.placeholders import placeholder_problem
 from ssod.entsso.principals import MappingSpec, translate_principals
 from ssod.entsso.ssomanage_xml import parse_minutes
 from ssod.entsso.translate import ApplicationSpec, translate_application
+from ssod.schemas.applications import Application
 
 _KNOWN_SUFFIXES = (".xml", ".sso", ".txt")
 
@@ -186,7 +186,7 @@ def build_plan(
     """The plan, and the problems that prevent it. Nothing is changed."""
     problems = list(merged.problems)
     planner = Planner(client, existing, advance, replace=replace)
-    types = {each.name: each.type for each in existing.values()}
+    types: dict[str, str] = {each.name: each.type for each in existing.values()}
     lifetime = _ticket_minutes(merged, problems)
     unknown = set(options.unmasked)
     for name, application in merged.applications.items():

@@ -16,7 +16,6 @@ from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import temporary_path
 from ssod.cli.common.progress import ProgressCallback
-from ssod.cli.common.responses import ApplicationWritten
 from ssod.cli.common.session import Session
 from ssod.cli.common.steps import Step
 from ssod.cli.data.export import Importer
@@ -26,7 +25,7 @@ from ssod.cli.formats.yaml_stream import Item
 from ssod.core.limits import BATCH
 from ssod.entsso.principals import MappingSpec
 from ssod.schemas.access import RoleWritten
-from ssod.schemas.applications import Config, ConfigWritten
+from ssod.schemas.applications import ApplicationWritten, Config, ConfigWritten
 from ssod.schemas.mappings import Loaded
 
 SOURCE = "the original"

@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 import base64
-import binascii
 from pathlib import Path
 
 import msgspec
 
 from ssod.cli.common.client import Client, Response, api_path
-from ssod.cli.common.errors import CliError, Refused, Unreachable, UsageError
+from ssod.cli.common.errors import CliError, Refused, UsageError
 from ssod.cli.common.files import publish, read_back, staged_file
-from ssod.cli.common.responses import About, Backup
 from ssod.cli.common.session import Session
 from ssod.cli.common.steps import Step
 from ssod.cli.secret.backup_keys import BackupProtection
 from ssod.core.text import text_of
+from ssod.schemas.decoding import decode_partial
 from ssod.schemas.master import Master
-from ssod.schemas.secret import BackupVerified
+from ssod.schemas.secret import About, Backup, BackupVerified
 
 CHECK_COMMAND = "ssoctl secret show"
 
@@ -30,11 +29,11 @@ def create_backup(session: Session, output: Path, protection: BackupProtection) 
     """
     client = session.client
     place = f"{_require_active_master(client)}:{output}"
-    backup = client.query(api_path("secret", "backup"), protection.create_fields, Backup).document
-    data = _decode_backup(backup)
-    about = msgspec.json.format(bytes(backup.about), indent=2) + b"\n"
+    response = client.query(api_path("secret", "backup"), protection.create_fields, Backup)
+    # Store `about` exactly as ssod sent it, because a newer ssod may have added members.
+    about = msgspec.json.format(bytes(msgspec.json.decode(response.raw, type=dict[str, msgspec.Raw])["about"]), indent=2) + b"\n"
     about_file = output.with_name(output.name + ".about.json")
-    with staged_file(output, data) as new, staged_file(about_file, about) as new_about:
+    with staged_file(output, response.document.backup) as new, staged_file(about_file, about) as new_about:
         _verify(client, read_back(new), protection, place, record=None)
         written = Step(f"{output} was replaced by the new backup, which ssod had opened", CHECK_COMMAND)
         with session.steps.track(written):
@@ -65,7 +64,8 @@ def describe_backup(file: Path) -> list[str]:
     """The content of FILE.about.json, as a help to find the right passphrase. It is not needed to open the backup."""
     try:
         # People edit the reminder in this file, so accept every encoding that their editors write.
-        about = msgspec.json.decode(text_of(file.with_name(file.name + ".about.json").read_bytes()), type=About)
+        text = text_of(file.with_name(file.name + ".about.json").read_bytes())
+        about = decode_partial(text, About, format="", key_ids=[], made_by="", protection="", reminder=None, sha256="")
     except (OSError, ValueError):
         return []
     lines = [
@@ -88,13 +88,6 @@ def _verify(
     if record is None:
         return client.query(path, body, BackupVerified)
     return client.change("POST", path, body, BackupVerified, record)
-
-
-def _decode_backup(backup: Backup) -> bytes:
-    try:
-        return base64.b64decode(backup.backup, validate=True)
-    except binascii.Error:
-        raise Unreachable("ssod's answer holds no base64", next_step="see that ssoctl and ssod are of one version") from None
 
 
 def _read_published(output: Path) -> bytes:

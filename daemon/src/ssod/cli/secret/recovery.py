@@ -18,7 +18,6 @@ from ssod.cli.common.errors import CliError, ProblemError, UsageError
 from ssod.cli.common.files import check_output_path, fsync_path, publish, read_input, temporary_path
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.output import echo, print_document, print_table
-from ssod.cli.common.responses import Document
 from ssod.cli.common.session import AsJson, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import build_table
@@ -36,13 +35,13 @@ CopyUrl = Annotated[
 ]
 
 
-class _ApplicationCounts(Document, frozen=True):
+class _ApplicationCounts(msgspec.Struct, frozen=True):
     name: str
     values: int
     opened: int
 
 
-class _Proof(Document, frozen=True):
+class _Proof(msgspec.Struct, frozen=True):
     environment_id: str
     schema_revision: str
     current_key_id: str
@@ -51,20 +50,20 @@ class _Proof(Document, frozen=True):
     applications: list[_ApplicationCounts]
 
 
-class _RecoveryResult(Document, frozen=True):
+class _RecoveryResult(msgspec.Struct, frozen=True):
     epoch: int
     removed_servers: list[str]
     moved_mappings: int
 
 
-class _Refusal(Document, frozen=True):
+class _Refusal(msgspec.Struct, frozen=True):
     problem: str
     detail: str
     conditions: list[str]
     next_step: str | None = None
 
 
-class _WorkerResponse(Document, frozen=True):
+class _WorkerResponse(msgspec.Struct, frozen=True):
     proof: msgspec.Raw = msgspec.Raw()
     taken: msgspec.Raw = msgspec.Raw()
     refusal: _Refusal | None = None

@@ -16,13 +16,12 @@ from ssod.cli.common.files import check_output_path
 from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.responses import ReEncrypted, ValuePlace
 from ssod.cli.common.session import AsJson, DryRun, Session, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import rotation_table
 from ssod.cli.secret import backup_file
 from ssod.cli.secret.backup_keys import BackupProtection, OutputFile, PassphraseFile, Recipients, Reminder, read_protection
-from ssod.schemas.secret import Prepared, Pruned, Rotation, Switched
+from ssod.schemas.secret import Prepared, Pruned, RenewedValues, Rotation, Switched, ValuePlace
 
 CHECK_COMMAND = "ssoctl secret rotation"
 BATCH_SIZE = 250
@@ -130,16 +129,16 @@ def _re_encrypt_all(session: Session, rate: int) -> None:
     echo(f"5/5 {count} values were re-encrypted in {time.monotonic() - started:.1f} s; none is under a retired secret")
 
 
-def _re_encrypt_batches(session: Session) -> Iterator[ReEncrypted]:
+def _re_encrypt_batches(session: Session) -> Iterator[RenewedValues]:
     after = None
     step = Step("a batch of values was re-encrypted", CHECK_COMMAND)
     while True:
         body = {"after": after, "limit": BATCH_SIZE}
-        batch = session.client.change("POST", api_path("secret", "rotation", "renew"), body, ReEncrypted, step).document
+        batch = session.client.change("POST", api_path("secret", "rotation", "renew"), body, RenewedValues, step).document
         yield batch
         if batch.last is None:
             return
-        after = {name: getattr(batch.last, name) for name in batch.last.__struct_fields__}
+        after = batch.last
 
 
 def _throttle(started: float, count: int, rate: int) -> None:
