@@ -21,7 +21,7 @@ from ssod.system import audit_barrier
 class Alice:
     """Every caller is alice."""
 
-    def of(self, _peer: Peer) -> Caller:
+    def resolve_cached(self, _peer: Peer) -> Caller:
         return Caller("user:alice", frozenset())
 
 
@@ -33,12 +33,12 @@ class Protocol(PeerProtocol):
 class Client(asyncio.Transport):
     """A connection to a server whose only route discloses a value. The test decides when its audit line is `written`."""
 
-    def __init__(self, *, prompt: bool) -> None:
+    def __init__(self, *, fast: bool) -> None:
         super().__init__()
         self.received = b""
         self.is_handled = False
         self.written: audit_barrier.Batch = asyncio.get_running_loop().create_future()
-        route = Route("GET", "/", self._disclose, RouteSpec("Disclose", "decrypt", str), fast=prompt)
+        route = Route("GET", "/", self._disclose, RouteSpec("Disclose", "decrypt", str), fast=fast)
         app = App([route], Alice(), "t", None, lambda *_: None, lambda *_: None, None)  # type: ignore[arg-type]
         self.server = Protocol(uvicorn_config(app, Protocol), ServerState(), {})
         self.server.connection_made(self)
@@ -61,13 +61,13 @@ async def turns() -> None:
         await asyncio.sleep(0)
 
 
-@pytest.mark.parametrize("prompt", [True, False], ids=["answered at once", "in its own task"])
+@pytest.mark.parametrize("fast", [True, False], ids=["answered at once", "in its own task"])
 @pytest.mark.parametrize(("error", "status"), [(None, 200), (AuditUnavailable("no space left"), 503)], ids=["written", "failed"])
-def test_value_is_sent_only_after_its_audit_line_is_written(prompt: bool, error: AuditUnavailable | None, status: int) -> None:
+def test_value_is_sent_only_after_its_audit_line_is_written(fast: bool, error: AuditUnavailable | None, status: int) -> None:
     async def story() -> None:
-        client = Client(fast=prompt)
+        client = Client(fast=fast)
         client.server.data_received(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
-        assert client.is_handled == prompt
+        assert client.is_handled == fast
         await turns()
         assert (client.is_handled, client.received) == (True, b"")
         client.written.set_result(error)

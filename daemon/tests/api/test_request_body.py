@@ -168,7 +168,7 @@ class OfAlice(PeerProtocol):
         return UnixPeer(1, 1)
 
 
-CALLERS = SimpleNamespace(of=lambda _: ALICE)
+CALLERS = SimpleNamespace(resolve_cached=lambda _: ALICE)
 HEAD = b"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
 
 

@@ -30,7 +30,7 @@ class Groups:
     def __init__(self) -> None:
         self.now = {"group:staff"}
 
-    def of(self, _peer: object) -> Caller:
+    def resolve_cached(self, _peer: object) -> Caller:
         return Caller("user:alice", frozenset({"user:alice", *self.now}))
 
 

@@ -15,15 +15,15 @@ class Watched:
 
     def __init__(self, refresh_interval: float) -> None:
         self.reads: asyncio.Queue[asyncio.Event] = asyncio.Queue()
-        state = SimpleNamespace(database_lost=None, refresh_interval=refresh_interval)
-        self.node = SimpleNamespace(attached=True, mastership=Mastership.PASSIVE, may_become_master=True, state=state)
+        state = SimpleNamespace(database_error=None, refresh_interval=refresh_interval)
+        self.node = SimpleNamespace(is_attached=True, mastership=Mastership.PASSIVE, may_become_master=True, state=state)
         self.retargeted = asyncio.Event()
         parts: list[Any] = [
-            SimpleNamespace(node=self.node, observe=self.observe),
+            SimpleNamespace(node=self.node, sync=self.observe),
             None,
             SimpleNamespace(retarget=self.retargeted.set),
-            SimpleNamespace(cut=lambda before: None, replace_connections=lambda: None),
-            SimpleNamespace(environment=asyncio.Event(), note_database=lambda reachable: None, hears=True),
+            SimpleNamespace(close_connections=lambda before: None, replace_connections=lambda: None),
+            SimpleNamespace(environment_changed=asyncio.Event(), set_database_state=lambda reachable: None, is_listening=True),
         ]
         self.watcher = DatabasePoller(*parts)
 

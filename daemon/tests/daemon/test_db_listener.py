@@ -90,8 +90,8 @@ def watcher_of(listener: ChangeDispatcher, database: Database, *, reachable: boo
     async def observe() -> object:
         return "the environment" if reachable else None
 
-    node = SimpleNamespace(attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
-    membership: Any = SimpleNamespace(node=node, observe=observe)
+    node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
+    membership: Any = SimpleNamespace(node=node, sync=observe)
     follower: Any = SimpleNamespace(retarget=lambda: None)
     return DatabasePoller(membership, cast("Authorizer", Reads([])), follower, database, listener)
 
