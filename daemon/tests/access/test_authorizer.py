@@ -41,7 +41,7 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
         reads, offload = Counted(m1.database), BlockingExecutor(1)
-        authority = Authorizer(reads, offload, Grants(frozenset({"group:admins"})))
+        authority = Authorizer(reads, offload, Grants(frozenset({"group:admins"})), m1.audit)
         await authority.reload()
         use, before = ApplicationService(m1.applications, authority, m1.audit, offload), reads.read_ones
         for contact in ("x", "y"):
@@ -84,7 +84,7 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         (m1,) = await world.servers("m1")
         m1.applications.put(Application("app", "", "", True, (), (), (), 0), None)
         offload = Slow()
-        authority = Authorizer(m1.standing, offload, Grants())
+        authority = Authorizer(m1.standing, offload, Grants(), m1.audit)
 
         async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
             return asyncio.create_task(authority.reload(names)), await offload.reads.get()

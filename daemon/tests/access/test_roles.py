@@ -27,17 +27,17 @@ def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         with pytest.raises(Forbidden):
-            s1.authority.everywhere(ALICE.caller, "read roles")
+            s1.authority.authorize(ALICE, "read roles", audit="never")
         assert await put(m1, "sso_auditor", "user:alice") == MemberChanges(["user:alice"], [])
         assert m1.audit.lines[-1][:3] == ("user:admin", "manage roles", "sso_auditor")
         await s1.authority.reload()
-        s1.authority.everywhere(ALICE.caller, "read roles")
+        s1.authority.authorize(ALICE, "read roles", audit="never")
         with pytest.raises(Forbidden):
-            s1.authority.everywhere(ALICE.caller, "manage roles")
+            s1.authority.authorize(ALICE, "manage roles", audit="never")
         assert await put(m1, "sso_auditor") == MemberChanges([], ["user:alice"])
         await s1.authority.reload()
         with pytest.raises(Forbidden):
-            s1.authority.everywhere(ALICE.caller, "read roles")
+            s1.authority.authorize(ALICE, "read roles", audit="never")
 
     run(story)
 
@@ -71,7 +71,7 @@ def test_administrators_cannot_remove_their_own_role(run: Run, members: Sequence
                 await put(m1, "sso_administrator", *members, call=ALICE, dry_run=dry_run)
         assert await put(m1, "sso_administrator", "user:alice", "user:bob", call=ALICE) == MemberChanges(["user:bob"], [])
         await put(m1, "sso_administrator", *members)
-        m1.authority.everywhere(ADMIN.caller, "manage roles")
+        m1.authority.authorize(ADMIN, "manage roles", audit="never")
 
     run(story)
 
@@ -83,9 +83,9 @@ def test_changed_configuration_file_keeps_role_members_of_the_database(run: Run)
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
         m1.authority.configure(Grants(frozenset({"user:root"})))
-        m1.authority.everywhere(ALICE.caller, "read audit")
+        m1.authority.authorize(ALICE, "read audit", audit="never")
         with pytest.raises(Forbidden):
-            m1.authority.everywhere(ADMIN.caller, "manage roles")
+            m1.authority.authorize(ADMIN, "manage roles", audit="never")
 
     run(story)
 
@@ -155,7 +155,7 @@ def test_roles_stay_in_effect_while_the_database_is_lost(run: Run) -> None:
         m1.database.lost = True
         with pytest.raises(DatabaseUnavailable):
             await m1.authority.reload()
-        m1.authority.everywhere(ALICE.caller, "read audit")
+        m1.authority.authorize(ALICE, "read audit", audit="never")
 
     run(story)
 

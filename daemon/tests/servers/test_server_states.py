@@ -11,6 +11,7 @@ import pytest
 from simulation import ADMIN, Host, World
 from sqlalchemy import update
 
+from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.ha.hints import HINT_CLUSTER
 from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS
@@ -227,15 +228,15 @@ def test_latest_actions_are_shown_only_to_readers_of_the_audit_log(run: Run, pri
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
         page = page_of(m1)
-        acts, refusal = page.recent_audit_lines(Caller(principal, frozenset({"group:admins"})))
+        acts, refusal = page.recent_audit_lines(Call(Caller(principal, frozenset({"group:admins"})), ""))
         assert refusal is None
         assert acts is not None
         assert [each.act for each in acts] == [act for _, act, _, _ in reversed(m1.audit.lines)]
-        acts, refusal = page.recent_audit_lines(Caller(principal, frozenset()))
+        acts, refusal = page.recent_audit_lines(Call(Caller(principal, frozenset()), ""))
         assert acts is None
         assert "may not read audit" in str(refusal)
         fresh = page_of(world.host("m9"))
-        acts, refusal = fresh.recent_audit_lines(Caller(principal, frozenset({"group:admins"})))
+        acts, refusal = fresh.recent_audit_lines(Call(Caller(principal, frozenset({"group:admins"})), ""))
         assert (acts is None, refusal is None) == ((True, False) if principal.startswith("certificate:") else (False, True))
 
     run(story)

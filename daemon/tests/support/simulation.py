@@ -317,7 +317,7 @@ class Host:
         )
         self.applications = ApplicationRepository(self.database)
         self.standing = AccessRepository(self.database)
-        self.authority = Authorizer(self.standing, self.offload, Grants(frozenset({"group:admins"})))
+        self.authority = Authorizer(self.standing, self.offload, Grants(frozenset({"group:admins"})), self.audit)
         self.membership.ledger.on_change = lambda: self.authority.set_ledger_revocations(
             self.node.ledger.active_revocations(world.clock.now().utc)
         )

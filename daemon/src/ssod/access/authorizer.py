@@ -1,5 +1,6 @@
-"""Decides what callers may do, in the whole environment and in each application. This also works while the database cannot be
-reached, because the server has a copy of the rights.
+"""The one call that authorises a request and audits it: `Authorizer.authorize`. Use cases have no other way to do either.
+
+This also works while the database cannot be reached, because the server has a copy of the rights.
 """
 
 from __future__ import annotations
@@ -8,21 +9,41 @@ import asyncio
 import itertools
 from collections.abc import Callable, Collection, Iterable, Sequence
 from datetime import datetime
+from typing import Final, Literal
 
 from msgspec.structs import astuple
 
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import Audit, Call
 from ssod.core.access import RIGHTS, Caller, Grants, Role, effective_roles, require_right
 from ssod.core.ha.ledger import LedgerRevocation
 from ssod.core.names import VALID_NAME
 from ssod.db.records import Application, Revocation
 from ssod.errors import ApplicationDisabled, ApplicationNotFound, CertificateRevoked, DatabaseUnavailable, SsoDisabled
 
-# If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MISS_PAUSE seconds, or
-# for MISS_SHARE times the duration of the read if that is longer.
+# If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RELOAD_INTERVAL
+# seconds, or for RELOAD_BACKOFF_FACTOR times the duration of the read if that is longer.
 MIN_RELOAD_INTERVAL = 0.2
 RELOAD_BACKOFF_FACTOR = 10
+
+# In place of a right: the action needs no role. The caller is an enrolled server, a unit with a grant, or ssod itself, or the
+# action is open to everybody.
+NO_ROLE: Final = None
+
+
+class Permit:
+    """Shows that a request was authorised. Only `Authorizer.authorize` creates one."""
+
+    __slots__ = ("_call", "_log")
+
+    def __init__(self, log: Audit, call: Call) -> None:
+        self._log = log
+        self._call = call
+
+    def audit(self, action: str, subject: str = "", key_id: str = "", outcome: str = "allowed") -> None:
+        """Write a line to the audit log. Call this before the change or the disclosure. Raises AuditUnavailable."""
+        self._log.record(self._call, action, subject, key_id, outcome)
 
 
 class Authorizer:
@@ -30,8 +51,9 @@ class Authorizer:
     says, so that its administrators cannot be locked out.
     """
 
-    def __init__(self, repository: AccessRepository, offload: BlockingExecutor, configured: Grants) -> None:
+    def __init__(self, repository: AccessRepository, offload: BlockingExecutor, configured: Grants, audit: Audit) -> None:
         self._repository = repository
+        self._audit = audit
         self._offload = offload
         self._applications: dict[str, Application] | None = None
         self._next_reload_at = float("-inf")
@@ -56,6 +78,34 @@ class Authorizer:
         self._grants = configured
         # For each caller's name, one application in which that caller has a role.
         self._last_application: dict[str, str] = {}
+
+    def authorize(
+        self,
+        call: Call,
+        right: str | None,
+        application: Application | None = None,
+        *,
+        audit: tuple[str, str] | tuple[str, str, str] | Literal["later", "never"],
+    ) -> Permit:
+        """Check that the caller has the right, in the application or else in the whole environment, and audit the request.
+
+        `audit` is the line to write now: the action, its subject, and optionally a key id. With "later", the use case writes
+        through the permit, because only it can tell whether anything happens, and with which key. "never" is for requests that
+        neither change anything nor disclose a value.
+
+        Raises Forbidden, which the API audits (common/denial_log.py). Also raises DatabaseUnavailable and AuditUnavailable.
+        """
+        if right is not NO_ROLE:
+            subject = f"application {application.name}" if application else ""
+            require_right(right, call.caller, self._roles(call.caller, application), subject)
+        permit = Permit(self._audit, call)
+        if isinstance(audit, tuple):
+            permit.audit(*audit)
+        return permit
+
+    def has_right(self, caller: Caller, right: str, application: Application | None) -> bool:
+        """Use this only to filter a list."""
+        return not self._roles(caller, application).isdisjoint(RIGHTS[right])
 
     def configure(self, configured: Grants) -> None:
         self.configured_grants = configured
@@ -166,33 +216,31 @@ class Authorizer:
                 raise
         self._next_reload_at = started + max(MIN_RELOAD_INTERVAL, RELOAD_BACKOFF_FACTOR * (loop.time() - started))
 
-    def everywhere(self, caller: Caller, act: str) -> None:
-        """Raises Forbidden unless an environment-wide role of the caller allows the act."""
-        require_right(act, caller, self.held_everywhere(caller))
-
-    async def precheck(self, caller: Caller, act: str) -> None:
-        """Raises Forbidden if no role of the caller allows the act, neither in the environment nor in any application.
+    async def precheck(self, caller: Caller, right: str) -> None:
+        """Raises Forbidden if no role of the caller gives this right, neither in the environment nor in any application.
 
         Use this only to decide whether to read a large request. Before `ssod` carries out the request, it must check the exact
         right. Raises DatabaseUnavailable.
         """
-        if not self._has_right_anywhere(caller, act):
+        if not self._has_right_anywhere(caller, right):
             await self._reload_throttled()  # the role may have been granted a moment ago
-            if not self._has_right_anywhere(caller, act):
-                require_right(act, caller, frozenset())
+            if not self._has_right_anywhere(caller, right):
+                require_right(right, caller, frozenset())
 
-    def _has_right_anywhere(self, caller: Caller, act: str) -> bool:
-        if effective_roles(caller, self._grants) & RIGHTS[act]:
+    def _has_right_anywhere(self, caller: Caller, right: str) -> bool:
+        if effective_roles(caller, self._grants) & RIGHTS[right]:
             return True
         # There may be thousands of applications. So first try the one in which this caller had a role last time.
         last = self.cached_application(self._last_application.get(caller.name, ""))
         for application in itertools.chain([last] if last is not None else [], (self._applications or {}).values()):
-            if self.held(caller, application) & RIGHTS[act]:
+            if self.has_right(caller, right, application):
                 self._last_application[caller.name] = application.name
                 return True
         return False
 
-    def held_everywhere(self, caller: Caller) -> frozenset[Role]:
+    def _roles(self, caller: Caller, application: Application | None) -> frozenset[Role]:
+        if application is not None:
+            return effective_roles(caller, self._grants, application.administrators, application.users)
         # Before its first read of the database, a server does not know which certificates are revoked. So it refuses all callers
         # with a certificate.
         if self._applications is None and caller.name.startswith("certificate:"):
@@ -201,13 +249,6 @@ class Authorizer:
                 next_step="this server has not reached the SSO database yet: `ssoctl status` on its host says what to do",
             )
         return effective_roles(caller, self._grants)
-
-    def held(self, caller: Caller, application: Application) -> frozenset[Role]:
-        return effective_roles(caller, self._grants, application.administrators, application.users)
-
-    def within(self, caller: Caller, act: str, application: Application) -> None:
-        """Raises Forbidden unless a role of the caller allows the act in this application."""
-        require_right(act, caller, self.held(caller, application), f"application {application.name}")
 
     def require_enabled(self, application: Application) -> None:
         """Raises SsoDisabled or ApplicationDisabled. In both cases, no caller gets a value, whatever role the caller has."""

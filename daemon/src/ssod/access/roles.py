@@ -38,7 +38,7 @@ class RoleService:
         self._offload = offload
 
     async def list_roles(self, call: Call) -> list[RoleMembers]:
-        self._authority.everywhere(call.caller, "read roles")
+        self._authority.authorize(call, "read roles", audit="never")
         await self._authority.reload([])
         stored = self._authority.stored_grants.members()
         return [self._role_members(role, stored[role]) for role in ENVIRONMENT_ROLES]
@@ -47,7 +47,7 @@ class RoleService:
         """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOut if the caller would lose the right to
         undo the change.
         """
-        self._authority.everywhere(call.caller, "manage roles")
+        permit = self._authority.authorize(call, "manage roles", audit="later")
         if role not in ENVIRONMENT_ROLES:
             raise RoleNotFound(f"there is no role {role!r}", next_step=f"name one of {', '.join(ENVIRONMENT_ROLES)}")
         desired = frozenset(map(check_principal, principals))
@@ -57,7 +57,7 @@ class RoleService:
         self._prevent_lockout(call.caller, Grants.from_members(stored | {role: desired}))
         before = stored[role]
         if desired != before and not dry_run:
-            self._audit.record(call, "manage roles", role)
+            permit.audit("manage roles", role)
             before = await self._offload(self._repository.put_members, role, desired)
             await self._authority.reload([])
         return self._role_members(role, desired), MemberChanges(sorted(desired - before), sorted(before - desired))

@@ -29,8 +29,7 @@ class SsoSwitch:
 
     async def set_enabled(self, call: Call, *, enabled: bool) -> datetime | None:
         """Enable or disable SSO. Returns when it was disabled, or None if it is enabled."""
-        self._authority.everywhere(call.caller, "enable SSO")
-        self._audit.record(call, "enable SSO" if enabled else "disable SSO", "")
+        self._authority.authorize(call, "enable SSO", audit=("enable SSO" if enabled else "disable SSO", ""))
         disabled_at = await self._offload(self._repository.set_disabled, None if enabled else self._clock.now().utc)
         await self._authority.reload([])
         return disabled_at

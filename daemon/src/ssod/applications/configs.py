@@ -11,7 +11,7 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import Authorizer, Permit
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository, add_field_hint
@@ -28,6 +28,9 @@ from ssod.node.state import Node
 
 CACHE_ENTRIES = 2000
 CACHE_BYTES = 32 << 20
+
+# The right for a read, which is also its action in the audit log, by `reveal`.
+_READ_ACTION = {False: "read configuration", True: "reveal configuration"}
 
 
 class Changes(NamedTuple):
@@ -142,7 +145,7 @@ class ConfigService:
 
     async def list_configs(self, call: Call, application_name: str) -> list[ConfigEntry]:
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "list configuration", application)
+        self._authority.authorize(call, "list configuration", application, audit="never")
         return await self._offload(self._repository.list_configs, application.name)
 
     async def _read(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
@@ -155,14 +158,13 @@ class ConfigService:
             cached = _CachedConfig(record, {})
         return cached, cached_at
 
-    def _allow(self, call: Call, application: Application, *, reveal: bool) -> str:
-        """Return the name of the act for the audit log. Raises Forbidden, ApplicationDisabled."""
-        act = "reveal configuration" if reveal else "read configuration"
-        self._authority.within(call.caller, act, application)
+    def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
+        """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
+        permit = self._authority.authorize(call, _READ_ACTION[reveal], application, audit="later")
         if reveal:
             self._authority.require_enabled(application)
         self._authority.require_sso_enabled()
-        return act
+        return permit
 
     def cached_response(
         self, call: Call, application_name: str, name: str, client_etags: Container[str], *, reveal: bool
@@ -171,7 +173,7 @@ class ConfigService:
         application = self._authority.cached_application(application_name)
         if application is None:
             return None
-        act = self._allow(call, application, reveal=reveal)
+        permit = self._authorize_read(call, application, reveal=reveal)
         cached = self._cache.get_fresh((application_name, (name,)))
         sealed = cached.responses.get(reveal) if cached is not None else None
         if sealed is None or sealed.application is not application:
@@ -181,7 +183,7 @@ class ConfigService:
             return None
         if sealed.etag in client_etags:
             return ConfigResponse(sealed.etag, None)
-        self._audit.record(call, act, f"{application_name}/{name}", sealed.key_id)
+        permit.audit(_READ_ACTION[reveal], f"{application_name}/{name}", sealed.key_id)
         return ConfigResponse(sealed.etag, keyring.open(_response_place(application_name, name, reveal=reveal), sealed.body))
 
     async def get_response(
@@ -198,13 +200,13 @@ class ConfigService:
         already has this answer, and gets no body.
         """
         application = await self._authority.get_application(application_name)
-        act = self._allow(call, application, reveal=reveal)
+        permit = self._authorize_read(call, application, reveal=reveal)
         key = (application.name, (name,))
         cached, cached_at = await self._read(application, name)
         etag = _etag(application, cached.record, reveal=reveal)
         if etag in client_etags:
             return ConfigResponse(etag, None)
-        found = self._decrypt(call, act, application, cached.record, cached_at, reveal=reveal)
+        found = self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
         body = serialize(found)
         if cached_at is None and self._cache.get_fresh(key) is cached:
             keyring = self._node.keyring_for_decryption()
@@ -217,17 +219,17 @@ class ConfigService:
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> Configuration:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
         application = await self._authority.get_application(application_name)
-        act = self._allow(call, application, reveal=reveal)
+        permit = self._authorize_read(call, application, reveal=reveal)
         cached, cached_at = await self._read(application, name)
-        return self._decrypt(call, act, application, cached.record, cached_at, reveal=reveal)
+        return self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
 
     def _decrypt(
-        self, call: Call, act: str, application: Application, record: ConfigRecord, cached_at: datetime | None, *, reveal: bool
+        self, permit: Permit, application: Application, record: ConfigRecord, cached_at: datetime | None, *, reveal: bool
     ) -> Configuration:
         keyring = self._node.keyring_for_decryption()
         masked = _masked_fields(application, record)
         key_ids = _format_key_ids(record.envelopes)
-        self._audit.record(call, act, f"{application.name}/{record.name}", key_ids)
+        permit.audit(_READ_ACTION[reveal], f"{application.name}/{record.name}", key_ids)
         properties = {
             field: keyring.open(config_place(application.name, record.name, field), envelope).decode()
             for field, envelope in sorted(record.envelopes.items())
@@ -235,8 +237,8 @@ class ConfigService:
         }
         return Configuration(record, properties, masked, key_ids, cached_at)
 
-    async def get_value(self, call: Call, act: str, application_name: str, name: str, field: str) -> bytes:
-        """Return one value, and record `act` in the audit log. Does not check the caller's rights. Raises ConfigNotFound."""
+    async def get_value(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
+        """Return one value, and audit that as `action`. Raises ConfigNotFound."""
         application = await self._authority.get_application(application_name)
         self._authority.require_enabled(application)
         cached, _ = await self._read(application, name)
@@ -244,7 +246,7 @@ class ConfigService:
         if envelope is None:
             raise ConfigNotFound(f"configuration {application.name}/{name} has no value for {field}", next_step="give it one")
         keyring = self._node.keyring_for_decryption()
-        self._audit.record(call, act, f"{application.name}/{name}/{field}", envelope[1:17].hex())
+        permit.audit(action, f"{application.name}/{name}/{field}", envelope[1:17].hex())
         return keyring.open(config_place(application.name, name, field), envelope)
 
     async def put(
@@ -261,7 +263,7 @@ class ConfigService:
         names of the changed fields.
         """
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "change configuration", application)
+        permit = self._authority.authorize(call, "change configuration", application, audit="later")
         check_name("configuration", name)
         if isinstance(values, Ciphertexts):
             values = values.decrypt(self._node.keyring_for_decryption(), partial(config_place, application.name, name))
@@ -274,12 +276,12 @@ class ConfigService:
                 f"configuration {application.name}/{name} is at version {found}, and version {if_version} was expected",
                 next_step="read it again and repeat the change",
             )
-        changes = self._compare(call, application.name, name, before, properties)
+        changes = self._compare(permit, application.name, name, before, properties)
         if dry_run or (before is not None and not changes):
             return found, changes
 
         async def write(keyring: Keyring) -> int:
-            self._audit.record(call, "change configuration", f"{application.name}/{name}", keyring.current.id.hex())
+            permit.audit("change configuration", f"{application.name}/{name}", keyring.current.id.hex())
             sealed = self._encrypt(keyring, application.name, name, properties)
             record = ConfigRecord(application.name, name, found, self._node.clock.now().utc, sealed)
             return await self._offload(self._repository.put_config, record, keyring.current.id, found)
@@ -288,10 +290,10 @@ class ConfigService:
 
     async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool) -> int:
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "change configuration", application)
+        permit = self._authority.authorize(call, "change configuration", application, audit="later")
         if dry_run:
             return (await self._offload(self._repository.get_config, application.name, name)).version
-        self._audit.record(call, "delete configuration", f"{application.name}/{name}")
+        permit.audit("delete configuration", f"{application.name}/{name}")
         return await self._offload(self._repository.delete_config, application.name, name)
 
     async def _find(self, application: str, name: str) -> ConfigRecord | None:
@@ -315,13 +317,15 @@ class ConfigService:
             for field, value in properties.items()
         }
 
-    def _compare(self, call: Call, application: str, name: str, before: ConfigRecord | None, desired: dict[str, str]) -> Changes:
+    def _compare(
+        self, permit: Permit, application: str, name: str, before: ConfigRecord | None, desired: dict[str, str]
+    ) -> Changes:
         stored = before.envelopes if before else {}
         changed = []
         if stored:
             keyring = self._node.keyring_for_decryption()
             # The answer shows whether a guessed value is right, so audit it like a disclosure.
-            self._audit.record(call, "compare configuration", f"{application}/{name}", _format_key_ids(stored))
+            permit.audit("compare configuration", f"{application}/{name}", _format_key_ids(stored))
             changed = [
                 field
                 for field in stored.keys() & desired.keys()

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import TypeVar
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import NO_ROLE, Authorizer
 from ssod.common.ports import Audit, Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
@@ -52,26 +52,26 @@ class EncryptionService:
 
     def encrypt(self, call: Call, application: Application, context: str, plaintexts: Sequence[bytes]) -> list[str]:
         """Return the ciphertexts as text. Raises Unavailable if this server must not encrypt now."""
-        self._authority.within(call.caller, "encrypt", application)
+        permit = self._authority.authorize(call, "encrypt", application, audit="later")
         self._authority.require_enabled(application)
         keyring = self._node.keyring_for_encryption()
-        self._audit.record(call, "encrypt", application.name, keyring.current.id.hex())
+        permit.audit("encrypt", application.name, keyring.current.id.hex())
         self._count("encrypt", len(plaintexts))
         sealed = keyring.seal_many(value_place(application.name, context), plaintexts, self._random)
         return list(map(envelope.to_text, sealed))
 
     def decrypt(self, call: Call, application: Application, context: str, ciphertexts: Sequence[str]) -> list[bytes]:
         """Return all plaintexts. If one ciphertext cannot be decrypted, raise an error."""
-        self._authority.within(call.caller, "decrypt", application)
+        permit = self._authority.authorize(call, "decrypt", application, audit="later")
         self._authority.require_enabled(application)
         keyring = self._node.keyring_for_decryption()
         envelopes = list(map(envelope.from_text, ciphertexts))
-        self._audit.record(call, "decrypt", application.name, envelope.read_key_id(envelopes[0]).hex())
+        permit.audit("decrypt", application.name, envelope.read_key_id(envelopes[0]).hex())
         self._count("decrypt", len(ciphertexts))
         try:
             return keyring.open_many(value_place(application.name, context), envelopes)
         except SsodError as error:
-            self._audit.record(call, "decrypt", application.name, outcome=error.problem)
+            permit.audit("decrypt", application.name, outcome=error.problem)
             raise
 
     async def keyring_for_encryption(self) -> Keyring:
@@ -111,7 +111,7 @@ class EncryptionService:
         """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
         keyring = await self.keyring_for_encryption()
         await self._authority.ensure_loaded()  # until it has read the database once, this server refuses every program
-        self._audit.record(call, "selftest", "", keyring.current.id.hex())
+        self._authority.authorize(call, NO_ROLE, audit=("selftest", "", keyring.current.id.hex()))
         started = self._node.clock.monotonic()
         place, value = Place("", "selftest", "", ""), self._random(32)
         if keyring.open(place, keyring.seal(place, value, self._random)) != value:

@@ -8,7 +8,7 @@ from ssod.applications.plan import ApplicationSpec, Plan, describe_deletions, in
 from ssod.applications.repository import ApplicationRepository, removed_fields, require_unused
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
-from ssod.core.access import RIGHTS, Caller, check_principal, reject_joined_principals
+from ssod.core.access import check_principal, reject_joined_principals
 from ssod.core.names import check_name
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue, VersionConflict
@@ -24,11 +24,11 @@ class ApplicationService:
     async def list_visible(self, call: Call) -> list[Application]:
         await self._authority.reload([])
         applications = await self._offload(self._repository.list_all)
-        return [a for a in applications if self._authority.held(call.caller, a) & RIGHTS["read application"]]
+        return [a for a in applications if self._authority.has_right(call.caller, "read application", a)]
 
     async def get(self, call: Call, name: str) -> Application:
         application = await self._offload(self._repository.get, name)
-        self._authority.within(call.caller, "read application", application)
+        self._authority.authorize(call, "read application", application, audit="never")
         return application
 
     async def put(
@@ -42,7 +42,10 @@ class ApplicationService:
         """
         before = await self._find(spec.name)
         after = spec.apply_to(before)
-        act = self._require_change(call.caller, before, after)
+        # Administrators of an application can change its users, but not its other properties.
+        only_users = before is not None and before._replace(users=after.users, leaving=()) == after
+        right = "change application users" if only_users else "change application"
+        permit = self._authority.authorize(call, right, before, audit="later")
         version = before.version if before else 0
         if if_version is not None and if_version != version:
             raise VersionConflict(
@@ -62,7 +65,7 @@ class ApplicationService:
             )
         if dry_run or not planned.changes:
             return after, planned
-        self._audit.record(call, act, after.name)
+        permit.audit(right, after.name)
         written = await self._offload(self._repository.put, after, version, stored)
         while written.leaving:
             await self._delete_marked_data(after.name)
@@ -84,17 +87,6 @@ class ApplicationService:
             return await self._offload(self._repository.get, name)
         except ApplicationNotFound:
             return None
-
-    def _require_change(self, caller: Caller, before: Application | None, after: Application) -> str:
-        """Raises Forbidden if the caller may not make this change. Administrators of an application can change its users, but not
-        its other properties. Returns the name of the change for the audit log.
-        """
-        if before is None:
-            self._authority.everywhere(caller, "change application")
-            return "change application"
-        act = "change application users" if before._replace(users=after.users, leaving=()) == after else "change application"
-        self._authority.within(caller, act, before)
-        return act
 
     @staticmethod
     def _validate(application: Application) -> None:
@@ -125,12 +117,14 @@ class ApplicationService:
         """Delete an application. Returns sentences about the data that is deleted with it. Raises ApplicationInUse if it has data
         and `with_data` is False.
         """
-        self._authority.within(call.caller, "change application", await self._offload(self._repository.get, name))
+        permit = self._authority.authorize(
+            call, "change application", await self._offload(self._repository.get, name), audit="later"
+        )
         uses = (await self._offload(self._repository.count_data, name)).all
         if not with_data:
             require_unused(name, uses)
         if not dry_run:
-            self._audit.record(call, "delete application", name)
+            permit.audit("delete application", name)
             gone = await self._offload(self._repository.delete, name, with_data=with_data)
             while not gone:
                 await self._delete_marked_data(name)

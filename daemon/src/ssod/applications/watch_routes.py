@@ -9,7 +9,7 @@ from ssod.api.app import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter, RouteSpec
 from ssod.common.change_feed import ChangeFeed, ChangesSince
-from ssod.core.access import RIGHTS, Caller
+from ssod.core.access import Caller
 from ssod.core.limits import WAIT_SECONDS
 from ssod.db.changes import Change
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
@@ -61,7 +61,7 @@ class WatchRoutes:
         after, wait = request.query.get("after"), request.seconds("wait", WAIT_SECONDS)
         if application is not None:
             found = await self._authority.get_application(application)
-            self._authority.within(request.call.caller, "list configuration", found)
+            self._authority.authorize(request.call, "list configuration", found, audit="never")
         if after is None:
             return self._document(ChangesSince(self._feed.cursor, [], lost=False))
         loop = asyncio.get_running_loop()
@@ -84,8 +84,7 @@ class WatchRoutes:
             return False
         known = self._authority.cached_application(change.application)
         # If an application is gone, only callers that may read all applications are told.
-        held = self._authority.held(caller, known) if known else self._authority.held_everywhere(caller)
-        return not held.isdisjoint(RIGHTS[_ACTS[change.kind]])
+        return self._authority.has_right(caller, _ACTS[change.kind], known)
 
     @staticmethod
     def _document(heard: ChangesSince) -> Response:

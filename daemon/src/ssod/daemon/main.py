@@ -122,7 +122,7 @@ class Daemon:
             self._node, config.tls, CertificateRepository(self._database), self._disk_executor
         )
         standing = AccessRepository(self._database)
-        self._authority = Authorizer(standing, self._db_executor, config.grants)
+        self._authority = Authorizer(standing, self._db_executor, config.grants, self._audit)
         self._node.has_read_applications = self._authority.is_loaded
         self._peers = PeerClient(lambda: certificate.loaded.client, self._authority.reject_revoked, certificate.client_problem)
         self._membership = NodeSync(

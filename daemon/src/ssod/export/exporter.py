@@ -35,9 +35,9 @@ class Exporter:
 
     async def export_page(self, call: Call, after: str | None) -> StorePage:
         """The next page. `after` is the `next` of the page before it, or None for the first page. Raises InvalidValue."""
-        self._authority.everywhere(call.caller, "export store")
+        permit = self._authority.authorize(call, "export store", audit="later")
         cursor = None if after is None else _parse_cursor(after)
-        self._audit.record(call, "export store", after or "")
+        permit.audit("export store", after or "")
         environment = await self._offload(self._environment.read)
         rows, last = await self._offload(self._pages.read_page, cursor, PAGE_ENTRIES)
         return to_document(environment.id, rows, None if last is None else msgspec.json.encode(last).decode())

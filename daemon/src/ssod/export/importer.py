@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import Authorizer, Permit
 from ssod.applications.configs import config_place
 from ssod.applications.encryption import EncryptionService
 from ssod.common.executor import BlockingExecutor
@@ -59,7 +59,7 @@ class Importer:
 
     async def import_store(self, call: Call, store: Store, *, dry_run: bool) -> Imported:
         """Import the whole document, or nothing. Raises ImportRefused, which lists every condition that prevents the import."""
-        self._authority.everywhere(call.caller, "import store")
+        permit = self._authority.authorize(call, "import store", audit="later")
         conditions: list[str] = []
         imported = to_rows(store, conditions)
         existing = await self._offload(self._repository.find_existing, imported)
@@ -70,7 +70,7 @@ class Importer:
         new, unchanged = await _Comparison(keyring, conditions).compare(imported, existing)
         _raise_conditions(conditions)
         if not dry_run and new != Rows.empty():
-            await self._add(call, new, existing.applications)
+            await self._add(permit, new, existing.applications)
         return Imported(created=count_rows(new), unchanged=unchanged)
 
     async def _account_conflicts(self, imported: Rows, applications: Mapping[str, Application]) -> list[str]:
@@ -88,20 +88,20 @@ class Importer:
             if owner != new_owners[account]
         ]
 
-    async def _add(self, call: Call, new: Rows, checked_applications: list[Application]) -> None:
+    async def _add(self, permit: Permit, new: Rows, checked_applications: list[Application]) -> None:
         if _has_values(new):
-            await self._encryption.with_current_keyring(partial(self._store, call, new, checked_applications))
+            await self._encryption.with_current_keyring(partial(self._store, permit, new, checked_applications))
         else:
-            await self._store(call, new, checked_applications, None)
+            await self._store(permit, new, checked_applications, None)
         # Read only the new applications. A large import has many parts, and would get slower if each part reads all applications.
         await self._authority.reload([each.name for each in new.applications])
 
-    async def _store(self, call: Call, new: Rows, checked_applications: list[Application], keyring: Keyring | None) -> None:
+    async def _store(self, permit: Permit, new: Rows, checked_applications: list[Application], keyring: Keyring | None) -> None:
         key_id = keyring.current.id if keyring else None
         if keyring is not None:
             new = await self._re_encrypt(keyring, new)
         for label in row_labels(new):
-            self._audit.record(call, "import store", label, key_id.hex() if key_id else "")
+            permit.audit("import store", label, key_id.hex() if key_id else "")
         await self._offload(self._repository.add, new, key_id, self._node.clock.now().utc, checked_applications)
 
     async def _re_encrypt(self, keyring: Keyring, new: Rows) -> Rows:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import NO_ROLE, Authorizer
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call, NoticeResult
 from ssod.core.ha.events import Deactivated
@@ -87,7 +87,7 @@ class MastershipService:
 
         Raises ActivationRefused, StaleEpoch, InvalidValue.
         """
-        self._authority.everywhere(call.caller, "manage master")
+        permit = self._authority.authorize(call, "manage master", audit="later")
         if after_restore and not dry_run:
             raise InvalidValue(
                 "after_restore is for a dry run: a server without the master secret cannot become the master",
@@ -116,7 +116,7 @@ class MastershipService:
                 )
             if dry_run:
                 return True, []
-            self._audit.record(call, "activate master", node.state.server, node.key_id or "")
+            permit.audit("activate master", node.state.server, node.key_id or "")
             with self._activating():
                 epoch = await self._offload(
                     self._repository.activate, node.state.server, environment.epoch, environment.current_key_id, node.state.epoch
@@ -151,7 +151,7 @@ class MastershipService:
             ]
             if failed:
                 raise ActivationRefused(f"{self._node.state.server} cannot take over", conditions=failed)
-            self._audit.record(call, "take over from master", reason, self._node.key_id or "")
+            self._authority.authorize(call, NO_ROLE, audit=("take over from master", reason, self._node.key_id or ""))
             with self._activating():
                 new_epoch = await self._offload(write)
                 if new_epoch is not None:
@@ -251,7 +251,7 @@ class MastershipService:
         The mastership ends even if the audit log cannot be written. After the cluster has withdrawn the mandate (the permission to
         be the master), the mastership ends even without the database.
         """
-        self._authority.everywhere(call.caller, "manage master")
+        permit = self._authority.authorize(call, "manage master", audit="later")
         node = self._node
         stepped_down = node.step_down_if_unmandated() or node.pending_step_down is not None
         async with self._lock:
@@ -270,7 +270,7 @@ class MastershipService:
             if dry_run:
                 return DeactivationResult(True, True, environment.epoch)
             try:
-                self._audit.record(call, "deactivate master", node.state.server)
+                permit.audit("deactivate master", node.state.server)
                 await audit_barrier.wait_written()
             except AuditUnavailable as error:
                 audit_barrier.clear()
@@ -331,7 +331,7 @@ class MastershipService:
             current = keyring.etag if keyring is not None else None
             left = deadline - node.clock.monotonic()
             if current != etag and keyring is not None:
-                self._audit.record(call, "disclose keyring", peer, keyring.current.id.hex())
+                self._authority.authorize(call, NO_ROLE, audit=("disclose keyring", peer, keyring.current.id.hex()))
                 return node.state.epoch, current, keyring.to_document()
             if node.is_stopping:
                 raise NotMaster(

@@ -24,23 +24,21 @@ class PauseService:
 
     async def pause(self, call: Call, reason: str, seconds: float | None) -> Pause:
         """Pause takeovers on all hosts. A new pause replaces one with the same reason."""
-        self._authority.everywhere(call.caller, "manage master")
-        self._audit.record(call, "pause takeovers", reason)
+        self._authority.authorize(call, "manage master", audit=("pause takeovers", reason))
         pause = await self._offload(self._repository.pause, reason, call.caller.name, seconds)
         await self._refresh_state()
         return pause
 
     async def resume(self, call: Call, reason: str | None) -> tuple[Pause, ...]:
         """End the pause with this reason, or all pauses. Returns the pauses that it has ended."""
-        self._authority.everywhere(call.caller, "manage master")
-        self._audit.record(call, "resume takeovers", reason or "")
+        self._authority.authorize(call, "manage master", audit=("resume takeovers", reason or ""))
         ended = await self._offload(self._repository.resume, reason)
         await self._refresh_state()
         return ended
 
     async def candidates(self, call: Call) -> tuple[TakeoverState, list[Candidate]]:
         """The servers that could take over from the master. Raises DatabaseUnavailable."""
-        self._authority.everywhere(call.caller, "manage master")
+        self._authority.authorize(call, "manage master", audit="never")
         return await self._read_candidates()
 
     async def standbys(self) -> list[Candidate] | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import Authorizer, Permit
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call, NoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytes
@@ -72,7 +72,7 @@ class RepairService:
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
         """
         node = self._node
-        self._authority.everywhere(call.caller, "manage master")
+        permit = self._authority.authorize(call, "manage master", audit="later")
         await self._read_environment()
         await self._membership.ledger_sync.pull_from_all()
         await self._read_environment()
@@ -82,7 +82,7 @@ class RepairService:
         elif repairable:
             node.require_master()
         if not dry_run:
-            await self._write_back(call)
+            await self._write_back(permit)
         lost = [each for each in node.rollback.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [each for each in repairable if each not in lost]
         return RepairResult(bool(repaired), repaired, lost, node.rollback.missing_key_ids(node.keyring))
@@ -91,15 +91,16 @@ class RepairService:
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
     ) -> tuple[bool, list[NoticeResult]]:
         """Like MastershipService.activate, and then repair the database: whoever promotes a server expects it to work."""
+        permit = self._authority.authorize(call, "manage master", audit="later")
         changed, replies = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
         if changed and self._node.mandate.managed_by == "cluster":
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
         repairable = self._node.rollback.repairable_losses(self._node.keyring)
         if not dry_run:
-            await self._write_back(call)
+            await self._write_back(permit)
         return changed or bool(repairable), replies
 
-    async def _write_back(self, call: Call) -> None:
+    async def _write_back(self, permit: Permit) -> None:
         """Write back what can be repaired, if anything."""
         node = self._node
         if not node.rollback.repairable_losses(node.keyring):
@@ -107,7 +108,7 @@ class RepairService:
         environment = await self._read_environment()
         keyring, now = node.keyring_for_decryption(), node.clock.now().utc
         plan = plan_repair(node.ledger, keyring, environment, self._random, now)
-        self._audit.record(call, "repair database", ", ".join(node.rollback.repairable_losses(keyring)), keyring.current.id.hex())
+        permit.audit("repair database", ", ".join(node.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
         await self._authority.reload([])

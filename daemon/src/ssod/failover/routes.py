@@ -157,14 +157,14 @@ class MasterRoutes:
         return json_response((await self._mastership.deactivate(request.call, dry_run=body.dry_run))._asdict())
 
     async def list_servers(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "manage servers")
+        self._authority.authorize(request.call, "manage servers", audit="never")
         found = await self._offload(self._servers.all)
         return json_response({"servers": [self._server_document(each) for each in found]})
 
     async def enrol(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "manage servers")
+        permit = self._authority.authorize(request.call, "manage servers", audit="later")
         body, name = self._server_body(request.body), check_name("server", request.path[0])
-        self._audit.record(request.call, "enrol server", name)
+        permit.audit("enrol server", name)
         server = await self._offload(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
         await self._membership.force_report()
         await self._membership.refresh()
@@ -174,9 +174,9 @@ class MasterRoutes:
         return server_document(self._membership.to_local_time(server), ServerStates(self._membership), self._node.clock.now().utc)
 
     async def remove(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "manage servers")
+        permit = self._authority.authorize(request.call, "manage servers", audit="later")
         name = request.path[0]
-        self._audit.record(request.call, "remove server", name)
+        permit.audit("remove server", name)
         await remove_server(name, self._membership, self._servers, self._offload, os.urandom)
         await self._authority.reload()
         revoked = [revocation_document(each) for each in self._authority.revocations if each.name == name]

@@ -63,14 +63,14 @@ class CredentialService:
     async def lookup(self, call: Call, application_name: str) -> DecryptedCredentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
         application = await self._authority.get_application(application_name)
-        self.check(call.caller, application)
+        permit = self._authority.authorize(call, "look up own credentials", application, audit="later")
+        self.require_available(application)
         sealed, cached_at = await self.find_mapping(application, call.caller, self._node.state.server)
-        self.record(call, "look up credentials", application, sealed)
+        permit.audit("look up credentials", f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
         return self.decrypt(application, sealed, cached_at)
 
-    def check(self, caller: Caller, application: Application) -> None:
-        """Raises an error if the caller has no right to use this application, or if the application has no credentials."""
-        self._authority.within(caller, "look up own credentials", application)
+    def require_available(self, application: Application) -> None:
+        """Raises an error if the application is disabled, or has no credentials."""
         self._authority.require_enabled(application)
         if not supports_mappings(application.type):
             raise InvalidValue(
@@ -102,9 +102,6 @@ class CredentialService:
             sealed = SealedMapping(mapping, application.without_leaving(sealed.envelopes))
         _check_usable(application, sealed.mapping)
         return sealed, cached_at
-
-    def record(self, call: Call, act: str, application: Application, sealed: SealedMapping) -> None:
-        self._audit.record(call, act, f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
 
     def decrypt(self, application: Application, sealed: SealedMapping, cached_at: datetime | None) -> DecryptedCredentials:
         keyring = self._node.keyring_for_decryption()

@@ -10,7 +10,7 @@ from collections.abc import Container, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import Authorizer, Permit
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.configs import Changes
 from ssod.applications.encryption import EncryptionService
@@ -96,20 +96,15 @@ class MappingService:
         self._offload = offload
         self._random = random
 
-    async def _application(self, call: Call, name: str, act: str) -> Application:
-        application = await self._authority.get_application(name)
-        self._authority.within(call.caller, act, application)
-        return application
-
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
-        application = await self._application(call, application_name, "list mappings")
-        self._audit.record(call, "list mappings", application.name)
+        application = await self._authority.get_application(application_name)
+        self._authority.authorize(call, "list mappings", application, audit=("list mappings", application.name))
         exclusive = has_unique_accounts(application.type)
         return await self._offload(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
 
     async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
-        application = await self._application(call, application_name, "read mapping")
-        self._audit.record(call, "read mapping", f"{application.name}/{principal}")
+        application = await self._authority.get_application(application_name)
+        self._authority.authorize(call, "read mapping", application, audit=("read mapping", f"{application.name}/{principal}"))
         return (await self._get_stored(application, principal)).mapping
 
     async def put(
@@ -127,7 +122,8 @@ class MappingService:
 
         If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
-        application = await self._application(call, application_name, "manage mappings")
+        application = await self._authority.get_application(application_name)
+        permit = self._authority.authorize(call, "manage mappings", application, audit="later")
         if ciphertexts is not None:
             place = partial(credential_place, application.name, desired.principal)
             desired = desired._replace(credentials=ciphertexts.decrypt(self._node.keyring_for_decryption(), place))
@@ -142,13 +138,14 @@ class MappingService:
             )
         if desired.disabled_by_administrator is None:
             desired = desired._replace(disabled_by_administrator=_disabled_by_default(before, desired))
-        return await self._put(call, application, before, desired, dry_run=dry_run)
+        return await self._put(permit, application, before, desired, dry_run=dry_run)
 
     async def put_many(self, call: Call, application_name: str, desired: Sequence[MappingSpec], *, dry_run: bool) -> BulkResult:
         """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
         begins with the principal of the mapping.
         """
-        application = await self._application(call, application_name, "manage mappings")
+        application = await self._authority.get_application(application_name)
+        permit = self._authority.authorize(call, "manage mappings", application, audit="later")
         stored = await self._offload(self._repository.find, application.name, _spellings(each.principal for each in desired))
         desired = [_normalize(each, stored) for each in desired]
         counts = Counter(each.principal for each in desired)
@@ -162,10 +159,10 @@ class MappingService:
                 await asyncio.sleep(0)  # let other requests run
             before = stored.get(each.principal)
             each = each._replace(disabled_by_administrator=_disabled_by_default(before, each))  # noqa: PLW2901
-            outcomes.append((self._compare(call, application, before, each), each))
+            outcomes.append((self._compare(permit, application, before, each), each))
         changed = [(result, each) for result, each in outcomes if result.changed]
         if changed and not dry_run:
-            await self._write(call, application, changed)
+            await self._write(permit, application, changed)
         elif changed and has_unique_accounts(application.type):
             await self._offload(self._repository.check_accounts, application.name, [result.mapping for result, _ in changed])
         created = sum(1 for result, _ in changed if not result.mapping.version)
@@ -173,19 +170,24 @@ class MappingService:
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
-        application = await self._application(call, application_name, "manage mappings")
+        application = await self._authority.get_application(application_name)
+        permit = self._authority.authorize(call, "manage mappings", application, audit="later")
         mapping = (await self._get_stored(application, principal)).mapping
         if not dry_run:
-            await self._delete(call, application, mapping)
+            await self._delete(permit, application, mapping)
         return mapping.version
 
     async def get_own(self, call: Call, application_name: str) -> Mapping:
-        application = await self._own_application(call, application_name)
+        application = await self._authority.get_application(application_name)
+        self._authority.authorize(call, "manage own mapping", application, audit="never")
+        _require_individual(application)
         return (await self._get_stored(application, call.caller.name)).mapping
 
     async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
-        application = await self._own_application(call, application_name)
+        application = await self._authority.get_application(application_name)
+        permit = self._authority.authorize(call, "manage own mapping", application, audit="later")
+        _require_individual(application)
         stored = await self._offload(self._repository.find, application.name, _spellings([desired.principal]))
         desired = _normalize(desired, stored)
         before = stored.get(desired.principal)
@@ -197,7 +199,7 @@ class MappingService:
                 next_step="ask an administrator of the application",
             )
         try:
-            return await self._put(call, application, before, desired, dry_run=dry_run)
+            return await self._put(permit, application, before, desired, dry_run=dry_run)
         except ExternalIdTaken:
             raise ExternalIdTaken(  # do not reveal which principal has this account
                 f"in application {application.name} this external account belongs to another principal",
@@ -205,7 +207,9 @@ class MappingService:
             ) from None
 
     async def delete_own(self, call: Call, application_name: str, *, dry_run: bool) -> int:
-        application = await self._own_application(call, application_name)
+        application = await self._authority.get_application(application_name)
+        permit = self._authority.authorize(call, "manage own mapping", application, audit="later")
+        _require_individual(application)
         mapping = (await self._get_stored(application, call.caller.name)).mapping
         if mapping.disabled_by_administrator:
             # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
@@ -214,17 +218,8 @@ class MappingService:
                 next_step="ask an administrator of the application",
             )
         if not dry_run:
-            await self._delete(call, application, mapping)
+            await self._delete(permit, application, mapping)
         return mapping.version
-
-    async def _own_application(self, call: Call, name: str) -> Application:
-        application = await self._application(call, name, "manage own mapping")
-        if application.type != "individual":
-            raise InvalidValue(
-                f"application {name} is of type {application.type}: users have no mappings of their own there",
-                next_step="its administrators manage its mappings",
-            )
-        return application
 
     async def _get_stored(self, application: Application, principal: str) -> SealedMapping:
         found = await self._offload(self._repository.find, application.name, _spellings([principal]))
@@ -235,20 +230,20 @@ class MappingService:
             )
         return found.get(principal) or found[normalize_principal(principal)]
 
-    async def _delete(self, call: Call, application: Application, mapping: Mapping) -> None:
-        self._audit.record(call, "delete mapping", f"{application.name}/{mapping.principal}")
+    async def _delete(self, permit: Permit, application: Application, mapping: Mapping) -> None:
+        permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
         await self._offload(self._repository.delete, application.name, mapping.principal, mapping.version)
 
     async def _put(
-        self, call: Call, application: Application, before: SealedMapping | None, desired: MappingSpec, *, dry_run: bool
+        self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec, *, dry_run: bool
     ) -> MappingResult:
         self._validate(application, [desired], {desired.principal: before} if before else {})
         if before is None and desired.external_id is None:
             raise InvalidValue("a new mapping needs an external_id", next_step="say which account outside it is")
-        result = self._compare(call, application, before, desired)
+        result = self._compare(permit, application, before, desired)
         if dry_run or not result.changed:
             return result
-        (mapping,) = await self._write(call, application, [(result, desired)])
+        (mapping,) = await self._write(permit, application, [(result, desired)])
         return result._replace(mapping=mapping)
 
     @staticmethod
@@ -278,7 +273,9 @@ class MappingService:
         if conditions:
             raise InvalidValue(f"application {application.name} cannot keep {conditions[0]}", conditions=conditions)
 
-    def _compare(self, call: Call, application: Application, before: SealedMapping | None, desired: MappingSpec) -> MappingResult:
+    def _compare(
+        self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec
+    ) -> MappingResult:
         """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
         old = before.mapping if before else Mapping(desired.principal, "", 0, False, False, 0, None, {})
         new = old._replace(
@@ -293,9 +290,11 @@ class MappingService:
             for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
             if before is None or getattr(old, name) != getattr(new, name)
         ]
-        return MappingResult(new, self._compare_values(call, application, before, desired), attributes)
+        return MappingResult(new, self._compare_values(permit, application, before, desired), attributes)
 
-    def _compare_values(self, call: Call, application: Application, before: SealedMapping | None, desired: MappingSpec) -> Changes:
+    def _compare_values(
+        self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec
+    ) -> Changes:
         if desired.credentials is None:
             return Changes([], [], [])
         stored = before.envelopes if before else {}
@@ -305,7 +304,7 @@ class MappingService:
             # Administrators can set credentials, but not read them. Here they learn whether a new value is the same as the stored
             # one, so they could test a guess. Audit this like a disclosure.
             subject = f"{application.name}/{desired.principal}"
-            self._audit.record(call, "compare credentials", subject, format_key_ids(before.mapping))
+            permit.audit("compare credentials", subject, format_key_ids(before.mapping))
             changed = [
                 field
                 for field in stored.keys() & desired.credentials.keys()
@@ -317,16 +316,20 @@ class MappingService:
         )
 
     async def _write(
-        self, call: Call, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]]
+        self, permit: Permit, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]]
     ) -> list[Mapping]:
         """Encrypt the new values, and store all changes or none. Returns the mappings as stored."""
         # Without new credentials, there is nothing to encrypt. So this also works while the master is lost.
         if any(each.changes and each_wanted.credentials for each, each_wanted in desired):
-            return await self._encryption.with_current_keyring(partial(self._store, call, application, desired))
-        return await self._store(call, application, desired, None)
+            return await self._encryption.with_current_keyring(partial(self._store, permit, application, desired))
+        return await self._store(permit, application, desired, None)
 
     async def _store(
-        self, call: Call, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]], keyring: Keyring | None
+        self,
+        permit: Permit,
+        application: Application,
+        desired: Sequence[tuple[MappingResult, MappingSpec]],
+        keyring: Keyring | None,
     ) -> list[Mapping]:
         key_id = keyring.current.id if keyring else None
         changes = []
@@ -334,7 +337,7 @@ class MappingService:
             if number % YIELD_EVERY == YIELD_EVERY - 1:
                 await asyncio.sleep(0)  # let other requests run
             subject = f"{application.name}/{each.principal}"
-            self._audit.record(call, "change mapping", subject, key_id.hex() if key_id and result.changes else "")
+            permit.audit("change mapping", subject, key_id.hex() if key_id and result.changes else "")
             changes.append(self._build_change(keyring, application, result, each))
         now = self._node.clock.now().utc
         await self._offload(self._repository.put, application.name, changes, key_id, now)
@@ -353,6 +356,14 @@ class MappingService:
             }
         key_ids = dict.fromkeys(envelopes, keyring.current.id) if keyring is not None else {}
         return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
+
+
+def _require_individual(application: Application) -> None:
+    if application.type != "individual":
+        raise InvalidValue(
+            f"application {application.name} is of type {application.type}: users have no mappings of their own there",
+            next_step="its administrators manage its mappings",
+        )
 
 
 def _disabled_by_default(before: SealedMapping | None, desired: MappingSpec) -> bool | None:

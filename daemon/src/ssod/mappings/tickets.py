@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import Authorizer, Permit
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Call
 from ssod.core import tickets
@@ -17,6 +17,7 @@ from ssod.core.tickets import Ticket
 from ssod.db.records import Application
 from ssod.errors import AuditUnavailable, CiphertextRejected, TicketRejected, TicketsNotAllowed, UnknownKeyId, VersionConflict
 from ssod.mappings.credentials import CredentialService, DecryptedCredentials
+from ssod.mappings.service import format_key_ids
 from ssod.mappings.ticket_repository import TicketRepository
 from ssod.node.state import Node
 from ssod.system import audit_barrier
@@ -44,15 +45,16 @@ class TicketService:
     async def issue(self, call: Call, application_name: str) -> tuple[str, datetime]:
         """Return a ticket for the caller, as text, and when it expires."""
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "issue ticket", application)
-        self._credentials.check(call.caller, application)
+        permit = self._authority.authorize(call, "issue ticket", application, audit="later")
+        self._authority.authorize(call, "look up own credentials", application, audit="never")
+        self._credentials.require_available(application)
         self._require_tickets_allowed(application)
         # `keyring_for_decryption` also returns the keyring while the master is lost, so this server can still issue tickets then.
         keyring = self._node.keyring_for_decryption()
         if not keyring.backed_up:
             raise not_backed_up_error(keyring)
         self._node.rollback.raise_if_retired(keyring)
-        self._audit.record(call, "issue ticket", application.name, keyring.current.id.hex())
+        permit.audit("issue ticket", application.name, keyring.current.id.hex())
         now = int(self._node.clock.now().utc.timestamp())
         ticket = Ticket(
             self._random(tickets.ID_BYTES),
@@ -68,34 +70,37 @@ class TicketService:
     async def redeem(self, call: Call, application_name: str, text: str, sender: str | None) -> DecryptedCredentials:
         """Return the credentials of the caller who requested the ticket. Raises TicketRejected with the reason."""
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "redeem ticket", application)
+        permit = self._authority.authorize(call, "redeem ticket", application, audit="later")
         self._authority.require_enabled(application)
         self._require_tickets_allowed(application)
         try:
-            return await self._redeem(call, application, text, sender)
+            return await self._redeem(call, permit, application, text, sender)
         except TicketRejected as rejection:
-            self._audit.record(call, "redeem ticket", application.name, outcome=rejection.problem)
+            permit.audit("redeem ticket", application.name, outcome=rejection.problem)
             raise
 
-    async def _redeem(self, call: Call, application: Application, text: str, sender: str | None) -> DecryptedCredentials:
+    async def _redeem(
+        self, call: Call, permit: Permit, application: Application, text: str, sender: str | None
+    ) -> DecryptedCredentials:
         now = self._node.clock.now().utc
         ticket = self._decrypt(application, text)
         tickets.validate(ticket, now.timestamp(), sender, validated=application.flags.tickets_validated)
         # If the caller may no longer use the application, refuse a ticket that was issued earlier too.
-        self._credentials.check(ticket.holder, application)
-        mapping, cached_at = await self._credentials.find_mapping(application, ticket.holder, ticket.server)
+        self._authority.authorize(call._replace(caller=ticket.holder), "look up own credentials", application, audit="never")
+        self._credentials.require_available(application)
+        sealed, cached_at = await self._credentials.find_mapping(application, ticket.holder, ticket.server)
         if application.flags.tickets_single_use and not await self._mark_redeemed(ticket, now):
             raise TicketRejected("the ticket has been redeemed already", next_step="issue a new one: it counts once")
         # Write the audit line only after the check for a second use. Otherwise, the log would say that the second use was allowed.
         try:
-            self._credentials.record(call, "redeem ticket", application, mapping)
+            permit.audit("redeem ticket", f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
             await audit_barrier.wait_written()
         except AuditUnavailable:
             audit_barrier.clear()
             # The caller gets no credentials, because the audit log cannot be written. So make the ticket valid again.
             await self._offload(self._repository.undo_redeem, ticket.id)
             raise
-        return self._credentials.decrypt(application, mapping, cached_at)
+        return self._credentials.decrypt(application, sealed, cached_at)
 
     def _decrypt(self, application: Application, text: str) -> Ticket:
         try:

@@ -85,7 +85,9 @@ class OpenBaoSystemRoutes:
             application = await self._authority.get_application(name)
         except ApplicationNotFound as absent:
             raise Forbidden(absent.detail, next_step=absent.next_step) from None
-        self._authority.within(request.call.caller, "encrypt" if kind == "transit" else "list configuration", application)
+        self._authority.authorize(
+            request.call, "encrypt" if kind == "transit" else "list configuration", application, audit="never"
+        )
         return _mount(request, f"{kind}/{name}/", kind)
 
     def look_up(self, request: Request) -> Response:

@@ -112,11 +112,8 @@ class RotationService:
         self._re_encryption = re_encryption
         self._lock = asyncio.Lock()
 
-    def _may(self, call: Call) -> None:
-        self._authority.everywhere(call.caller, "manage secret")
-
     async def progress(self, call: Call) -> Progress:
-        self._may(call)
+        self._authority.authorize(call, "manage secret", audit="never")
         before = self._counter.re_encrypted
         environment = await self._offload(self._environment.read)
         progress = Progress(environment, await self._offload(self._repository.count_by_key), self._node.rollback.undoes_rotation)
@@ -124,9 +121,8 @@ class RotationService:
             self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
         return progress
 
-    async def _load_state(self, call: Call) -> tuple[Environment, Keyring, bytes]:
+    async def _load_state(self) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
-        self._may(call)
         self._node.require_master()
         await self._membership.sync_and_wait()
         self._node.require_master()
@@ -146,14 +142,15 @@ class RotationService:
         NoSecret.
         """
         async with self._lock:
-            environment, keyring, current = await self._load_state(call)
+            permit = self._authority.authorize(call, "manage secret", audit="later")
+            environment, keyring, current = await self._load_state()
             if environment.next_key is not None and self._is_usable(environment.next_key, keyring):
                 return PrepareResult(False, current, environment.next_key.key_id)
             # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
             # the lost secret.
             now = self._node.clock.now().utc
             secret = generate(self._random, format_timestamp(now))
-            self._audit.record(call, "prepare rotation", "", secret.id.hex())
+            permit.audit("prepare rotation", "", secret.id.hex())
             # First store the secret on this host's disk, then record it in the database, and then distribute it.
             try:
                 await self._membership.sealing.seal(keyring.with_secret(secret))
@@ -180,7 +177,8 @@ class RotationService:
         Raises NotMaster, RotationRefused, ServerNotFound, StaleEpoch.
         """
         async with self._lock:
-            environment, keyring, current = await self._load_state(call)
+            permit = self._authority.authorize(call, "manage secret", audit="later")
+            environment, keyring, current = await self._load_state()
             enrolled = self._membership.enrolled
             unknown = sorted(set(without) - enrolled.keys())
             if unknown:
@@ -199,7 +197,7 @@ class RotationService:
                 )
             if dry_run:
                 return SwitchResult(True, current, replies)
-            self._audit.record(call, "rotate secret", ",".join(without), next_key.key_id.hex())
+            permit.audit("rotate secret", ",".join(without), next_key.key_id.hex())
             await self._offload(
                 self._repository.switch,
                 self._node.state.server,
@@ -246,18 +244,18 @@ class RotationService:
 
     async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> BatchResult:
         """Re-encrypt one batch of values under the current secret. Raises NotMaster, StaleEpoch, VersionConflict."""
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         keyring = self._node.keyring
         if keyring is None:
             raise NoSecret("this master holds no keyring", next_step="see `ssoctl status`")
         if (refusal := self._node.rollback.encrypt_refusal(keyring)) is not None:
             raise refusal
-        self._audit.record(call, "re-encrypt values", f"up to {limit}", keyring.current.id.hex())
+        permit.audit("re-encrypt values", f"up to {limit}", keyring.current.id.hex())
         await audit_barrier.wait_written()
         batch = await self._re_encryption(keyring, self._node.state.server, self._node.state.epoch, after, limit)
         for place in batch.damaged:
-            self._audit.record(call, "re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
+            permit.audit("re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
         self._counter.add_batch(batch.re_encrypted, len(batch.damaged), first=after is None)
         return batch
 
@@ -266,7 +264,8 @@ class RotationService:
         that a value or a server may still use. Raises NotMaster, StaleEpoch.
         """
         async with self._lock:
-            environment, keyring, current = await self._load_state(call)
+            permit = self._authority.authorize(call, "manage secret", audit="later")
+            environment, keyring, current = await self._load_state()
             if self._node.rollback.undoes_rotation:
                 raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR)
             counts, now = await self._offload(self._repository.count_by_key), self._node.clock.now().utc
@@ -279,7 +278,7 @@ class RotationService:
                 pruned, kept = [], [*(RetainedSecret(key, outdated) for key in pruned), *kept]
             if pruned and not dry_run:
                 for key_id in pruned:
-                    self._audit.record(call, "prune secret", "", key_id.hex())
+                    permit.audit("prune secret", "", key_id.hex())
                 tags = sign_records(
                     [LedgerRecord(PRUNE, key_id.hex(), format_record_time(now)) for key_id in pruned], keyring, self._random
                 )

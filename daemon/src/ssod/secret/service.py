@@ -83,16 +83,13 @@ class SecretService:
         self._test_identities: OrderedDict[str, str] = OrderedDict()
         self._lock = asyncio.Lock()
 
-    def _may(self, call: Call) -> None:
-        self._authority.everywhere(call.caller, "manage secret")
-
     async def read_environment(self, call: Call) -> Environment:
-        self._may(call)
+        self._authority.authorize(call, "manage secret", audit="never")
         return await self._offload(self._repository.read)
 
     async def generate(self, call: Call) -> Environment:
         """Generate the first master secret of the environment. Raises NotMaster, SecretExists."""
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         async with self._lock:
             self._node.require_master()
             await self._membership.sync_and_wait()
@@ -105,7 +102,7 @@ class SecretService:
                 )
             now = self._node.clock.now().utc
             secret = generate(self._random, format_timestamp(now))
-            self._audit.record(call, "generate secret", "", secret.id.hex())
+            permit.audit("generate secret", "", secret.id.hex())
             # An earlier, interrupted attempt to generate a secret may have left one in the sealed copy. Keep that secret, because
             # the database may record it later.
             sealed = await self._membership.sealing.read_sealed()
@@ -127,13 +124,13 @@ class SecretService:
 
     async def backup(self, call: Call, passphrase: str | None, recipients: list[str], reminder: str | None) -> tuple[bytes, About]:
         """Return the whole keyring as an encrypted age file. This file counts as a backup only after somebody has verified it."""
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         keyring = self._require_keyring()
         if passphrase is not None and reminder is not None and passphrase in reminder:
             raise InvalidValue(
                 "the reminder holds the passphrase", next_step="the reminder is readable by everyone: hint, do not tell"
             )
-        self._audit.record(call, "backup secret", "", keyring.current.id.hex())
+        permit.audit("backup secret", "", keyring.current.id.hex())
         content, identity = await backups.encrypt_backup(keyring, passphrase, recipients)
         digest = backups.sha256(content)
         if identity is not None:
@@ -156,13 +153,13 @@ class SecretService:
         """Verify a backup that was read back: decrypt it, and check that it has all secrets. With `record`, the database then
         counts it as verified.
         """
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         held = self._require_keyring()
         digest = backups.sha256(content)
         protection = "passphrase" if opener.passphrase is not None else "recipients"
         if opener == BackupKey() and digest in self._test_identities:
             opener = BackupKey(identity=self._test_identities[digest])
-        self._audit.record(call, "verify backup", place, held.current.id.hex())
+        permit.audit("verify backup", place, held.current.id.hex())
         keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != held.environment:
             raise BackupOfAnotherEnvironment(f"the backup belongs to environment {keyring.environment}, this is {held.environment}")
@@ -188,9 +185,9 @@ class SecretService:
         """Decrypt a backup, and check whether it has the secrets that this database needs. Raises the errors of
         `decrypt_backup`.
         """
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         environment = await self._offload(self._repository.read)
-        self._audit.record(call, "compare backup", "")
+        permit.audit("compare backup")
         keyring = await backups.decrypt_backup(content, opener)
         digest = backups.sha256(content)
         reasons = [f"it is of environment {keyring.environment}, and this is {environment.id}"]
@@ -206,14 +203,14 @@ class SecretService:
 
         If an error is raised, nothing has changed. Raises WrongPassphrase, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld.
         """
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         if not self._node.may_become_master:
             raise RestoreRefused(
                 "this server may not become master, so it keeps no keyring of its own",
                 next_step="restore on the master or on a standby (server.may_become_master)",
             )
         environment = await self._offload(self._repository.read)
-        self._audit.record(call, "restore secret", "dry run" if dry_run else "")
+        permit.audit("restore secret", "dry run" if dry_run else "")
         keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != environment.id:
             raise BackupOfAnotherEnvironment(
@@ -257,14 +254,14 @@ class SecretService:
 
     async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[NoticeResult]:
         """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""
-        self._may(call)
+        permit = self._authority.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         await self._membership.sync()
         enrolled = self._membership.enrolled
         unknown = sorted(set(names or ()) - enrolled.keys())
         if unknown:
             raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="enrol them, or name only enrolled servers")
-        self._audit.record(call, "distribute secret", ",".join(names or ["all"]), self._node.key_id or "")
+        permit.audit("distribute secret", ",".join(names or ["all"]), self._node.key_id or "")
         await audit_barrier.wait_written()
         targets = names or sorted(enrolled)
         return await self._membership.notifier.notify_and_wait(targets, timeout)

@@ -36,23 +36,22 @@ class RevocationService:
 
     def list_revocations(self, call: Call) -> list[Revocation]:
         """The revoked certificates that this server knows. This also works while the database is lost."""
-        self._authority.everywhere(call.caller, "manage servers")
+        self._authority.authorize(call, "manage servers", audit="never")
         return self._authority.revocations
 
     async def revoke(self, call: Call, certificate: Certificate) -> None:
         """Revoke a certificate. Raises InvalidValue, and LastCertificate if an enrolled server has no other one."""
-        self._authority.everywhere(call.caller, "manage servers")
+        permit = self._authority.authorize(call, "manage servers", audit="later")
         now = self._membership.node.clock.now().utc
         checked = _validate(certificate, now)
-        self._audit.record(call, "revoke certificate", f"{checked.name} {checked.key}")
+        permit.audit("revoke certificate", f"{checked.name} {checked.key}")
         await self._offload(self._repository.revoke, checked, now)
         await self._membership.sync_and_wait()
         await self._authority.reload([])
 
     async def restore(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
-        self._authority.everywhere(call.caller, "manage servers")
-        self._audit.record(call, "restore certificate", key)
+        self._authority.authorize(call, "manage servers", audit=("restore certificate", key))
         await self._membership.sync_and_wait()
         await self._authority.reload([])
         revocations = [LedgerRevocation(*each) for each in self._authority.revocations if each.key == key]

@@ -26,6 +26,6 @@ class AuditRoutes:
         ]
 
     def head(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "read audit")
+        self._authority.authorize(request.call, "read audit", audit="never")
         head = self._audit.head
         return json_response({"sequence": head.sequence, "head": head.chain})

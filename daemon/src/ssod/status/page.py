@@ -9,8 +9,7 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from ssod.access.authorizer import Authorizer
-from ssod.common.ports import Audit
-from ssod.core.access import Caller
+from ssod.common.ports import Audit, Call
 from ssod.core.audit import AuditLine
 from ssod.core.ha import health_messages
 from ssod.core.ha.hints import PROMOTION_HINTS
@@ -95,10 +94,10 @@ class StatusPage:
         has_warning = unfit or node.audit_problem or node.seal_problem or node.certificate_warning() or age_warning
         return "warning" if self.concerns() or has_warning else "well"
 
-    def recent_audit_lines(self, caller: Caller) -> tuple[list[AuditLine] | None, str | None]:
+    def recent_audit_lines(self, call: Call) -> tuple[list[AuditLine] | None, str | None]:
         """The last lines of this server's audit log, newest first. If the caller has no right to see them: None, and the reason."""
         try:
-            self._authority.everywhere(caller, "read audit")
+            self._authority.authorize(call, "read audit", audit="never")
         except (Forbidden, DatabaseUnavailable) as refusal:
             return None, refusal.detail
         return self._audit.recent_lines[::-1], None

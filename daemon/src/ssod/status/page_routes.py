@@ -45,7 +45,7 @@ class PageRoutes:
     async def document(self, request: Request) -> Response:
         status = await self._status.present_document()
         page, caller = self._page, request.call.caller
-        acts, refusal = page.recent_audit_lines(caller)
+        acts, refusal = page.recent_audit_lines(request.call)
         fit = (
             await self._pauses.eligible_names() if page.candidates() else ()
         )  # browsers ask every two seconds, so query only if needed

@@ -38,7 +38,7 @@ class PeerStatusRoutes:
         ]
 
     async def all(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "manage servers")
+        self._authority.authorize(request.call, "manage servers", audit="never")
         found = await self._looks.collect(request.call, selftest=self._body(request.body).selftest)
         return json_response({"servers": [each._asdict() for each in found]})
 

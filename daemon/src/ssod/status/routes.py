@@ -236,14 +236,14 @@ class StatusRoutes:
         return json_response(await self.present_document())
 
     async def refresh(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "manage servers")
+        self._authority.authorize(request.call, "manage servers", audit="never")
         body_decoder(d.Empty)(request.body)
         await self._membership.refresh()
         await self._membership.sync_if_stale(reports=True)
         return json_response(await self.status_document())
 
     async def selftest(self, request: Request) -> Response:
-        self._authority.everywhere(request.call.caller, "manage servers")
+        self._authority.authorize(request.call, "manage servers", audit="never")
         body_decoder(d.Empty)(request.body)
         key_id, seconds = await self._encryption.selftest(request.call)
         return json_response({"ok": True, "key_id": key_id, "micros": round(seconds * 1_000_000)})

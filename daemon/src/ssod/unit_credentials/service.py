@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import NO_ROLE, Authorizer
 from ssod.applications.configs import ConfigService
 from ssod.applications.repository import add_field_hint
 from ssod.common.cache import Cache
@@ -76,7 +76,7 @@ class UnitCredentialService:
 
     async def list_grants(self, call: Call, application_name: str) -> list[UnitCredential]:
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "list configuration", application)
+        self._authority.authorize(call, "list configuration", application, audit="never")
         return await self._offload(self._repository.list_grants, application.name)
 
     async def get(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
@@ -90,7 +90,7 @@ class UnitCredentialService:
         the unit gets. The configuration that contains this value can be created later.
         """
         application = await self._authority.get_application(grant.application)
-        self._authority.within(call.caller, "manage unit credentials", application)
+        permit = self._authority.authorize(call, "manage unit credentials", application, audit="later")
         check_unit_names(grant.unit, grant.credential)
         check_name("configuration", grant.config)
         if application.type is not ApplicationType.CONFIG_STORE:
@@ -104,20 +104,20 @@ class UnitCredentialService:
                 next_step=add_field_hint(application.name),
             )
         if not dry_run:
-            self._audit.record(call, "change unit credential", self._audit_subject(grant))
+            permit.audit("change unit credential", self._audit_subject(grant))
         return await self._offload(self._repository.put, grant, dry_run=dry_run)
 
     async def delete(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
         application = await self._authority.get_application(application_name)
-        self._authority.within(call.caller, "manage unit credentials", application)
+        permit = self._authority.authorize(call, "manage unit credentials", application, audit="later")
         if not dry_run:
-            self._audit.record(call, "delete unit credential", f"{application.name}: {credential} of {unit}")
+            permit.audit("delete unit credential", f"{application.name}: {credential} of {unit}")
         return await self._offload(self._repository.delete, application.name, unit, credential, dry_run=dry_run)
 
     async def load(self, call: Call, unit: str, credential: str) -> bytes:
         """Return the value of the credential that a unit asks for. The unit itself is the caller. It needs a grant, but no role.
 
-        Raises Forbidden if there is no grant, and the errors of Configurations.value.
+        Raises Forbidden if there is no grant, and the errors of ConfigService.get_value.
         """
         try:
             grant = await self._find_grant(unit, credential)
@@ -128,7 +128,8 @@ class UnitCredentialService:
                 act="load unit credential",
                 subject=credential,
             ) from None
-        return await self._configurations.get_value(call, "load unit credential", grant.application, grant.config, grant.field)
+        permit = self._authority.authorize(call, NO_ROLE, audit="later")
+        return await self._configurations.get_value(permit, "load unit credential", grant.application, grant.config, grant.field)
 
     async def _find_grant(self, unit: str, credential: str) -> UnitCredential:
         """Return the grant for this credential. If the database is lost, use the copy from the last read."""
