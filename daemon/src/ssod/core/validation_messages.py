@@ -37,7 +37,10 @@ _PYTHON_TYPES = {"str": str, "int": int, "float": float, "bool": bool, "array": 
 _PATH_SUFFIX = re.compile(r" - at `(?:key in )?(\$[^`]*)`$")
 _TYPE_ERROR = re.compile(r"Expected `([^`]+)`, got `([^`]+)`")
 _LIMIT_ERROR = re.compile(r"Expected `(\w+)`(?: of length)? ([<>]=?) (\S+)")
-_FIELD_ERROR = re.compile(r"Object (contains unknown|missing required) field `([^`]*)`")
+_MISSING_FIELD = re.compile(r"Object missing required field `([^`]*)`")
+_UNKNOWN_FIELD = re.compile(r"Object contains unknown field `([^`]*)`")
+_UNITS = {"str": " characters", "array": " entries", "object": " entries"}
+_RELATIONS = {"<=": "at most", ">=": "at least", "<": "less than", ">": "more than"}
 
 
 def unusual_character_hint(line: str) -> str:
@@ -47,38 +50,45 @@ def unusual_character_hint(line: str) -> str:
 
 
 def explain_validation_error(message: str, document: object = None, struct: type | None = None) -> str:
-    """Translate the message of a msgspec.ValidationError for people. `document` and `struct` supply what this message lacks: the
+    """Put the message of a msgspec.ValidationError in plain words. `document` and `struct` supply what this message lacks: the
     key of a wrong value in a dictionary, and the allowed words of a field.
     """
-    at = _PATH_SUFFIX.search(message)
-    path = at[1] if at else "$"
-    what = message[: at.start()] if at else message
-    field = path.removeprefix("$").removeprefix(".")
-    if kind := _TYPE_ERROR.match(what):
-        wanted = [each for each in kind[1].split(" | ") if each != "null"] or ["null"]
-        kinds = tuple(_PYTHON_TYPES[each] for each in wanted if each in _PYTHON_TYPES)
-        field = _add_invalid_keys(field, document, lambda value: not isinstance(value, kinds))
-        is_what = f"is {_describe_type(kind[2])}, and must be {' or '.join(map(_describe_type, wanted))}"
-        fix = TYPE_HINTS[wanted[0]][1] if wanted[0] in TYPE_HINTS else ""
-        said = f"{field or 'the whole'} {is_what}{f': {fix}' if fix else ''}"
-    elif limit := _LIMIT_ERROR.match(what):
-        field = _add_invalid_keys(field, document, lambda value: _exceeds_limit(value, limit[2], limit[3]))
-        unit = " characters" if limit[1] == "str" else " entries" if limit[1] in {"array", "object"} else ""
-        bound = {"<=": "at most", ">=": "at least", "<": "less than", ">": "more than"}[limit[2]]
-        said = f"{field or 'the whole'} must {'have' if unit else 'be'} {bound} {limit[3]}{unit}"
-    elif member := _FIELD_ERROR.match(what):
-        where = f"{field} has" if field else "there is"
-        said = f"{where} no {member[2]}, which is required" if "missing" in member[1] else f"{member[2]} is not known here"
-        said += f" ({field})" if field and "unknown" in member[1] else ""
-    elif "Invalid enum value" in what:
-        words = _allowed_values(struct, field)
-        said = f"{field or 'the whole'} must be one of the allowed values{f': {words}' if words else ''}"
-    elif "matching regex" in what and (form := PATTERN_HINTS.get(field.rpartition(".")[2])):
-        said = f"{field} must be written as {form}"
-    else:
-        said = f"{field}: {what}" if field else what
+    suffix = _PATH_SUFFIX.search(message)
+    error, path = (message[: suffix.start()], suffix[1]) if suffix else (message, "$")
+    explanation = _explain(error, path.removeprefix("$").removeprefix("."), document, struct)
     # Add the path. `ssoctl` uses it to find the line of a wrong mapping in a file.
-    return f"{said} (at `{path}`)" if "[" in path else said
+    return f"{explanation} (at `{path}`)" if "[" in path else explanation
+
+
+def _explain(error: str, field: str, document: object, struct: type | None) -> str:
+    if match := _TYPE_ERROR.match(error):
+        return _explain_type(field, document, match[1], match[2])
+    if match := _LIMIT_ERROR.match(error):
+        return _explain_limit(field, document, match[1], match[2], match[3])
+    if match := _MISSING_FIELD.match(error):
+        return f"{f'{field} has' if field else 'there is'} no {match[1]}, which is required"
+    if match := _UNKNOWN_FIELD.match(error):
+        return f"{match[1]} is not known here{f' ({field})' if field else ''}"
+    if "Invalid enum value" in error:
+        values = _allowed_values(struct, field)
+        return f"{field or 'the whole'} must be one of the allowed values{f': {values}' if values else ''}"
+    if "matching regex" in error and (hint := PATTERN_HINTS.get(field.rpartition(".")[2])):
+        return f"{field} must be written as {hint}"
+    return f"{field}: {error}" if field else error
+
+
+def _explain_type(field: str, document: object, expected: str, actual: str) -> str:
+    kinds = [each for each in expected.split(" | ") if each != "null"] or ["null"]
+    types = tuple(_PYTHON_TYPES[each] for each in kinds if each in _PYTHON_TYPES)
+    field = _add_invalid_keys(field, document, lambda value: not isinstance(value, types))
+    hint = f": {TYPE_HINTS[kinds[0]][1]}" if kinds[0] in TYPE_HINTS else ""
+    return f"{field or 'the whole'} is {_describe_type(actual)}, and must be {' or '.join(map(_describe_type, kinds))}{hint}"
+
+
+def _explain_limit(field: str, document: object, kind: str, relation: str, bound: str) -> str:
+    field = _add_invalid_keys(field, document, lambda value: _exceeds_limit(value, relation, bound))
+    unit = _UNITS.get(kind, "")
+    return f"{field or 'the whole'} must {'have' if unit else 'be'} {_RELATIONS[relation]} {bound}{unit}"
 
 
 def _allowed_values(kind: object, field: str) -> str:
