@@ -45,7 +45,7 @@ import re
 import typing as t
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.holdfast.sso.plugins.module_utils._text import principals_in
+from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
 
 # A list as in YAML, such as [group:a, group:b].
 _UNQUOTED = re.compile(r"""\s*\[([^\[\]{}"'\u201c\u201d]*)\]\s*""")
@@ -61,7 +61,7 @@ def as_list(value: t.Any) -> list[t.Any]:
     elif isinstance(value, t.Mapping):
         raise AnsibleFilterError(f"expected a list, but got a dictionary: {', '.join(map(str, value))}")
     value = [str(each) if isinstance(each, (int, float)) and not isinstance(each, bool) else each for each in value]
-    return [part for each in value for part in (principals_in(each) if isinstance(each, str) else [each])]
+    return [part for each in value for part in (split_principals(each) if isinstance(each, str) else [each])]
 
 
 def _split(text: str) -> list[t.Any]:

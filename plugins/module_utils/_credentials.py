@@ -20,10 +20,10 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 from ansible_collections.holdfast.sso.plugins.module_utils._text import (
     IDENTITY_PREFIX,
     NotText,
-    former_lines,
-    identities_in,
-    line_of,
-    text_of,
+    decode_file,
+    find_identities,
+    legacy_passphrases,
+    single_line,
 )
 
 # Much larger than any passphrase or age identity file, so that a wrong path is noticed before its content is sent.
@@ -48,7 +48,9 @@ def backup_credential(module: SsoModule) -> dict[str, str | list[str]]:
         path = module.params["identity_file"]
         return {"identity": _mask(module, parse_identity(read_credential(path), path), path)}
     if module.params.get("share_files") is not None:
-        return {"shares": [_mask(module, decode_credential(read_credential(path), path), path) for path in module.params["share_files"]]}
+        return {
+            "shares": [_mask(module, decode_credential(read_credential(path), path), path) for path in module.params["share_files"]]
+        }
     return {}
 
 
@@ -58,7 +60,9 @@ def open_with_credential(module: SsoModule, attempt: t.Callable[[dict[str, str |
     Earlier versions read some passphrase files differently, so an older backup may need another passphrase from the same file.
     """
     passphrase = _read_passphrase(module)
-    legacy_credentials = [{"passphrase": _mask(module, each, passphrase[1])} for each in former_lines(passphrase[0])] if passphrase else []
+    legacy_credentials = (
+        [{"passphrase": _mask(module, each, passphrase[1])} for each in legacy_passphrases(passphrase[0])] if passphrase else []
+    )
     try:
         return attempt(backup_credential(module))
     except SsodError as error:
@@ -85,7 +89,7 @@ def _read_passphrase(module: SsoModule) -> tuple[bytes, str] | None:
 def decode_credential(content: bytes, path: str) -> str:
     """The text of a credential, without the byte-order mark that some editors write before it."""
     try:
-        return text_of(content)
+        return decode_file(content)
     except NotText as error:
         raise _credential_error(path, str(error), "save it as UTF-8, or check the path") from None
 
@@ -94,16 +98,18 @@ def parse_passphrase(content: bytes, path: str) -> str:
     """The only line of a credential, without line ends."""
     text = decode_credential(content, path)
     try:
-        return line_of(text) if text.strip() else ""
+        return single_line(text) if text.strip() else ""
     except NotText as error:
         raise _credential_error(path, str(error), "put the credential there, on one line") from None
 
 
 def parse_identity(content: bytes, path: str) -> str:
     """The only identity in a file of age-keygen."""
-    identities = identities_in(content)
+    identities = find_identities(content)
     if not identities:
-        raise _credential_error(path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1")
+        raise _credential_error(
+            path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1"
+        )
     if len(identities) > 1:
         raise _credential_error(path, f"it holds {len(identities)} identities", "name a file with one of them")
     return identities[0]

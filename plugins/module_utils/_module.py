@@ -17,7 +17,7 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SOCKET, SsodClient, SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._text import principals_in
+from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
 
 # Python evaluates this line, unlike annotations. `dict[...]` would fail here if the managed host has an old Python.
 Fields = t.Dict[str, t.Any]
@@ -87,7 +87,9 @@ class SsoModule(AnsibleModule):
         public = " ".join(str(self.params[name]) for name in self.params)
         # Do not mask short values, or text that is also in a public option. `no_log_values` contains only values of this option. If a value
         # is a list, each item is a separate entry there.
-        self.no_log_values.difference_update([value for value in self.no_log_values if len(value) < MIN_MASKED_LENGTH or value in public])
+        self.no_log_values.difference_update(
+            [value for value in self.no_log_values if len(value) < MIN_MASKED_LENGTH or value in public]
+        )
         return values
 
 
@@ -95,7 +97,7 @@ def trim_lists(params: Fields, spec: t.Mapping[str, t.Any]) -> None:
     """Read `group:a, group:b` like the filter as_list. Ansible splits such text at its commas, but keeps spaces and empty parts."""
     for name, option in spec.items():
         if option.get("elements") in ("str", "path") and params[name]:
-            params[name] = [part.strip() for each in params[name] for part in principals_in(each) if part.strip()]
+            params[name] = [part.strip() for each in params[name] for part in split_principals(each) if part.strip()]
 
 
 def pick(fields: t.Mapping[str, t.Any] | None, names: t.Iterable[str]) -> Fields:

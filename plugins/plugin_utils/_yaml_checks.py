@@ -20,7 +20,12 @@ from ansible import context
 from ansible.errors import AnsibleError
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.utils.display import Display
-from ansible_collections.holdfast.sso.plugins.module_utils._text import damage_to, has_curly_quotes, has_lost_backslash, has_unseen
+from ansible_collections.holdfast.sso.plugins.module_utils._text import (
+    find_corruption,
+    has_curly_quotes,
+    has_invisible_character,
+    has_lost_backslash,
+)
 
 # No public API says where a value was written.
 try:
@@ -50,12 +55,16 @@ def check_text_options(options: t.Mapping[str, t.Any], names: t.Iterable[str], r
     errors = []
     for name in names:
         for label, value in _flatten(name, options.get(name)):
-            reason = "is read as a boolean by YAML" if isinstance(value, bool) else _conversion_error(value, read) or _truncation_error(value, read)
+            reason = (
+                "is read as a boolean by YAML"
+                if isinstance(value, bool)
+                else _conversion_error(value, read) or _truncation_error(value, read)
+            )
             reason = reason or _curly_quotes_error(value, read)
             if isinstance(value, str) and has_lost_backslash(value, is_line=name in _SINGLE_LINE_OPTIONS):
                 reason = r"has a control character, because YAML reads a \ in double quotes as an escape: use single quotes"
             if isinstance(value, str) and not reason:
-                reason = damage_to(value)
+                reason = find_corruption(value)
             errors += [f"{label}{_format_location(value)} {reason}"] if reason else []
     return errors
 
@@ -66,10 +75,14 @@ def check_text_variable(name: str, value: t.Any, read: FileReader) -> list[str]:
     for label, each in _flatten(name, value):
         # In a dictionary, such as a fence agent's parameters, a boolean may be intended.
         if isinstance(each, (bool, dict)) and not isinstance(value, dict):
-            reason = "is read as a boolean by YAML" if isinstance(each, bool) else "is read as a dictionary by YAML, because of the space after its colon"
+            reason = (
+                "is read as a boolean by YAML"
+                if isinstance(each, bool)
+                else "is read as a dictionary by YAML, because of the space after its colon"
+            )
         else:
             reason = _conversion_error(each, read) or _curly_quotes_error(each, read) or _ini_comment_error(each, read)
-        if isinstance(each, str) and has_unseen(each):
+        if isinstance(each, str) and has_invisible_character(each):
             reason = "has an invisible character, which may come from a web page: type it again"
         errors += [f"{label}{_format_location(each)} {reason}"] if reason else []
     return errors
@@ -79,7 +92,11 @@ def check_number_variable(name: str, value: t.Any, read: FileReader) -> list[str
     """Like `check_text_options`, for a role's variable that should be a number."""
     sources = [each for each in _source_texts(value, read) if isinstance(value, (int, float)) and _NUMBER.match(each)]
     is_changed = sources and all(map(_OCTAL_OR_BASE_60.match, sources))
-    return [f"{name}{_format_location(value)} is a different number in YAML, because it begins with 0 or has a colon"] if is_changed else []
+    return (
+        [f"{name}{_format_location(value)} is a different number in YAML, because it begins with 0 or has a colon"]
+        if is_changed
+        else []
+    )
 
 
 def check_spelling(given: t.Iterable[t.Any], known: t.Collection[str], prefix: str = "") -> list[str]:
@@ -88,7 +105,10 @@ def check_spelling(given: t.Iterable[t.Any], known: t.Collection[str], prefix: s
     for name in map(str, given):
         if name not in known:
             nearest = difflib.get_close_matches(name, known, 1)
-            errors.append(f"{prefix}{name} does not exist: " + (f"did you mean {nearest[0]}?" if nearest else f"use {', '.join(sorted(known))}"))
+            errors.append(
+                f"{prefix}{name} does not exist: "
+                + (f"did you mean {nearest[0]}?" if nearest else f"use {', '.join(sorted(known))}")
+            )
     return errors
 
 
@@ -190,7 +210,11 @@ def _curly_quotes_error(value: t.Any, read: FileReader) -> str | None:
 def _ini_comment_error(value: t.Any, read: FileReader) -> str | None:
     """Why a text includes the comment after it. In an INI inventory, Ansible recognizes such comments only in the lines of hosts."""
     line = _ini_line(value, read) if isinstance(value, str) and _INI_COMMENT.search(value) else None
-    return "includes the comment after it: write the comment on a line of its own" if line and line.rstrip().endswith(value.rstrip()) else None
+    return (
+        "includes the comment after it: write the comment on a line of its own"
+        if line and line.rstrip().endswith(value.rstrip())
+        else None
+    )
 
 
 class YamlCheckingAction(NormalAction):

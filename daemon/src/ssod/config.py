@@ -14,7 +14,7 @@ import msgspec
 
 from ssod.core.access import Grants, check_principal, reject_joined_principals
 from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.core.text import NotText, text_of
+from ssod.core.text import NotText, decode_file
 from ssod.core.validation_messages import PORT_PATTERN, explain_validation_error, unusual_character_hint
 from ssod.errors import DECODE_ERRORS, ConfigurationRefused, InvalidValue
 
@@ -243,7 +243,7 @@ def load(path: str | os.PathLike[str]) -> Config:
         raise ConfigurationRefused(f"{path} is refused", conditions=["it has more than 1 MiB, which is the limit"])
     text = ""
     try:
-        text = text_of(content)
+        text = decode_file(content)
         config = msgspec.toml.decode(text, type=Config)
     except NotText as error:
         raise ConfigurationRefused(f"{path} is refused", conditions=[str(error)]) from None

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 
-from ssod.core.text import principals_in
+from ssod.core.text import split_principals
 from ssod.errors import Forbidden, InvalidValue
 
 
@@ -124,7 +124,7 @@ def reject_joined_principals(principals: Iterable[str]) -> None:
     principals, not stored ones: earlier versions stored such texts, and a request may send them back unchanged.
     """
     for principal in principals:
-        parts = principals_in(principal)
+        parts = split_principals(principal)
         if len(parts) > 1:
             as_list = ", ".join(f'"{part}"' for part in parts)
             raise InvalidValue(

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable
 
 from ssod.core.access import Caller, check_principal, has_control_character, normalize_principal, reject_joined_principals
 from ssod.core.limits import PRINCIPAL_CHARACTERS
-from ssod.core.text import has_curly_quotes, has_unseen
+from ssod.core.text import has_curly_quotes, has_invisible_character
 from ssod.errors import InvalidValue
 
 # The kinds of principals that each type of application maps. Applications of other types have no mappings.
@@ -43,7 +43,7 @@ def has_paste_error(value: str) -> bool:
     """
     lines = value.rstrip("\r\n")
     text = lines if "\n" in lines else value
-    return strip_account(text) != text or has_unseen(text) or has_curly_quotes(text)
+    return strip_account(text) != text or has_invisible_character(text) or has_curly_quotes(text)
 
 
 def mapping_problem(

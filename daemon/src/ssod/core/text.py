@@ -10,7 +10,7 @@ import codecs
 import re
 
 # The byte-order marks. UTF-32 must come before UTF-16, because its mark begins with the mark of UTF-16.
-MARKS = (
+BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF8, "utf-8"),
     (codecs.BOM_UTF32_LE, "utf-32-le"),
     (codecs.BOM_UTF32_BE, "utf-32-be"),
@@ -21,16 +21,16 @@ MARKS = (
 IDENTITY_PREFIX = "AGE-SECRET-KEY-"
 # An age identity (a private key), in upper or lower case.
 _IDENTITY = re.compile(rf"\b{IDENTITY_PREFIX}[0-9A-Z-]+", re.ASCII | re.IGNORECASE)
-ENCRYPTED = b"$ANSIBLE_VAULT;"
+VAULT_HEADER = b"$ANSIBLE_VAULT;"
 
 
 class NotText(ValueError):
     """Why the bytes are not the expected text."""
 
 
-def encoding_of(start: bytes) -> tuple[str, int]:
+def detect_encoding(start: bytes) -> tuple[str, int]:
     """The encoding of a text, and the length of its byte-order mark. `start` must have its first four bytes or more."""
-    for mark, encoding in MARKS:
+    for mark, encoding in BYTE_ORDER_MARKS:
         if start.startswith(mark):
             return encoding, len(mark)
     # UTF-16 without a mark: the first character of our files is nearly always ASCII, so one of its two bytes is zero.
@@ -39,11 +39,11 @@ def encoding_of(start: bytes) -> tuple[str, int]:
     return "utf-8", 0
 
 
-def text_of(content: bytes) -> str:
+def decode_file(content: bytes) -> str:
     """The text without its byte-order mark, with \\n as line ends. Raises NotText."""
-    if content.startswith(ENCRYPTED):
+    if content.startswith(VAULT_HEADER):
         raise NotText("it is encrypted with ansible-vault: decrypt it first")
-    encoding, mark = encoding_of(content[:4])
+    encoding, mark = detect_encoding(content[:4])
     try:
         text = content[mark:].decode(encoding)
     except UnicodeDecodeError as error:
@@ -54,7 +54,7 @@ def text_of(content: bytes) -> str:
     return text if "\n" in text else text.replace("\r", "\n")  # some editors on macOS write only \r
 
 
-def line_of(text: str) -> str:
+def single_line(text: str) -> str:
     """The only line of a text. Remove its line end and blank lines around it, but no spaces. Raises NotText if there are more
     lines.
     """
@@ -64,10 +64,10 @@ def line_of(text: str) -> str:
     return lines[0].rstrip("\r")
 
 
-def identities_in(content: bytes) -> list[str]:
+def find_identities(content: bytes) -> list[str]:
     """The age identities in a file. Ignores comments, which begin with #, and other words, such as those that age-keygen writes."""
     try:
-        text = text_of(content)
+        text = decode_file(content)
     except NotText:
         text = content.decode("latin-1")  # an identity is ASCII; only a comment can have another encoding
     found = [word.upper() for line in text.splitlines() if not line.lstrip().startswith("#") for word in _IDENTITY.findall(line)]
@@ -85,42 +85,42 @@ def has_lost_backslash(text: str, *, is_line: bool = False) -> bool:
 
 # What people write between two principals, such as a comma or "and". The name of a group can contain the same words. So they only
 # separate two principals if a word such as "group:" follows.
-_BETWEEN = re.compile(r"(?:\s*[,;/]|\s+and\b|\s)\s*(?=(?:group|user|certificate):)")
+_PRINCIPAL_SEPARATOR = re.compile(r"(?:\s*[,;/]|\s+and\b|\s)\s*(?=(?:group|user|certificate):)")
 
 
-def principals_in(text: str) -> list[str]:
+def split_principals(text: str) -> list[str]:
     """Split a text into its principals. People write several principals in one text, where a list is expected."""
-    return _BETWEEN.split(text)
+    return _PRINCIPAL_SEPARATOR.split(text)
 
 
 # A key or certificate in PEM whose line breaks have become spaces. YAML does that if a value has several lines and no quotes.
-_JOINED = re.compile(r"-----BEGIN [A-Z0-9 ]+-----[ \t]+\S")
-_CURLY = re.compile("[\u201c\u201d\u201e\u2018\u2019\u201a].*[\u201c\u201d\u2018\u2019]", re.DOTALL)
+_PEM_ON_ONE_LINE = re.compile(r"-----BEGIN [A-Z0-9 ]+-----[ \t]+\S")
+_CURLY_QUOTED = re.compile("[\u201c\u201d\u201e\u2018\u2019\u201a].*[\u201c\u201d\u2018\u2019]", re.DOTALL)
 
 # Invisible characters. People copy them from web pages, and old programs write them at the end of a text.
-_UNSEEN = re.compile("[\0\x1a\u00ad\u200b\u2060\ufeff]")
+_INVISIBLE = re.compile("[\0\x1a\u00ad\u200b\u2060\ufeff]")
 
 
-def has_unseen(text: str) -> bool:
+def has_invisible_character(text: str) -> bool:
     """Whether a text has a character that nobody can see."""
-    return _UNSEEN.search(text) is not None
+    return _INVISIBLE.search(text) is not None
 
 
-def damage_to(text: str) -> str | None:
+def find_corruption(text: str) -> str | None:
     """What is wrong with a text that another program has damaged. None if it looks right."""
     if "\ufffd" in text:
         return "has a character that another program could not read: type it again"
-    if _JOINED.search(text):
+    if _PEM_ON_ONE_LINE.search(text):
         return "has a key or certificate without its line breaks: keep them, in YAML by writing | before the first line"
     return None
 
 
 def has_curly_quotes(text: str) -> bool:
     """Whether an editor has replaced the plain quotes around a text with curly ones, which YAML and spreadsheets keep as text."""
-    return _CURLY.fullmatch(text) is not None
+    return _CURLY_QUOTED.fullmatch(text) is not None
 
 
-def former_lines(content: bytes) -> list[str]:
+def legacy_passphrases(content: bytes) -> list[str]:
     """Earlier versions read some passphrase files differently. Return what they read, because older backups may need it."""
     try:
         text = content.decode("utf-8")
@@ -128,8 +128,8 @@ def former_lines(content: bytes) -> list[str]:
         return []
     whole = text[:-1] if text.endswith("\n") else text
     try:
-        today = line_of(text_of(content))
+        current = single_line(decode_file(content))
     except NotText:
-        today = ""
+        current = ""
     candidates = [whole] if "\n" in whole else [whole, whole[:-1] if whole.endswith("\r") else whole]
-    return [each for each in dict.fromkeys(candidates) if each.strip() and each != today]
+    return [each for each in dict.fromkeys(candidates) if each.strip() and each != current]

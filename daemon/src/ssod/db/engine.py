@@ -20,7 +20,7 @@ from sqlalchemy.engine.interfaces import DBAPIConnection
 from sqlalchemy.exc import DisconnectionError
 from sqlalchemy.pool import ConnectionPoolEntry
 
-from ssod.core.text import NotText, line_of, text_of
+from ssod.core.text import NotText, decode_file, single_line
 from ssod.db.search_path import SCHEMA_KEY, AmbiguousSchema, select_schema
 from ssod.errors import ConfigurationRefused
 from ssod.system.dns_cache import shared_cache
@@ -226,7 +226,7 @@ def _make_ping_optional(dialect: Dialect) -> None:
 
 def _read_password(file: Path) -> str:
     try:
-        return line_of(text_of(file.read_bytes()))
+        return single_line(decode_file(file.read_bytes()))
     except OSError as error:
         why = f"cannot be read: {error.strerror}"
     except NotText as error:

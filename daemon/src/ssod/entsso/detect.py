@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ssod.core.text import encoding_of
+from ssod.core.text import detect_encoding
 from ssod.entsso import btdf_settings, btdf_spreadsheet, server_export, snapin_export, ssomanage_xml
 from ssod.entsso.lenient_xml import decode_text, escape_attribute_whitespace, parse_xml, tag_name
 from ssod.entsso.model import InvalidFile, ParsedFile
@@ -45,7 +45,7 @@ def parse_file(
 
 def decrypt_export(content: bytes, password: Callable[[], str]) -> bytes | None:
     """Decrypt an export of the snap-in. None if the content is something else. Raises BadFile."""
-    encoding, mark = encoding_of(content[:4])
+    encoding, mark = detect_encoding(content[:4])
     line = content[mark:].decode(encoding, "replace").strip("\ufeff \r\n\t").encode("ascii", "replace")
     return snapin_export.decrypt(line, password()).encode() if snapin_export.is_encrypted(line) else None
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from xml.etree.ElementTree import Element, TreeBuilder  # defusedxml parses the XML
 from xml.parsers.expat.errors import messages
 
-from ssod.core.text import encoding_of
+from ssod.core.text import detect_encoding
 from ssod.entsso.model import InvalidFile
 
 # The encoding that the XML declares. It is used if the bytes are not UTF-8. `_TEXT_CODECS` has the allowed names, because some of
@@ -48,7 +48,7 @@ def decode_text(content: bytes, encoding: str | None = None) -> str:
     """The text of a file. To find the encoding, try in this order: the byte-order mark, UTF-8, the argument `encoding`, the XML
     declaration.
     """
-    found, mark = encoding_of(content[:4])
+    found, mark = detect_encoding(content[:4])
     content = content[mark:]
     try:
         return content.decode(found)

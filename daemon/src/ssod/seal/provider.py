@@ -10,7 +10,7 @@ import msgspec
 
 from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.core.text import NotText, line_of, text_of
+from ssod.core.text import NotText, decode_file, single_line
 from ssod.core.validation_messages import explain_validation_error
 from ssod.errors import DECODE_ERRORS, ConfigurationRefused
 from ssod.seal.keys import FILE, PIN_CREDENTIAL, TOKEN, SealingKey, key_from_file, keys_from_credentials
@@ -38,7 +38,7 @@ def _load_token_key(path: Path, credentials: str | None, random: RandomBytes) ->
     from ssod.seal.pkcs11_token import TokenConfig, TokenKey
 
     try:
-        config = msgspec.toml.decode(text_of(path.read_bytes()), type=TokenConfig)
+        config = msgspec.toml.decode(decode_file(path.read_bytes()), type=TokenConfig)
     except OSError as error:
         raise ConfigurationRefused(
             f"sealing.provider is pkcs11, and {path} cannot be read: {error.strerror}",
@@ -57,7 +57,7 @@ def _read_pin(credentials: str | None) -> SecretBytes | None:
     try:
         # An editor may have added a line end or blank lines to the PIN. Remove them, because a few attempts with a wrong PIN lock
         # the token.
-        return SecretBytes(line_of(text_of(Path(credentials, PIN_CREDENTIAL).read_bytes())).encode())
+        return SecretBytes(single_line(decode_file(Path(credentials, PIN_CREDENTIAL).read_bytes())).encode())
     except OSError:
         return None
     except NotText as error:

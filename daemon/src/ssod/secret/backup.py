@@ -12,7 +12,7 @@ import msgspec
 
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.limits import BACKUP_BYTES
-from ssod.core.text import NotText, text_of
+from ssod.core.text import NotText, decode_file
 from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
 from ssod.secret.age_process import AgeRequest, AgeResponse
 
@@ -61,7 +61,7 @@ def _normalize_armor(content: bytes) -> bytes:
     if content.startswith(BINARY_HEADER) or len(content) > 4 * BACKUP_BYTES:
         return content
     try:
-        return "\n".join(line.strip() for line in text_of(content).strip().splitlines()).encode()
+        return "\n".join(line.strip() for line in decode_file(content).strip().splitlines()).encode()
     except NotText:
         return content
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from cryptography import x509
 
 from ssod.config import TlsConfig
-from ssod.core.text import ENCRYPTED, encoding_of
+from ssod.core.text import ENCRYPTED, detect_encoding
 from ssod.errors import ConfigurationRefused
 
 _INDENTED = re.compile(rb"^[ \t]+\S", re.MULTILINE)
@@ -75,7 +75,7 @@ def _find_problem(path: str, block: str) -> str | None:
         content = Path(path).read_bytes()
     except OSError as error:
         return f"{path}: {error.strerror}"
-    if encoding_of(content[:4])[0] != "utf-8":
+    if detect_encoding(content[:4])[0] != "utf-8":
         return f"{path} is text in UTF-16, as some editors write it: save it as UTF-8 or ASCII"
     if content.startswith(ENCRYPTED):
         return f"{path} is encrypted with ansible-vault: decrypt it first"

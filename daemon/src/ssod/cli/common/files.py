@@ -13,7 +13,7 @@ from typing import IO
 
 from ssod.cli.common.errors import UsageError
 from ssod.core.limits import SEALED_BODY_BYTES, format_size
-from ssod.core.text import NotText, line_of, text_of
+from ssod.core.text import NotText, decode_file, single_line
 
 STDIN = Path("-")
 
@@ -52,7 +52,7 @@ def read_line_file(path: Path, description: str) -> str:
 def parse_line(content: bytes, description: str) -> str:
     """Like `read_line_file`, for bytes that were read already."""
     try:
-        return line_of(text_of(content))
+        return single_line(decode_file(content))
     except NotText as error:
         raise UsageError(f"{description} cannot be used: {error}", next_step="write it with: printf '%s\\n' ...") from None
 

@@ -10,7 +10,7 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import read_input
 from ssod.cli.common.output import warn
 from ssod.core.mappings import has_paste_error
-from ssod.core.text import NotText, damage_to, has_lost_backslash, text_of
+from ssod.core.text import NotText, decode_file, find_corruption, has_lost_backslash
 from ssod.core.validation_messages import unusual_character_hint
 
 
@@ -22,7 +22,7 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
     """Raises UsageRefused if the input is not exactly one JSON object, or if it has a member twice."""
     data = read_input(path, description)
     try:
-        document = json.loads(text_of(data), object_pairs_hook=_reject_duplicates)
+        document = json.loads(decode_file(data), object_pairs_hook=_reject_duplicates)
         json.dumps(document, ensure_ascii=False).encode()  # raises an error for half of a character, such as "\\ud83d"
     except NotText as error:
         raise UsageError(f"{description} in {path} cannot be read: {error}", next_step="nothing was changed") from None
@@ -48,7 +48,7 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
             next_step=r"write \\ for a backslash",
         )
     if damaged := [
-        f"{name} {damage}" for name, value in document.items() if isinstance(value, str) and (damage := damage_to(value))
+        f"{name} {damage}" for name, value in document.items() if isinstance(value, str) and (damage := find_corruption(value))
     ]:
         raise UsageError(f"{description} in {path} is not as it was written; nothing was changed", conditions=damaged)
     if spaced := [name for name, value in document.items() if isinstance(value, str) and has_paste_error(value)]:

@@ -13,7 +13,7 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN, read_input
 from ssod.cli.common.output import print_bytes
 from ssod.cli.common.session import get_session
-from ssod.core.text import NotText, text_of
+from ssod.core.text import NotText, decode_file
 from ssod.schemas.applications import Ciphertext, Plaintext
 
 ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
@@ -35,7 +35,7 @@ def encrypt(context: typer.Context, application: ApplicationName, place: Encrypt
 def decrypt(context: typer.Context, application: ApplicationName, place: EncryptionContext, file: InputFile = STDIN) -> None:
     """Decrypt one value, and print exactly its bytes."""
     try:
-        ciphertext = text_of(read_input(file, "the ciphertext")).strip()
+        ciphertext = decode_file(read_input(file, "the ciphertext")).strip()
     except NotText:
         raise UsageError("that is no ciphertext of ssod's", next_step="it is one line of ASCII that begins with hf1.") from None
     body = {"application": application, "context": place, "ciphertext": ciphertext}

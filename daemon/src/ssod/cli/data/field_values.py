@@ -11,7 +11,7 @@ from ssod.cli.common.files import STDIN, read_input
 from ssod.cli.common.output import warn
 from ssod.core.limits import FIELD_CHARACTERS
 from ssod.core.mappings import has_paste_error
-from ssod.core.text import ENCRYPTED, encoding_of
+from ssod.core.text import ENCRYPTED, detect_encoding
 
 _ONE_LINE = re.compile(r"([^\r\n]*)(\r\n|\r|\n)?")
 
@@ -31,7 +31,7 @@ def read_file_value(field: str, path: Path) -> str:
 
 
 def _single_line(content: bytes) -> str | None:
-    encoding, mark = encoding_of(content[:4])
+    encoding, mark = detect_encoding(content[:4])
     try:
         match = _ONE_LINE.fullmatch(content[mark:].decode(encoding if mark else "utf-8"))
     except UnicodeDecodeError:

@@ -13,7 +13,7 @@ from ssod.cli.formats.csv_reader import LineError
 from ssod.cli.formats.export_reader import open_seekable
 from ssod.cli.formats.yaml_stream import read_items
 from ssod.core.access import check_principal, normalize_principal
-from ssod.core.text import NotText, has_lost_backslash, principals_in, text_of
+from ssod.core.text import NotText, decode_file, has_lost_backslash, split_principals
 from ssod.entsso.accounts import normalize_account
 from ssod.errors import InvalidValue
 
@@ -58,7 +58,7 @@ def _parse_principals(line: int, value: object) -> tuple[str, ...] | None:
         return ()
     try:
         values = value if isinstance(value, list) else [value]
-        return tuple(normalize_principal(check_principal(part.strip())) for each in values for part in principals_in(str(each)))
+        return tuple(normalize_principal(check_principal(part.strip())) for each in values for part in split_principals(str(each)))
     except InvalidValue as refusal:
         raise LineError(line, f"{refusal.detail}: {refusal.next_step}, or `{NOBODY}` to leave the account out") from None
 
@@ -71,7 +71,7 @@ def add_missing_accounts(path: Path, uses: Iterable[tuple[str, str]]) -> tuple[i
     if path.exists():
         known = read_accounts(path)
         try:
-            before = text_of(read_input(path, "the accounts", MAX_FILE_BYTES)).rstrip("\n") + "\n"
+            before = decode_file(read_input(path, "the accounts", MAX_FILE_BYTES)).rstrip("\n") + "\n"
         except NotText as error:
             raise UsageError(f"{path}: {error}") from None
     spellings: dict[str, str] = {}

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any, BinaryIO, NamedTuple, cast
 
 from ssod.core.limits import FIELD_CHARACTERS
-from ssod.core.text import ENCRYPTED, damage_to, encoding_of
+from ssod.core.text import ENCRYPTED, detect_encoding, find_corruption
 
 COLUMNS = ("principal", "external_id", "position")
 SEPARATORS = ",;\t|"
@@ -61,7 +61,7 @@ def open_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapp
     start = buffered.peek(15)
     if start.startswith(ENCRYPTED):
         raise LineError(1, "it is encrypted with ansible-vault: decrypt it first")
-    found, mark = encoding_of(start[:4])
+    found, mark = detect_encoding(start[:4])
     buffered.read(mark)
     text = io.TextIOWrapper(buffered, encoding=encoding if encoding and not mark else found, newline="")
     try:
@@ -202,7 +202,7 @@ def _parse_row(header: list[str], row: list[str], line: int) -> dict[str, Any]:
             raise LineError(line, f"{name} was a formula to the spreadsheet: make the column text, and enter it again")
         if _TEXT_FORMULA.fullmatch(value.strip()):
             raise LineError(line, f'{name} is a formula (="..."): write only the text between the quotes')
-        if damage := damage_to(value):
+        if damage := find_corruption(value):
             raise LineError(line, f"{name} {damage}")
     if position.strip():
         mapping["position"] = parse_position(position, line)

@@ -11,7 +11,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Any, BinaryIO, Protocol
 
 from ssod.cli.formats.csv_reader import FieldLookup, LineError, MappingEntry, open_text, parse_position, read_rows
-from ssod.core.text import damage_to, has_curly_quotes, has_lost_backslash
+from ssod.core.text import find_corruption, has_curly_quotes, has_lost_backslash
 from ssod.core.validation_messages import unusual_character_hint
 
 if TYPE_CHECKING:
@@ -258,7 +258,7 @@ class _YamlList:
             return r"has a line break, which JSON does not allow: write \n"
         if has_lost_backslash(event.value, is_line=is_line):
             return r"has a control character: in double quotes, write \\ for a backslash"
-        return damage_to(event.value)
+        return find_corruption(event.value)
 
     def _tag(self, event: Any) -> str:
         if event.tag not in {None, "!"}:

@@ -10,7 +10,7 @@ import msgspec
 from ssod.cli.formats.csv_reader import LineError, open_text
 from ssod.cli.formats.mapping_reader import ATTACHED_COMMENT, BARE_TAG, FLOAT_TAG, INT_TAG, NULL_TAG, STR_TAG, JsonAsYaml, Lines
 from ssod.core.limits import SEALED_BODY_BYTES, format_size
-from ssod.core.text import damage_to, has_curly_quotes, has_lost_backslash
+from ssod.core.text import find_corruption, has_curly_quotes, has_lost_backslash
 
 if TYPE_CHECKING:
     from yaml import CSafeLoader, Event
@@ -226,7 +226,7 @@ class _Document:
             return "is in curly quotes, which become a part of it: type plain ones"
         if has_lost_backslash(event.value):
             return r"has a control character: in double quotes, write \\ for a backslash"
-        return damage_to(event.value)
+        return find_corruption(event.value)
 
     def _name(self, event: Event) -> str:
         if not isinstance(event, self._yaml.ScalarEvent):

@@ -13,7 +13,7 @@ from ssod.cli.common.files import publish, read_back, staged_file
 from ssod.cli.common.session import Session
 from ssod.cli.common.steps import Step
 from ssod.cli.secret.backup_keys import BackupProtection
-from ssod.core.text import text_of
+from ssod.core.text import decode_file
 from ssod.schemas.decoding import decode_partial
 from ssod.schemas.master import Master
 from ssod.schemas.secret import About, Backup, BackupVerified
@@ -64,7 +64,7 @@ def describe_backup(file: Path) -> list[str]:
     """The content of FILE.about.json, as a help to find the right passphrase. It is not needed to open the backup."""
     try:
         # People edit the reminder in this file, so accept every encoding that their editors write.
-        text = text_of(file.with_name(file.name + ".about.json").read_bytes())
+        text = decode_file(file.with_name(file.name + ".about.json").read_bytes())
         about = decode_partial(text, About, format="", key_ids=[], made_by="", protection="", reminder=None, sha256="")
     except (OSError, ValueError):
         return []

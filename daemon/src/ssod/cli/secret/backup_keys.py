@@ -13,7 +13,7 @@ from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.files import STDIN, is_readable_by_others, parse_line, read_input
 from ssod.cli.common.output import warn
 from ssod.cli.common.prompts import is_interactive, prompt_new_passphrase, prompt_passphrase
-from ssod.core.text import IDENTITY_PREFIX, NotText, former_lines, identities_in, text_of
+from ssod.core.text import IDENTITY_PREFIX, NotText, decode_file, find_identities, legacy_passphrases
 from ssod.core.validation_messages import unusual_character_hint
 
 PassphraseFile = Annotated[
@@ -116,7 +116,7 @@ def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
     """The passphrase in a file. With `include_legacy`, also the text that earlier versions would have read from it."""
     _warn_if_readable(file)
     content = read_input(file, "the passphrase file")
-    legacy = former_lines(content) if include_legacy else []
+    legacy = legacy_passphrases(content) if include_legacy else []
     try:
         passphrase = parse_line(content, f"the passphrase file {file}")
         if passphrase != passphrase.strip():
@@ -145,7 +145,7 @@ def _is_given(file: Path | None) -> TypeGuard[Path]:
 def _read_identity(file: Path) -> str:
     """The only identity in an age identity file."""
     _warn_if_readable(file)
-    identities = identities_in(read_input(file, "the identity file"))
+    identities = find_identities(read_input(file, "the identity file"))
     if len(identities) != 1:
         raise UsageError(
             f"the identity file {file} must hold exactly one identity, and holds {len(identities)}",
@@ -161,7 +161,7 @@ def _read_share(file: Path) -> str:
     if content.lstrip().startswith(AGE_HEADERS):
         raise UsageError(f"the share {file} is still encrypted for its holder", next_step="its holder opens it: age -d -i KEY FILE")
     try:
-        return text_of(content)
+        return decode_file(content)
     except NotText:
         raise UsageError(f"{file} is no share", next_step="name what `age -d` prints of the holder's file") from None
 
