@@ -40,7 +40,8 @@ def test_links_lead_to_existing_files_and_headings(page: str) -> None:
     assert broken == []
 
 
-def test_the_tests_that_show_the_promises_exist() -> None:
-    test_references = re.findall(r"`(\S+\.py)::(\w+)`", read_prose(PROJECT / "docs" / "internals" / "testing.md"))
-    assert test_references
-    assert [name for file, name in test_references if f"def {name}(" not in (PROJECT / "daemon" / "tests" / file).read_text(encoding="utf-8")] == []
+def test_index_lists_every_page() -> None:
+    """Runbooks and generated pages have an index of their own, and ADRs are listed as a folder."""
+    pages = {str(page.relative_to(PROJECT / "docs")) for page in PROJECT.glob("docs/*/*.md") if page.parent.name != "runbooks"}
+    assert pages
+    assert pages - set(re.findall(r"\]\(([^)]+)\)", read_prose(PROJECT / "docs" / "README.md"))) == set()

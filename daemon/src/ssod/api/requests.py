@@ -1,4 +1,4 @@
-"""The bodies of the API's requests, as in docs/api.md. Unknown members are refused."""
+"""The bodies of the API's requests, as in docs/reference/api.md. Unknown members are refused."""
 
 from __future__ import annotations
 

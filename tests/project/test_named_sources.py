@@ -1,0 +1,67 @@
+"""The files, classes and tests that the docs name exist, and so do the pages that the code names."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from fnmatch import filter as matching
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+PROJECT = Path(__file__).parents[2]
+FILES = subprocess.run(["git", "ls-files"], cwd=PROJECT, check=True, capture_output=True, text=True).stdout.splitlines()
+PAGES = [page for page in matching(FILES, "*.md") if not page.startswith("daemon/tests/released/")]
+DEVELOPER_PAGES = ["CONTRIBUTING.md", *matching(PAGES, "docs/internals/*")]
+# Other paths, such as `pki/ca.pem`, are files on a user's machine.
+SOURCE_PATH = re.compile(r"[\w*/.-]+\.(?:py|j2)|(?:daemon|docs|meta|molecule|playbooks|plugins|roles|scripts|tests)/[\w*/.-]+")
+PLACEHOLDER = re.compile(r"\b[A-Z]{3,}\b(?<!README)")
+CLASS_NAME = re.compile(r"((?:[A-Z][a-z]+)+)(?:\.(\w+))?(?:\(.*\))?")
+
+
+def read(file: str) -> str:
+    return (PROJECT / file).read_text(encoding="utf-8", errors="replace")
+
+
+def code_spans(page: str) -> list[str]:
+    """The code blocks, and the texts between backticks."""
+    return [match[2] for match in re.finditer(r"(```|`)(.+?)\1", read(page), re.DOTALL)]
+
+
+def find_files(path: str) -> list[str]:
+    """The files at or below a path. Pages may omit the start of a path, as in `core/access.py`."""
+    path = path.rstrip("/")
+    return [file for pattern in (path, f"*/{path}", f"{path}/*", f"*/{path}/*") for file in matching(FILES, pattern)]
+
+
+@cache
+def words_in_source() -> frozenset[str]:
+    sources = [file for file in matching(FILES, "*.py") if PROJECT / file != Path(__file__)]
+    return frozenset(word for file in sources for word in re.findall(r"\w+", read(file)))
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_source_paths_in_a_page_exist(page: str) -> None:
+    words = [word.partition("::")[0] for span in code_spans(page) for word in span.split()]
+    paths = [word for word in words if SOURCE_PATH.fullmatch(word) and not PLACEHOLDER.search(word)]
+    assert [path for path in paths if not find_files(path)] == []
+
+
+def test_tests_in_the_pages_exist() -> None:
+    tests = [test for page in PAGES for test in re.findall(r"([\w/]+\.py)::(\w+)", read(page))]
+    assert tests
+    assert [(path, name) for path, name in tests if not any(f"def {name}(" in read(file) for file in find_files(path))] == []
+
+
+@pytest.mark.parametrize("page", DEVELOPER_PAGES)
+def test_classes_in_a_developer_page_exist(page: str) -> None:
+    matches = [match for span in code_spans(page) if (match := CLASS_NAME.fullmatch(span))]
+    assert [match[0] for match in matches if not set(filter(None, match.groups())) <= words_in_source()] == []
+
+
+def test_pages_in_messages_and_comments_exist() -> None:
+    files = [file for file in FILES if (PROJECT / file).is_file()]
+    mentions = {(file, page) for file in files for page in re.findall(r"(?<![\w/])docs/\w[\w/-]*\.md", read(file))}
+    assert mentions
+    assert sorted((file, page) for file, page in mentions if page not in FILES) == []
