@@ -11,7 +11,7 @@ from typing import NamedTuple
 from cryptography import x509
 
 from ssod.config import TlsConfig
-from ssod.core.text import ENCRYPTED, detect_encoding
+from ssod.core.text import VAULT_HEADER, detect_encoding
 from ssod.errors import ConfigurationRefused
 
 _INDENTED = re.compile(rb"^[ \t]+\S", re.MULTILINE)
@@ -77,7 +77,7 @@ def _find_problem(path: str, block: str) -> str | None:
         return f"{path}: {error.strerror}"
     if detect_encoding(content[:4])[0] != "utf-8":
         return f"{path} is text in UTF-16, as some editors write it: save it as UTF-8 or ASCII"
-    if content.startswith(ENCRYPTED):
+    if content.startswith(VAULT_HEADER):
         return f"{path} is encrypted with ansible-vault: decrypt it first"
     if b"-----BEGIN " not in content:
         what = "is DER or PKCS#12, and not PEM" if content.startswith(b"\x30") else "is not PEM"

@@ -11,7 +11,7 @@ from ssod.cli.common.files import STDIN, read_input
 from ssod.cli.common.output import warn
 from ssod.core.limits import FIELD_CHARACTERS
 from ssod.core.mappings import has_paste_error
-from ssod.core.text import ENCRYPTED, detect_encoding
+from ssod.core.text import VAULT_HEADER, detect_encoding
 
 _ONE_LINE = re.compile(r"([^\r\n]*)(\r\n|\r|\n)?")
 
@@ -40,7 +40,7 @@ def _single_line(content: bytes) -> str | None:
 
 
 def _decode(field: str, content: bytes) -> str:
-    if content.startswith(ENCRYPTED):
+    if content.startswith(VAULT_HEADER):
         raise _value_error(field, "it is encrypted with ansible-vault", "decrypt it first")
     try:
         return content.decode()

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any, BinaryIO, NamedTuple, cast
 
 from ssod.core.limits import FIELD_CHARACTERS
-from ssod.core.text import ENCRYPTED, detect_encoding, find_corruption
+from ssod.core.text import VAULT_HEADER, detect_encoding, find_corruption
 
 COLUMNS = ("principal", "external_id", "position")
 SEPARATORS = ",;\t|"
@@ -59,7 +59,7 @@ def open_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapp
     """
     buffered = stream if isinstance(stream, io.BufferedReader) else io.BufferedReader(cast("io.RawIOBase", stream))
     start = buffered.peek(15)
-    if start.startswith(ENCRYPTED):
+    if start.startswith(VAULT_HEADER):
         raise LineError(1, "it is encrypted with ansible-vault: decrypt it first")
     found, mark = detect_encoding(start[:4])
     buffered.read(mark)
