@@ -21,6 +21,7 @@ from typing import Any, get_args, get_origin
 import msgspec
 import pyrage
 import pytest
+from apps import create_app
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from keys import counting, keyring_of
@@ -28,7 +29,7 @@ from mutations import mutated, mutated_json
 
 from ssod import client, config
 from ssod.api import requests as d
-from ssod.api.app import App, Request, Route
+from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerResolver
 from ssod.api.peer_client import _decode_problem, decode_notice_answer
@@ -168,7 +169,7 @@ ROUTE = Route(
     lambda _: json_response({}),
     RouteSpec("Any", ANYBODY, dict, query=(DRY_RUN, WAIT)),
 )
-APP = App([ROUTE], None, "t", None, lambda *_: None, lambda *_: None, None)  # type: ignore[arg-type]
+APP = create_app([ROUTE], None)
 
 
 def asked(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> Request:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection
+from dataclasses import replace
 from typing import TypeVar
 
 import pytest
@@ -43,17 +44,20 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
         reads, offload = Counted(m1.database), BlockingExecutor(1)
         authority = Authorizer(reads, offload, Grants(frozenset({"group:admins"})), m1.audit)
         await authority.reload()
-        use, before = ApplicationService(m1.applications, authority, m1.audit, offload), reads.read_ones
+        use, before = (
+            ApplicationService(replace(m1.context, authorizer=authority, executor=offload), m1.application_repository),
+            reads.read_ones,
+        )
         for contact in ("x", "y"):
             for number in range(20):
                 wanted = ApplicationSpec(f"a{number}", "", contact, ("user:a",), (), (), True, None, {})
                 await use.put(ADMIN, wanted, None, accept_loss=False, dry_run=False)
         assert reads.read_ones - before == 40
-        m1.applications.put(Application("theirs", "", "", True, (), (), (), 0), None)
+        m1.application_repository.put(Application("theirs", "", "", True, (), (), (), 0), None)
         assert (await authority.get_application("theirs")).enabled
         await authority.reload([])
         assert reads.read_ones - before == 41
-        m1.applications.delete("theirs", with_data=False)
+        m1.application_repository.delete("theirs", with_data=False)
         await authority.reload(["theirs", "a1"])
         with pytest.raises(ApplicationNotFound):
             await authority.get_application("theirs")
@@ -82,7 +86,7 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        m1.applications.put(Application("app", "", "", True, (), (), (), 0), None)
+        m1.application_repository.put(Application("app", "", "", True, (), (), (), 0), None)
         offload = Slow()
         authority = Authorizer(m1.standing, offload, Grants(), m1.audit)
 
@@ -96,7 +100,7 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         await end(*await begin(None))
         assert authority.cached_application("app") is not None
         earlier = await begin(first)
-        m1.applications.delete("app", with_data=False)
+        m1.application_repository.delete("app", with_data=False)
         await end(*await begin(second))
         assert authority.cached_application("app") is None
         await end(*earlier)

@@ -24,9 +24,9 @@ def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Ru
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        m1.applications.put(APP._replace(fields=(Field("host"),)), 1)
+        m1.application_repository.put(APP._replace(fields=(Field("host"),)), 1)
         await m1.authority.reload()
-        configurations = m1.configurations
+        configurations = m1.configs
         await configurations.put(ADMIN, "app", "in", {"host": "h"}, 0, dry_run=False)
         first = await configurations.get_response(ADMIN, "app", "in", (), shape, reveal=reveal)
         for known in ((), (first.etag,)):

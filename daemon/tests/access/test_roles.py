@@ -182,7 +182,7 @@ def test_every_server_refuses_requests_for_values_while_sso_is_disabled(run: Run
                 host.encryption.decrypt(ADMIN, APP, "c", [ciphertext])
             for reveal in (True, False):
                 with pytest.raises(SsoDisabled):
-                    await host.configurations.get(ADMIN, "app", "in", reveal=reveal)
+                    await host.configs.get(ADMIN, "app", "in", reveal=reveal)
         await put(m1, "sso_auditor", "user:alice")
         assert await m1.sso.set_enabled(ADMIN, enabled=True) is None
         assert m1.encryption.decrypt(ADMIN, APP, "c", [ciphertext]) == [b"value"]

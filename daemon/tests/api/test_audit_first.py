@@ -6,9 +6,10 @@ import asyncio
 from typing import Any
 
 import pytest
+from apps import create_app
 from uvicorn.server import ServerState
 
-from ssod.api.app import App, Request, Route
+from ssod.api.app import Request, Route
 from ssod.api.listeners import uvicorn_config
 from ssod.api.protocol import Peer, PeerProtocol, UnixPeer
 from ssod.api.response import Response, json_response
@@ -39,7 +40,7 @@ class Client(asyncio.Transport):
         self.is_handled = False
         self.written: audit_barrier.Batch = asyncio.get_running_loop().create_future()
         route = Route("GET", "/", self._disclose, RouteSpec("Disclose", "decrypt", str), fast=fast)
-        app = App([route], Alice(), "t", None, lambda *_: None, lambda *_: None, None)  # type: ignore[arg-type]
+        app = create_app([route], Alice())
         self.server = Protocol(uvicorn_config(app, Protocol), ServerState(), {})
         self.server.connection_made(self)
 

@@ -11,11 +11,12 @@ from typing import Any
 
 import pytest
 from api_requests import Files
+from apps import create_app
 from servers import Server
 from uvicorn.server import ServerState
 
 from ssod.api import requests as d
-from ssod.api.app import App, Route
+from ssod.api.app import Route
 from ssod.api.listeners import uvicorn_config
 from ssod.api.protocol import PeerProtocol, UnixPeer
 from ssod.api.request_body import MEMORY_WAIT_SECONDS, BodyBudget, BodyReader
@@ -139,7 +140,7 @@ class Client(asyncio.Transport):
         self.received = b""
         self._is_closing = False
         route = Route("POST", "/", lambda request: json_response(len(request.body)), BATCH)
-        app = App([route], CALLERS, "t", None, lambda *_: None, lambda *_: None, admit)  # type: ignore[arg-type]
+        app = create_app([route], CALLERS, admit=admit)
         self.server = OfAlice(uvicorn_config(app, OfAlice), ServerState(), {})
         self.server.connection_made(self)
 

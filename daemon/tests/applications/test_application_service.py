@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from typing import TypeVar
 
 import pytest
@@ -47,14 +48,14 @@ async def put(
     accept: bool = False,
     dry_run: bool = False,
 ) -> tuple[Application, Plan]:
-    return await host.use_of_applications.put(call, wanted, version, accept_loss=accept, dry_run=dry_run)
+    return await host.applications.put(call, wanted, version, accept_loss=accept, dry_run=dry_run)
 
 
 async def filled(world: World) -> Host:
     """A server with the application and one configuration."""
     (m1,) = await world.servers("m1")
     await put(m1, PAYROLL)
-    await m1.configurations.put(ADMIN, "payroll", "in", {"host": "h", "password": "p"}, None, dry_run=False)
+    await m1.configs.put(ADMIN, "payroll", "in", {"host": "h", "password": "p"}, None, dry_run=False)
     return m1
 
 
@@ -82,7 +83,7 @@ def test_application_administrator_may_change_only_its_users(run: Run) -> None:
         for call in (USER, NOBODY):
             with pytest.raises(Forbidden):
                 await put(m1, more, call)
-        assert m1.applications.get("payroll") == application
+        assert m1.application_repository.get("payroll") == application
 
     run(story)
 
@@ -95,7 +96,7 @@ def test_several_users_in_one_text_are_refused_unless_they_are_stored(run: Run) 
         joined = PAYROLL._replace(users=("user:a,user:b",))
         with pytest.raises(InvalidValue):
             await put(m1, joined)
-        m1.applications.put(joined.apply_to(None), 0, ApplicationUsage(UsageCounts(0, 0, 0), {}))
+        m1.application_repository.put(joined.apply_to(None), 0, ApplicationUsage(UsageCounts(0, 0, 0), {}))
         application, _ = await put(m1, joined._replace(enabled=False))
         assert application.users == joined.users
 
@@ -150,10 +151,10 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
             assert refusal.value.conditions == lost
         told = await put(m1, without, accept=True, dry_run=True)
         assert told[1].destroys == list(lost)
-        assert set(m1.applications.get_config("payroll", "in").envelopes) == {"host", "password"}
+        assert set(m1.application_repository.get_config("payroll", "in").envelopes) == {"host", "password"}
         application, plan = await put(m1, without, accept=True)
         assert (plan, application) == (told[1], told[0]._replace(version=2))
-        record = m1.applications.get_config("payroll", "in")
+        record = m1.application_repository.get_config("payroll", "in")
         assert (set(record.envelopes), record.version) == ({"host"}, 2)
 
     run(story)
@@ -166,7 +167,7 @@ def test_changing_the_type_deletes_the_configurations(run: Run) -> None:
         with pytest.raises(DataLoss, match="would be lost"):
             await put(m1, group)
         assert (await put(m1, group, accept=True))[0].type is ApplicationType.GROUP
-        assert m1.applications.list_configs("payroll") == []
+        assert m1.application_repository.list_configs("payroll") == []
         assert (await put(m1, PAYROLL._replace(type=ApplicationType.CONFIG_STORE)))[1].destroys == []
 
     run(story)
@@ -188,8 +189,8 @@ def test_a_dry_run_changes_nothing_and_is_not_audited(run: Run) -> None:
         m1 = await filled(world)
         lines = len(m1.audit.lines)
         assert (await put(m1, PAYROLL._replace(contact="x"), dry_run=True))[0].contact == "x"
-        assert await m1.use_of_applications.delete(ADMIN, "payroll", with_data=True, dry_run=True) == ["1 configuration is deleted"]
-        assert m1.applications.get("payroll").contact == ""
+        assert await m1.applications.delete(ADMIN, "payroll", with_data=True, dry_run=True) == ["1 configuration is deleted"]
+        assert m1.application_repository.get("payroll").contact == ""
         assert len(m1.audit.lines) == lines
 
     run(story)
@@ -200,7 +201,7 @@ def test_deleting_an_application_with_data_needs_confirmation(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1 = await filled(world)
-        delete = m1.use_of_applications.delete
+        delete = m1.applications.delete
         for call in (OWNER, USER, NOBODY):
             with pytest.raises(Forbidden):
                 await delete(call, "payroll", with_data=True, dry_run=False)
@@ -220,13 +221,13 @@ def test_changes_are_refused_while_the_audit_log_is_full(run: Run) -> None:
         m1.audit.full = True
         for act in (
             put(m1, PAYROLL._replace(contact="x")),
-            m1.use_of_applications.delete(ADMIN, "payroll", with_data=True, dry_run=False),
+            m1.applications.delete(ADMIN, "payroll", with_data=True, dry_run=False),
             m1.roles.put(ADMIN, "sso_auditor", ["user:eve"], dry_run=False),
             m1.sso.set_enabled(ADMIN, enabled=False),
         ):
             with pytest.raises(AuditUnavailable):
                 await act
-        assert m1.applications.get("payroll").contact == ""
+        assert m1.application_repository.get("payroll").contact == ""
         assert (m1.standing.read().members, m1.standing.read().disabled_at) == ({}, None)
 
     run(story)
@@ -256,13 +257,13 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) 
     async def story(world: World) -> None:
         m1 = await filled(world)
         for name in "abc":
-            await m1.configurations.put(ADMIN, "payroll", name, {"host": "h", "password": "p"}, None, dry_run=False)
+            await m1.configs.put(ADMIN, "payroll", name, {"host": "h", "password": "p"}, None, dry_run=False)
         much = ApplicationRepository(m1.database, 1)
         without = PAYROLL._replace(fields=FIELDS[:1])
 
         async def twice(act: Callable[[ApplicationService], Awaitable[object]], refused: Callable[[], Awaitable[None]]) -> None:
             offload = Interrupted(at)
-            use = ApplicationService(much, m1.authority, m1.audit, offload)
+            use = ApplicationService(replace(m1.context, executor=offload), much)
             with pytest.raises(DatabaseUnavailable):
                 await act(use)
             await refused()
@@ -271,19 +272,19 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) 
 
         async def without_password() -> None:
             for name in ("a", "b", "c", "in"):
-                assert (await m1.configurations.get(ADMIN, "payroll", name, reveal=True)).properties == {"host": "h"}
+                assert (await m1.configs.get(ADMIN, "payroll", name, reveal=True)).properties == {"host": "h"}
             assert (await put(m1, without, accept=True, dry_run=True))[1].changes
 
         async def nothing() -> None:
             with pytest.raises(ApplicationNotFound):
-                await m1.configurations.get(ADMIN, "payroll", "in", reveal=False)
-            assert [each.name for each in await m1.use_of_applications.list_visible(ADMIN)] == ["app", "payroll"]
+                await m1.configs.get(ADMIN, "payroll", "in", reveal=False)
+            assert [each.name for each in await m1.applications.list_visible(ADMIN)] == ["app", "payroll"]
             assert (await put(m1, without, dry_run=True))[1].changes == ["the deletion that was begun is completed"]
 
         await twice(lambda use: use.put(ADMIN, without, None, accept_loss=True, dry_run=False), without_password)
-        assert m1.applications.get("payroll").fields == FIELDS[:1]
+        assert m1.application_repository.get("payroll").fields == FIELDS[:1]
         await twice(lambda use: use.delete(ADMIN, "payroll", with_data=True, dry_run=False), nothing)
         with pytest.raises(ApplicationNotFound):
-            m1.applications.get("payroll")
+            m1.application_repository.get("payroll")
 
     run(story)

@@ -7,13 +7,15 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 import pytest
+from apps import create_app
 from simulation import ADMIN, Host, World
 
 from ssod.api.app import App
 from ssod.api.protocol import UnixPeer
+from ssod.applications.routes import ApplicationRoutes
+from ssod.applications.watch_routes import WatchRoutes
 from ssod.common.denial_log import DenialLog
 from ssod.core.access import Caller
-from ssod.daemon.routes import ApplicationRoutes, WatchRoutes
 from ssod.db.changes import Change
 from ssod.db.records import Application
 from ssod.schemas.applications import Field
@@ -35,10 +37,10 @@ class Groups:
 
 
 def edge(host: Host, groups: Groups) -> App:
-    data = ApplicationRoutes(host.authority, host.encryption, host.use_of_applications, host.configurations, host.node, host.feed)
-    routes = [*data.routes(), *WatchRoutes(host.authority, host.feed).routes()]
+    data = ApplicationRoutes(host.context, host.encryption, host.applications, host.configs)
+    routes = [*data.routes(), *WatchRoutes(host.context).routes()]
     denials = DenialLog(host.audit, host.node.clock)
-    return App(routes, groups, "t", denials, lambda *_: None, lambda *_: None, host.authority.precheck)  # type: ignore[arg-type]
+    return create_app(routes, groups, denials=denials, admit=host.authority.precheck)
 
 
 async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str, bytes]:
@@ -60,9 +62,9 @@ async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str
 
 async def ready(world: World) -> tuple[Host, App, Groups]:
     (m1,) = await world.servers("m1")
-    m1.applications.put(BILLING, None)
+    m1.application_repository.put(BILLING, None)
     await m1.authority.reload()
-    await m1.configurations.put(ADMIN, "billing", "prod", {"host": "h1"}, None, dry_run=False)
+    await m1.configs.put(ADMIN, "billing", "prod", {"host": "h1"}, None, dry_run=False)
     m1.feed.mark_connected()
     groups = Groups()
     return m1, edge(m1, groups), groups
@@ -75,7 +77,7 @@ async def settle() -> None:
 
 
 async def change(host: Host) -> None:
-    await host.configurations.put(ADMIN, "billing", "prod", {"host": "h2"}, None, dry_run=False)
+    await host.configs.put(ADMIN, "billing", "prod", {"host": "h2"}, None, dry_run=False)
     host.feed.publish([Change("config", "billing", "prod")])
 
 

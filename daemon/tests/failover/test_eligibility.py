@@ -27,9 +27,9 @@ def test_healthy_standby_gets_the_full_score(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m2.mandate.gone = True
-        assert await m1.fitness.cluster_score() == ClusterScore("active", True, 100, "")  # type: ignore[arg-type]
-        assert await m2.fitness.cluster_score() == ClusterScore("passive", False, 100, "")  # type: ignore[arg-type]
-        assert await m2.fitness.takeover_problems() == []
+        assert await m1.eligibility.cluster_score() == ClusterScore("active", True, 100, "")  # type: ignore[arg-type]
+        assert await m2.eligibility.cluster_score() == ClusterScore("passive", False, 100, "")  # type: ignore[arg-type]
+        assert await m2.eligibility.takeover_problems() == []
 
     run(story)
 
@@ -40,7 +40,7 @@ def test_server_is_fit_before_the_first_secret_exists(run: Run) -> None:
     async def story(world: World) -> None:
         m1 = world.host("m1")
         m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
-        assert (await m1.fitness.cluster_score()).score == 100
+        assert (await m1.eligibility.cluster_score()).score == 100
 
     run(story)
 
@@ -86,10 +86,10 @@ def test_unfit_server_reports_the_reason(run: Run, harm: Callable[[Host], None],
         harm(m2)
         world.network.cut.add("m1")  # otherwise m2 would get a missing secret from it
         world.clock.seconds += 1
-        verdict = await m2.fitness.cluster_score()
+        verdict = await m2.eligibility.cluster_score()
         assert verdict.score == 0
         assert reason in verdict.reason
-        assert any(reason in each for each in await m2.fitness.takeover_problems())
+        assert any(reason in each for each in await m2.eligibility.takeover_problems())
         with pytest.raises(ActivationRefused) as refusal:
             await m2.mastership.activate(ADMIN, None, dry_run=True)
         assert any(reason in each for each in refusal.value.conditions)
@@ -122,7 +122,7 @@ def test_unreadable_file_does_not_hide_other_problems(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         m2.host_checks.insert(0, Path("/dev/null/file").read_text)
         expired(m2)
-        found = await m2.fitness.takeover_problems()
+        found = await m2.eligibility.takeover_problems()
         assert found == ["this host's disk cannot be read: Not a directory", "its certificate expired"]
 
     run(story)
@@ -135,13 +135,13 @@ def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         path = world.root / "m2.sealed"
         path.unlink()
-        assert (await m2.fitness.cluster_score()).score == 100
+        assert (await m2.eligibility.cluster_score()).score == 100
         assert path.exists()
         path.write_bytes(b"damaged")
-        assert (await m2.fitness.cluster_score()).score == 100
+        assert (await m2.eligibility.cluster_score()).score == 100
         held = m2.node.keyring_for_decryption()
         m2.sealed.write(keyring_of(9, environment=held.environment))
-        assert (await m2.fitness.cluster_score()).score == 100
+        assert (await m2.eligibility.cluster_score()).score == 100
         kept = m2.kept()
         assert kept is not None
         assert (kept.current.id, kept.keys.keys()) == (held.current.id, {held.current.id, secret(9).id})
@@ -157,7 +157,7 @@ def test_server_is_unfit_if_it_cannot_write_its_sealed_copy(run: Run) -> None:
         path = world.root / "m2.sealed"
         path.unlink()
         path.mkdir()
-        verdict = await m2.fitness.cluster_score()
+        verdict = await m2.eligibility.cluster_score()
         assert (verdict.score, "missing" in verdict.reason) == (0, True)
 
     run(story)
@@ -170,14 +170,14 @@ def test_server_gets_a_low_score_while_the_database_is_lost(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         m2.database.lost = True
         world.clock.seconds += 1
-        verdict = await m2.fitness.cluster_score()
+        verdict = await m2.eligibility.cluster_score()
         assert (verdict.score, verdict.reason) == (10, "the cable is pulled")
-        assert await m2.fitness.takeover_problems() == []
+        assert await m2.eligibility.takeover_problems() == []
         with pytest.raises(DatabaseUnavailable) as refusal:
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert refusal.value.conditions == ("the SSO database cannot be reached: the cable is pulled",)
         expired(m2)
-        verdict = await m2.fitness.cluster_score()
+        verdict = await m2.eligibility.cluster_score()
         assert (verdict.score, verdict.reason) == (0, "its certificate expired; the cable is pulled")
 
     run(story)
@@ -189,7 +189,7 @@ def test_server_gets_a_low_score_while_the_database_is_read_only(run: Run) -> No
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         m2.database.read_only = True
-        assert await m2.fitness.cluster_score() == ClusterScore("passive", True, 10, "the SSO database is read-only")  # type: ignore[arg-type]
+        assert await m2.eligibility.cluster_score() == ClusterScore("passive", True, 10, "the SSO database is read-only")  # type: ignore[arg-type]
 
     run(story)
 
@@ -210,9 +210,9 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
         try:
             world.clock.seconds += 1
             began = time.monotonic()
-            assert (await m2.fitness.cluster_score()).score == 100
+            assert (await m2.eligibility.cluster_score()).score == 100
             world.clock.seconds += 10
-            verdict = await m2.fitness.cluster_score()
+            verdict = await m2.eligibility.cluster_score()
             assert (verdict.score, "has not answered" in verdict.reason) == (10, True)
             report_seconds("two verdicts", time.monotonic() - began, target=2 * CHECK_TIMEOUT + 0.5)
         finally:

@@ -220,7 +220,7 @@ def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
     async def story(world: World) -> None:
         m1 = world.host("m1")
         m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
-        m1.applications.put(APP, None)
+        m1.application_repository.put(APP, None)
         with pytest.raises(NotMaster):
             await m1.secret.generate(ADMIN)
         await m1.mastership.activate(ADMIN, None, dry_run=False)

@@ -96,7 +96,7 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
             assert decrypts(host, today)
             with pytest.raises(DatabaseRolledBack):
                 encrypt(host)
-        assert await m2.fitness.takeover_problems() == []
+        assert await m2.eligibility.takeover_problems() == []
         for request in (m1.rotation.prepare(ADMIN), timeline.prune(m1), m1.rotation.re_encrypt(ADMIN, None, 1)):
             with pytest.raises(DatabaseRolledBack):
                 await request
@@ -234,7 +234,7 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
         await timeline.promote(await timeline.start("m2"))
         await timeline.poll(m3)
         m3.node.promotion = PromotionPolicy(is_automatic=True)
-        await m3.takeovers.check_master()
+        await m3.auto_takeover.check_master()
         assert m3.node.situation is not None
         assert m3.node.situation.is_master_unfit
         timeline.sql("UPDATE environment SET confirmed_at = NULL, confirmed_epoch = NULL")
@@ -276,7 +276,7 @@ def test_plain_server_that_missed_a_cancellation_learns_of_it_from_a_standby(run
         await timeline.remove("m2", m1)
         await timeline.settle()
         timeline.stop("s1")
-        await m1.certificates.restore(ADMIN, "m2")
+        await m1.revocations.restore(ADMIN, "m2")
         m1.servers.enrol("m2", "m2:7443", True, world.clock.now().utc)
         await timeline.settle()
         await timeline.promote(m2)
@@ -360,13 +360,13 @@ def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) ->
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
-        await m1.certificates.revoke(ADMIN, JOB)
+        await m1.revocations.revoke(ADMIN, JOB)
         await timeline.settle()
         revoked = timeline.moment()
         timeline.stop("s1")
-        await m1.certificates.restore(ADMIN, JOB.key)
+        await m1.revocations.restore(ADMIN, JOB.key)
         with pytest.raises(RevocationNotFound):
-            await m1.certificates.restore(ADMIN, JOB.key)
+            await m1.revocations.restore(ADMIN, JOB.key)
         s1 = await timeline.start("s1")
         assert (s1.authority.revocations, s1.warnings) == ([], [])
         timeline.restore_database(revoked)
@@ -385,11 +385,11 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
-        await m1.certificates.revoke(ADMIN, JOB)
+        await m1.revocations.revoke(ADMIN, JOB)
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
         assert JOB.key in s1.authority.revoked_keys
-        await s1.certificates.restore(ADMIN, JOB.key)
+        await s1.revocations.restore(ADMIN, JOB.key)
         await timeline.settle()
         assert [(host.authority.revocations, sentence(host)) for host in (m1, s1)] == [([], "")] * 2
 
@@ -402,7 +402,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         old = m1.node.keyring_for_decryption()
-        await m1.certificates.revoke(ADMIN, JOB)
+        await m1.revocations.revoke(ADMIN, JOB)
         await timeline.rotate(m1)
         await timeline.settle()
         records = [LedgerRecord(PRUNE, old.current.id.hex(), "now"), cancellation_record(m1.node.ledger.revocations[0])]
@@ -443,9 +443,9 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         m1, _ = await timeline.begin("m1", "s1")
         old = m1.node.keyring_for_decryption()
         if has_values:
-            m1.applications.put(APP._replace(fields=(Field("x"),)), 1)
+            m1.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
             await m1.authority.reload()
-            await m1.configurations.put(ADMIN, "app", "in", {"x": "before"}, 0, dry_run=False)
+            await m1.configs.put(ADMIN, "app", "in", {"x": "before"}, 0, dry_run=False)
         night = timeline.moment()
         await timeline.rotate(m1)
         await m1.rotation.re_encrypt(ADMIN, None, 10)
@@ -564,7 +564,7 @@ def test_ledger_that_cannot_be_written_is_reported_and_written_later(run: Run) -
         path = world.root / "s1.ledger"
         path.unlink()
         path.mkdir()
-        await m1.certificates.revoke(ADMIN, JOB)
+        await m1.revocations.revoke(ADMIN, JOB)
         await timeline.poll(s1)
         assert "s1.ledger cannot be written" in s1.node.health_summary()
         assert s1.node.can_encrypt

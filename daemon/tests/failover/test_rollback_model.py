@@ -95,7 +95,7 @@ class Model:
         if (host := self.anybody()) and name in host.authority.revoked_keys:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
-            await host.certificates.restore(ADMIN, name)
+            await host.revocations.restore(ADMIN, name)
             host.servers.enrol(name, f"{name}:7443", name.startswith("m"), self.timeline.world.clock.now().utc)
 
     async def stop(self) -> str:

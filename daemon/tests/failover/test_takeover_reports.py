@@ -12,7 +12,6 @@ from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
 from ssod.failover.master_check import ATTACH_SECONDS, UNREACHABLE, MasterSelfCheck
-from ssod.status.metrics import Metrics
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -23,12 +22,12 @@ def test_plain_server_does_not_report_a_pause_that_has_ended(run: Run) -> None:
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         s1.node.promotion = PromotionPolicy(is_automatic=True)
-        m1.pauses.pause("upgrade", "user:ann", None)
-        await s1.takeovers.refresh_state()
+        m1.takeover_repository.pause("upgrade", "user:ann", None)
+        await s1.auto_takeover.refresh_state()
         assert s1.node.situation is not None
         assert len(s1.node.situation.pauses) == 1
-        m1.pauses.resume(None)
-        metrics, _ = Metrics(s1.node, lambda: 0.0, s1.tally).render("")
+        m1.takeover_repository.resume(None)
+        metrics, _ = s1.metrics.render("")
         assert b"\nssod_takeover_paused 0.0" in metrics
 
     run(story)
@@ -41,15 +40,15 @@ def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
 
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
-        await m2.takeovers.check_master()
+        await m2.auto_takeover.check_master()
         with m2.database.transaction() as connection:
             connection.execute(delete(t.takeover_standby))
         m2.database.lost = True
         await m2.membership.sync()
-        await m2.takeovers.check_master()
+        await m2.auto_takeover.check_master()
         m2.database.lost = False
-        await m2.takeovers.check_master()
-        assert [each.server for each in m2.pauses.read_reports()] == ["m2"]
+        await m2.auto_takeover.check_master()
+        assert [each.server for each in m2.takeover_repository.read_reports()] == ["m2"]
 
     run(story)
 
@@ -62,7 +61,7 @@ def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
         for host in others:
             await timeline.poll(host)
         m1 = await timeline.start("m1")
-        serving = MasterSelfCheck(m1.membership, m1.fitness)
+        serving = MasterSelfCheck(m1.membership, m1.eligibility)
         for host in others:
             host.servers.report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
         assert await serving.problems(is_new_master=False) == []

@@ -25,7 +25,7 @@ BANK = Application("bank", "", "", True, (), ("group:staff",), (Field("pin", mas
 async def with_bank(world: World) -> tuple[Host, Host]:
     """The master m1 and the server s1. Alice has a mapping with a PIN."""
     m1, s1 = await world.servers("m1", "s1")
-    m1.applications.put(BANK, None)
+    m1.application_repository.put(BANK, None)
     for host in (m1, s1):
         await host.authority.reload()
     await put(m1, credentials={"pin": "1234"})
@@ -174,7 +174,7 @@ def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> Non
 
     async def story(world: World) -> None:
         m1, s1 = await with_bank(world)
-        m1.applications.put(BANK._replace(flags=Flags(credential_cache=False)), None)
+        m1.application_repository.put(BANK._replace(flags=Flags(credential_cache=False)), None)
         await s1.authority.reload()
         s1.feed.mark_connected()
         await s1.credentials.lookup(ALICE, "bank")
@@ -217,7 +217,7 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
 
     async def story(world: World) -> None:
         m1, s1 = await with_bank(world)
-        m1.applications.put(BANK._replace(name="team", type=ApplicationType.GROUP), None)
+        m1.application_repository.put(BANK._replace(name="team", type=ApplicationType.GROUP), None)
         for host in (m1, s1):
             await host.authority.reload()
             host.feed.mark_connected()

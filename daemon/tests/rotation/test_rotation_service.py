@@ -40,15 +40,15 @@ async def rotate(master: Host, *others: Host) -> bytes:
 
 
 async def written(host: Host, name: str, value: str, version: int = 0) -> None:
-    await host.configurations.put(ADMIN, "app", name, {"x": value}, version, dry_run=False)
+    await host.configs.put(ADMIN, "app", name, {"x": value}, version, dry_run=False)
 
 
 async def read(host: Host, name: str) -> str:
-    return (await host.configurations.get(ADMIN, "app", name, reveal=True)).properties["x"]
+    return (await host.configs.get(ADMIN, "app", name, reveal=True)).properties["x"]
 
 
 async def with_fields(master: Host, *others: Host) -> None:
-    master.applications.put(APP._replace(fields=(Field("x"),)), 1)
+    master.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
     for host in (master, *others):
         await host.authority.reload()
 
@@ -179,7 +179,7 @@ def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> Non
         coming = await rotate(m1)
         assert s1.node.key_id != coming.hex()
         await written(s1, "in", "value")
-        assert read_key_id(m1.applications.get_config("app", "in").envelopes["x"]) == coming
+        assert read_key_id(m1.application_repository.get_config("app", "in").envelopes["x"]) == coming
         assert await read(m1, "in") == "value"
 
     run(story)
@@ -244,7 +244,7 @@ def test_re_encryption_skips_and_reports_a_damaged_value(run: Run) -> None:
             database.execute("UPDATE config_value SET envelope = x'01' WHERE name = 'a'")
         await rotate(m1, s1)
         batch = await m1.rotation.re_encrypt(ADMIN, None, 100)
-        assert (batch.re_encrypted, [place.owner for place in batch.damaged], m1.tally.damaged) == (1, ["a"], 1)
+        assert (batch.re_encrypted, [place.owner for place in batch.damaged], m1.re_encryption_counter.damaged) == (1, ["a"], 1)
         assert (await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)).pruned == []
         assert ("user:admin", "re-encrypt values", "app/a/x", "ciphertext-rejected") in m1.audit.lines
 
@@ -261,21 +261,33 @@ def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
         await with_fields(m1, s1)
         for name in ("a", "b", "c"):
             await written(s1, name, "value")
-        await m1.tally.recount()
-        assert (m1.tally.phase, m1.tally.remaining) == ("idle", 0)
+        await m1.re_encryption_counter.recount()
+        assert (m1.re_encryption_counter.phase, m1.re_encryption_counter.remaining) == ("idle", 0)
         await m1.rotation.prepare(ADMIN)
-        assert m1.tally.phase == "prepared"
+        assert m1.re_encryption_counter.phase == "prepared"
         backed_up(m1)
         await m1.membership.sync()
-        assert m1.tally.phase == "backed_up"
+        assert m1.re_encryption_counter.phase == "backed_up"
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
-        assert (await m1.rotation.progress(ADMIN)).remaining == m1.tally.remaining == 3
+        assert (await m1.rotation.progress(ADMIN)).remaining == m1.re_encryption_counter.remaining == 3
         await m1.rotation.re_encrypt(ADMIN, None, 2)
-        assert (m1.tally.phase, m1.tally.remaining, m1.tally.re_encrypted) == ("re_encrypting", 1, 2)
+        assert (m1.re_encryption_counter.phase, m1.re_encryption_counter.remaining, m1.re_encryption_counter.re_encrypted) == (
+            "re_encrypting",
+            1,
+            2,
+        )
         await m1.rotation.re_encrypt(ADMIN, None, 2)
-        assert (m1.tally.phase, m1.tally.remaining, m1.tally.re_encrypted) == ("idle", 0, 3)
-        await s1.tally.recount()
-        assert (s1.tally.phase, s1.tally.remaining, s1.tally.re_encrypted) == (None, None, 0)
+        assert (m1.re_encryption_counter.phase, m1.re_encryption_counter.remaining, m1.re_encryption_counter.re_encrypted) == (
+            "idle",
+            0,
+            3,
+        )
+        await s1.re_encryption_counter.recount()
+        assert (s1.re_encryption_counter.phase, s1.re_encryption_counter.remaining, s1.re_encryption_counter.re_encrypted) == (
+            None,
+            None,
+            0,
+        )
 
     run(story)
 
@@ -291,14 +303,14 @@ def test_new_master_counts_the_values_left_by_an_unfinished_rotation(run: Run) -
         await rotate(m1, m2)
         await m1.rotation.re_encrypt(ADMIN, None, 1)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
-        assert m2.tally.remaining is None
-        await m2.tally.recount()
-        assert (m2.tally.phase, m2.tally.remaining) == ("re_encrypting", 1)
+        assert m2.re_encryption_counter.remaining is None
+        await m2.re_encryption_counter.recount()
+        assert (m2.re_encryption_counter.phase, m2.re_encryption_counter.remaining) == ("re_encrypting", 1)
         current = m2.environment.read().current_key_id
         assert current is not None
         await m2.rotation.re_encrypt(ADMIN, None, 1)
-        m2.tally.set_remaining(current, 1, 0)  # this count began before the batch and ends after it
-        assert m2.tally.remaining == 0
+        m2.re_encryption_counter.set_remaining(current, 1, 0)  # this count began before the batch and ends after it
+        assert m2.re_encryption_counter.remaining == 0
 
     run(story)
 

@@ -17,14 +17,13 @@ from ssod.core.ha.hints import HINT_CLUSTER
 from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
-from ssod.failover.pauses import PauseService
 from ssod.status.page import StatusPage
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
 def page_of(host: Host) -> StatusPage:
-    return StatusPage(host.node, host.membership, host.authority, host.audit)
+    return StatusPage(host.context)
 
 
 async def looked(host: Host) -> StatusPage:
@@ -73,10 +72,8 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         assert page.candidates() == ["m2", "a2"]
         m2.certificate_problem = "its certificate has expired"
         for host in (m2, a2):
-            await host.takeovers.check_master()
-        assert page.candidates(await PauseService(s1.node, s1.pauses, s1.authority, s1.audit, s1.offload).eligible_names()) == [
-            "a2"
-        ]
+            await host.auto_takeover.check_master()
+        assert page.candidates(await s1.pauses.eligible_names()) == ["a2"]
         long_ago = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 60)
         for host in (m2, a2):
             host.servers.report(host.node.state.server, ServerReport(False, a2.node.key_id, None, 1, "0"), long_ago)

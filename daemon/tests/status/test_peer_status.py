@@ -17,7 +17,7 @@ def test_report_contains_every_server(run: Run) -> None:
         world.network.cut.add("s1")
         world.network.old.add("s2")
         s3.audit.full = True
-        master, cut, old, full = await m1.looks.collect(ADMIN, selftest=True)
+        master, cut, old, full = await m1.peer_status.collect(ADMIN, selftest=True)
         assert [each.name for each in (master, cut, old, full)] == ["m1", "s1", "s2", "s3"]
         assert (master.answers, master.proved, master.problem) == (True, True, "")
         assert (cut.answers, cut.proved, cut.problem) == (False, None, "no answer from s1")
@@ -32,7 +32,7 @@ def test_report_without_a_self_test_encrypts_nothing(run: Run) -> None:
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         lines = [len(host.audit.lines) for host in (m1, s1)]
-        assert [each.proved for each in await m1.looks.collect(ADMIN, selftest=False)] == [None, None]
+        assert [each.proved for each in await m1.peer_status.collect(ADMIN, selftest=False)] == [None, None]
         assert [len(host.audit.lines) for host in (m1, s1)] == lines
 
     run(story)

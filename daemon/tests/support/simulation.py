@@ -19,13 +19,7 @@ from waiting import LIMIT
 
 from ssod.access.authorizer import Authorizer
 from ssod.access.repository import AccessRepository
-from ssod.access.revocation_repository import CertificateRepository
-from ssod.access.roles import RoleService
-from ssod.access.sso_switch import SsoSwitch
-from ssod.applications.configs import ConfigService
-from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository
-from ssod.applications.service import ApplicationService
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import (
@@ -47,36 +41,22 @@ from ssod.core.ha.events import LogMessage
 from ssod.core.ha.lease import Instance
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, State
+from ssod.daemon.wiring import Services
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
-from ssod.failover.auto_takeover import AutoTakeover
-from ssod.failover.eligibility import EligibilityChecker
-from ssod.failover.master_check import MasterSelfCheck
-from ssod.failover.mastership import MastershipService
 from ssod.failover.repository import TakeoverRepository
-from ssod.failover.rollback_repair import RepairService
-from ssod.failover.rollback_repository import RepairRepository
-from ssod.mappings.credentials import CredentialService
-from ssod.mappings.repository import MappingRepository
-from ssod.mappings.service import MappingService
-from ssod.mappings.ticket_repository import TicketRepository
-from ssod.mappings.tickets import TicketService
+from ssod.node.context import Context
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node
 from ssod.node.sync import NodeSync
 from ssod.rotation.batch import re_encrypt_batch
-from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository
-from ssod.rotation.service import RotationService
 from ssod.seal.keys import CREDENTIAL, InMemoryKey
 from ssod.seal.sealed_file import SealedCopy
-from ssod.secret.service import SecretService
-from ssod.servers.revocations import RevocationService
-from ssod.status.peer_status import PeerStatusCollector
 
 ADMIN = Call(Caller("user:admin", frozenset({"group:admins"})), "t-1")
 NOBODY = Call(Caller("user:nobody", frozenset()), "t-2")
@@ -252,7 +232,7 @@ class Network:
             raise PeerFailed(f"no answer from {server.name}")
         if server.name in self.old:
             raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
-        return await self.hosts[server.name].looks.get_local(ADMIN, selftest=selftest)
+        return await self.hosts[server.name].peer_status.get_local(ADMIN, selftest=selftest)
 
 
 class Line:
@@ -276,7 +256,7 @@ class Line:
         return await self._network.fetch_ledger(self._name, server, request)
 
 
-class Host:
+class Host(Services):
     """One server. A `standby` has a sealed copy and may become the master. A plain server has a cache of `cache_max_age`
     seconds.
     """
@@ -315,7 +295,8 @@ class Host:
             self.warnings.append,
             lambda: None,
         )
-        self.applications = ApplicationRepository(self.database)
+        self.application_repository = ApplicationRepository(self.database)
+        self.takeover_repository = TakeoverRepository(self.database)
         self.standing = AccessRepository(self.database)
         self.authority = Authorizer(self.standing, self.offload, Grants(frozenset({"group:admins"})), self.audit)
         self.membership.ledger.on_change = lambda: self.authority.set_ledger_revocations(
@@ -324,79 +305,22 @@ class Host:
         self.authority.on_revocations_changed = self._note_removal
         self.membership.ledger.load()
         random = counting(next(world.starts) * 1000)
-        self.encryption = EncryptionService(
-            self.node, self.authority, self.membership, self.audit, random, lambda _operation, _count: None
-        )
-        self.looks = PeerStatusCollector(self.node, self.encryption, self.membership.peers, lambda: self.membership.enrolled)
-        self.fitness = EligibilityChecker(
-            self.node,
-            self.membership,
-            self.audit,
-            self.offload,
-            self.host_checks,
-            lambda: self.database.read_only,
-        )
-        self.mastership = MastershipService(
-            self.node,
-            self.membership,
-            self.environment,
-            self.authority,
-            self.audit,
-            self.offload,
-            self.fitness,
-            self.warnings.append,
-        )
-        self.pauses = TakeoverRepository(self.database)
-        self.takeovers = AutoTakeover(
-            self.node,
-            self.mastership,
-            self.fitness,
-            MasterSelfCheck(self.membership, self.fitness),
-            self.pauses,
-            self.audit,
-            self.offload,
-            self.warnings.append,
-            self.warnings.append,
-        )
-        self.secret = SecretService(self.node, self.membership, self.environment, self.authority, self.audit, self.offload, random)
-        self.repair = RepairService(
-            self.membership, self.mastership, RepairRepository(self.database), self.authority, self.audit, self.offload, random
-        )
-        self.certificates = RevocationService(
-            self.membership, CertificateRepository(self.database), self.authority, self.audit, self.offload, random
-        )
-        rotation = RotationRepository(self.database)
-        self.tally = ReEncryptionCounter(self.node, rotation, self.offload)
-        self.rotation = RotationService(
-            self.node,
-            self.membership,
-            self.environment,
-            rotation,
-            self.authority,
-            self.audit,
-            self.offload,
-            random,
-            self.tally,
-            partial(self.offload, re_encrypt_batch, rotation, random),
-        )
-        self.use_of_applications = ApplicationService(self.applications, self.authority, self.audit, self.offload)
         self.feed = ChangeFeed(lambda: name)
-        self.configurations = ConfigService(
-            self.node,
-            self.applications,
-            self.authority,
-            self.encryption,
-            self.audit,
-            self.offload,
-            random,
-            self.feed,
+        self.context = Context(
+            node=self.node,
+            sync=self.membership,
+            database=self.database,
+            authorizer=self.authority,
+            audit=self.audit,
+            feed=self.feed,
+            executor=self.offload,
+            disk_executor=self.offload,
+            random=random,
+            info=self.warnings.append,
+            warn=self.warnings.append,
         )
-        self.roles = RoleService(self.standing, self.authority, self.audit, self.offload)
-        self.sso = SsoSwitch(self.standing, self.authority, self.audit, self.offload, world.clock)
-        stored, redeemed = MappingRepository(self.database), TicketRepository(self.database)
-        self.mappings = MappingService(self.node, stored, self.authority, self.encryption, self.audit, self.offload, random)
-        self.credentials = CredentialService(self.node, stored, self.authority, self.audit, self.offload, self.feed)
-        self.tickets = TicketService(self.node, redeemed, self.credentials, self.authority, self.audit, self.offload, random)
+        re_encryptor = partial(self.offload, re_encrypt_batch, RotationRepository(self.database), random)
+        super().__init__(self.context, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
 
     def _note_removal(self) -> None:
@@ -434,7 +358,7 @@ class World:
         master = hosts[0]
         for host in hosts:
             master.servers.enrol(host.node.state.server, f"{host.node.state.server}:7443", host.node.may_become_master, BEGAN)
-        master.applications.put(APP, None)
+        master.application_repository.put(APP, None)
         await master.mastership.activate(ADMIN, None, dry_run=False)
         await master.secret.generate(ADMIN)
         assert master.node.keyring is not None

@@ -33,7 +33,7 @@ async def give(_call: Call, _unit: str, _credential: str) -> bytes:
 def serve(path: str, audit: FakeAudit, *, is_starting: bool = False, patience: float = LIMIT) -> tuple[CredentialsSocket, Log]:
     log: Log = asyncio.Queue()
     denials = DenialLog(audit, FakeClock())
-    server = CredentialsSocket(give, "t", denials, lambda text, **_: log.put_nowait(text), print, lambda: is_starting, patience)
+    server = CredentialsSocket(give, "t", denials, lambda text, **_: log.put_nowait(text), lambda: is_starting, patience)
     server.start(path)
     return server, log
 

@@ -22,11 +22,11 @@ APPLICATION = APP._replace(fields=(Field("host"), Field("password")))
 
 async def with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     (m1,) = await world.servers("m1")
-    m1.applications.put(APPLICATION, 1)
+    m1.application_repository.put(APPLICATION, 1)
     await m1.authority.reload()
-    await m1.configurations.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, 0, dry_run=False)
+    await m1.configs.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, 0, dry_run=False)
     repository = UnitCredentialRepository(m1.database)
-    units = UnitCredentialService(m1.node, repository, m1.authority, m1.configurations, m1.audit, m1.offload, m1.feed)
+    units = UnitCredentialService(m1.context, repository, m1.configs)
     await units.put(ADMIN, UnitCredential("job.service", "key", "app", "in", "password"), dry_run=False)
     return m1, units
 
@@ -54,7 +54,7 @@ def test_grant_holds_only_for_its_unit_and_its_name(run: Run, unit: str, credent
 def test_unit_gets_nothing_from_a_disabled_application(run: Run) -> None:
     async def story(world: World) -> None:
         m1, units = await with_grant(world)
-        m1.applications.put(APPLICATION._replace(enabled=False), 2)
+        m1.application_repository.put(APPLICATION._replace(enabled=False), 2)
         await m1.authority.reload()
         with pytest.raises(ApplicationDisabled):
             await units.load(UNIT, "job.service", "key")

@@ -7,6 +7,7 @@ import itertools
 import re
 from collections.abc import Awaitable, Callable, Container, Coroutine, Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any, NamedTuple, cast
 from urllib.parse import parse_qs, unquote
 
@@ -32,7 +33,7 @@ from ssod.errors import (
     SsodError,
     UnknownCaller,
 )
-from ssod.system import audit_barrier
+from ssod.system import audit_barrier, log
 from ssod.system.audit_barrier import Batch
 
 # Marks a part of a route's path that matches any one segment.
@@ -153,6 +154,19 @@ class Route(NamedTuple):
         return self.method != "GET" and not self.fast
 
 
+@dataclass(frozen=True, kw_only=True)
+class AppContext:
+    """What the apps of all listeners share. `observe` is called with the path and the error of each request. `admit` decides
+    whether the caller may send a large body, before it is read.
+    """
+
+    callers: CallerResolver
+    tracking_prefix: str
+    denials: DenialLog
+    observe: Callable[[str, SsodError | None], None]
+    admit: Admit
+
+
 class App:
     """An ASGI 3 application that supports only HTTP."""
 
@@ -162,19 +176,9 @@ class App:
     check_content_type = staticmethod(require_json)
     error_response = staticmethod(problem_response)
 
-    def __init__(
-        self,
-        routes: list[Route],
-        callers: CallerResolver,
-        tracking_prefix: str,
-        denials: DenialLog,
-        observe: Callable[[str, SsodError | None], None],
-        log_bug: Callable[[str, BaseException], None],
-        admit: Admit,
-    ) -> None:
-        """`admit` decides whether the caller may send a large body, before it is read."""
-        self._callers = callers
-        self._uploads = BodyBudget(admit)
+    def __init__(self, routes: list[Route], context: AppContext) -> None:
+        self._callers = context.callers
+        self._uploads = BodyBudget(context.admit)
         self._prefixes = {_path_prefix(route.path) for route in routes}
         self._exact_routes: dict[str, dict[str, Route]] = {}
         self._pattern_routes: list[tuple[tuple[str, ...], dict[str, Route]]] = []
@@ -192,10 +196,9 @@ class App:
         self._pattern_routes.sort(key=lambda known: [part == WILDCARD for part in known[0]])
         # The route of each cached URL. None if that route cannot answer promptly.
         self._url_cache: dict[tuple[bytes, bytes], FastRoute | None] = {}
-        self._tracking_prefix = tracking_prefix
-        self._denials = denials
-        self._observe = observe
-        self._log_bug = log_bug
+        self._tracking_prefix = context.tracking_prefix
+        self._denials = context.denials
+        self._observe = context.observe
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
         tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
@@ -236,7 +239,7 @@ class App:
             return self.error_response(error, tracking_id)
         # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in
         # the journal.
-        self._log_bug(tracking_id, error)
+        log.internal_error(tracking_id, error)
         internal_error = SsodError("ssod made a mistake", next_step=f"look in the journal for {tracking_id}")
         return self.error_response(internal_error, tracking_id)
 

@@ -11,20 +11,18 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer, Permit
+from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository, add_field_hint
 from ssod.common.cache import Cache
-from ssod.common.change_feed import ChangeFeed
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.keyring import Keyring
 from ssod.core.names import check_name
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.errors import ConfigNotFound, InvalidValue, VersionConflict
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 
 CACHE_ENTRIES = 2000
 CACHE_BYTES = 32 << 20
@@ -114,30 +112,16 @@ def _etag(application: Application, record: ConfigRecord, *, reveal: bool) -> st
     return f'"{record.version}-{written:x}-{names}-{"revealed" if reveal else "masked"}"'
 
 
-class ConfigService:
-    def __init__(
-        self,
-        node: Node,
-        repository: ApplicationRepository,
-        authority: Authorizer,
-        encryption: EncryptionService,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-        feed: ChangeFeed,
-    ) -> None:
-        self._node = node
+class ConfigService(Component):
+    def __init__(self, context: Context, repository: ApplicationRepository, encryption: EncryptionService) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
         self._encryption = encryption
-        self._audit = audit
-        self._offload = offload
-        self._random = random
         self._cache: Cache[_CachedConfig] = Cache(
             "config",
-            feed,
-            node.clock,
-            lambda: node.state.database_error is not None,
+            context.feed,
+            context.node.clock,
+            lambda: context.node.state.database_error is not None,
             _CachedConfig.size,
             max_entries=CACHE_ENTRIES,
             max_bytes=CACHE_BYTES,

@@ -7,15 +7,14 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import TypeVar
 
-from ssod.access.authorizer import NO_ROLE, Authorizer
-from ssod.common.ports import Audit, Call
+from ssod.access.authorizer import NO_ROLE
+from ssod.common.ports import Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.keyring import Keyring
 from ssod.db.records import Application
 from ssod.errors import MasterLost, SsodError, StaleKey
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
+from ssod.node.context import Component, Context
 
 # If the master seems lost, a request to encrypt first tries to reach it, for up to PROBE_LIMIT seconds. If this fails, other
 # requests are refused at once during the next PROBE_PAUSE seconds.
@@ -32,21 +31,9 @@ def value_place(application: str, context: str) -> Place:
     return Place(application, "value", context, "")
 
 
-class EncryptionService:
-    def __init__(
-        self,
-        node: Node,
-        authority: Authorizer,
-        membership: NodeSync,
-        audit: Audit,
-        random: RandomBytes,
-        count: Callable[[str, int], None],
-    ) -> None:
-        self._node = node
-        self._authority = authority
-        self._membership = membership
-        self._audit = audit
-        self._random = random
+class EncryptionService(Component):
+    def __init__(self, context: Context, count: Callable[[str, int], None]) -> None:
+        super().__init__(context)
         self._count = count
         self._probed_at = 0.0
 

@@ -9,7 +9,6 @@ from typing import Any
 
 import msgspec
 
-from ssod.access.authorizer import Authorizer
 from ssod.api import requests as d
 from ssod.api.app import Request, Route, retry_after
 from ssod.api.bodies import body_decoder
@@ -31,7 +30,6 @@ from ssod.applications.configs import ConfigResponse, ConfigService, Configurati
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.service import ApplicationService
-from ssod.common.change_feed import ChangeFeed
 from ssod.core.limits import BODY_BYTES, SEALED_BODY_BYTES, WAIT_SECONDS
 from ssod.db.records import Application
 from ssod.errors import (
@@ -45,7 +43,7 @@ from ssod.errors import (
     MasterLost,
     VersionConflict,
 )
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.schemas import applications as a
 from ssod.schemas.applications import ApplicationDeleted, Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted, format_timestamp
@@ -54,22 +52,15 @@ REVEAL = QueryParameter("reveal", bool, "Every value, also of masked fields; aud
 WITH_DATA = QueryParameter("with_data", bool, "Delete its configurations and mappings with it.")
 
 
-class ApplicationRoutes:
+class ApplicationRoutes(Component):
     def __init__(
-        self,
-        authority: Authorizer,
-        encryption: EncryptionService,
-        applications: ApplicationService,
-        configurations: ConfigService,
-        node: Node,
-        feed: ChangeFeed,
+        self, context: Context, encryption: EncryptionService, applications: ApplicationService, configurations: ConfigService
     ) -> None:
-        self._authority = authority
+        super().__init__(context)
         self._encryption = encryption
         self._applications = applications
         self._configurations = configurations
-        self._node = node
-        self._feed = feed
+        self._feed = context.feed
         self._encrypt_body = body_decoder(d.EncryptBody)
         self._decrypt_body = body_decoder(d.DecryptBody)
         self._encrypt_batch_body = body_decoder(d.EncryptBatchBody)

@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import Authorizer
 from ssod.applications.batch_delete import START, Cursor
 from ssod.applications.plan import ApplicationSpec, Plan, describe_deletions, incomplete_reasons, plan_change
 from ssod.applications.repository import ApplicationRepository, removed_fields, require_unused
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.access import check_principal, reject_joined_principals
 from ssod.core.names import check_name
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue, VersionConflict
+from ssod.node.context import Component, Context
 
 
-class ApplicationService:
-    def __init__(self, repository: ApplicationRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor) -> None:
+class ApplicationService(Component):
+    def __init__(self, context: Context, repository: ApplicationRepository) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
 
     async def list_visible(self, call: Call) -> list[Application]:
         await self._authority.reload([])

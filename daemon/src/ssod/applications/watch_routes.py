@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import asyncio
 
-from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter, RouteSpec
-from ssod.common.change_feed import ChangeFeed, ChangesSince
+from ssod.common.change_feed import ChangesSince
 from ssod.core.access import Caller
 from ssod.core.limits import WAIT_SECONDS
 from ssod.db.changes import Change
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
+from ssod.node.context import Component, Context
 from ssod.schemas import applications as a
 from ssod.schemas.applications import ChangeKind
 from ssod.schemas.base import Name
@@ -29,10 +29,10 @@ _ACTS: dict[ChangeKind, str] = {
 }
 
 
-class WatchRoutes:
-    def __init__(self, authority: Authorizer, feed: ChangeFeed) -> None:
-        self._authority = authority
-        self._feed = feed
+class WatchRoutes(Component):
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._feed = context.feed
 
     def routes(self) -> list[Route]:
         return [

@@ -21,7 +21,7 @@ from ssod.access.authorizer import Authorizer
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.alerts.monitor import AlertMonitor
-from ssod.api.app import App
+from ssod.api.app import App, AppContext
 from ssod.api.callers import CallerResolver
 from ssod.api.listeners import Listeners
 from ssod.api.loopback_listener import LoopbackApp, LoopbackListener
@@ -53,11 +53,13 @@ from ssod.daemon.loops import (
     Warden,
     forever,
 )
+from ssod.daemon.routes import create_routes
 from ssod.daemon.schema_check import SchemaCheck
-from ssod.daemon.wiring import Held, use_cases
+from ssod.daemon.wiring import Services
 from ssod.db.engine import connect
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.errors import SsodError
+from ssod.node.context import Context
 from ssod.node.instance import register_instance
 from ssod.node.keyring_store import KeyringStore, create_sealing
 from ssod.node.ledger_store import LedgerStore
@@ -66,11 +68,8 @@ from ssod.node.state import Node
 from ssod.node.sync import NodeSync
 from ssod.openbao.app import ApiDispatcher, OpenBaoApp
 from ssod.openbao.local_app import LoopbackOpenBaoApp
-from ssod.rotation.progress import ReEncryptionCounter
-from ssod.rotation.repository import RotationRepository
 from ssod.rotation.worker_client import ReEncryptionWorker
 from ssod.seal.provider import load_sealing_keys
-from ssod.status.metrics import Metrics
 from ssod.system import log, tls
 from ssod.system.clock import SystemClock
 from ssod.system.sd_notify import SystemdNotifier
@@ -140,24 +139,23 @@ class Daemon:
         self._follower = KeyringPoller(self._membership, lambda: random.SystemRandom().uniform(0.9, 1.1))
         self._feed = ChangeFeed(lambda: os.urandom(8).hex())
         self._listener = ChangeDispatcher(self._database, self._feed, self._authority, BlockingExecutor(1), log.info)
-        self._tally = ReEncryptionCounter(self._node, RotationRepository(self._database), self._db_executor)
-        metrics = Metrics(self._node, certificate.expires_timestamp, self._tally)
-        self._re_encryption = ReEncryptionWorker(config.database.url, config.database.password_file)
-        held = Held(
-            self._membership,
-            self._database,
-            self._authority,
-            self._audit,
-            self._feed,
-            metrics,
-            self._tally,
-            self._db_executor,
-            self._disk_executor,
-            self._re_encryption,
-            lambda: certificate.identity,
-            host_checks=(certificate.server_problem,),
+        context = Context(
+            node=self._node,
+            sync=self._membership,
+            database=self._database,
+            authorizer=self._authority,
+            audit=self._audit,
+            feed=self._feed,
+            executor=self._db_executor,
+            disk_executor=self._disk_executor,
+            random=os.urandom,
+            info=log.info,
+            warn=log.warning,
         )
-        routes, page, openbao, units, self._takeovers, self._followers = use_cases(held)
+        worker = ReEncryptionWorker(config.database.url, config.database.password_file)
+        services = Services(context, worker, [certificate.server_problem], certificate.expires_timestamp)
+        routes, metrics = create_routes(context, services, lambda: certificate.identity), services.metrics
+        self._tally, self._takeovers = services.re_encryption_counter, services.auto_takeover
         self._alert_monitor = AlertMonitor(
             config.events,
             config.tls,
@@ -170,13 +168,13 @@ class Daemon:
         prefix = os.urandom(4).hex()
         denials = DenialLog(self._audit, clock)
         callers = CallerResolver(clock, self._authority.reject_revoked)
-        around = (callers, prefix, denials, metrics.count_request, self._log_internal_error, self._authority.precheck)
-        self._listeners = Listeners(ApiDispatcher(App(routes, *around), OpenBaoApp(openbao, *around)))
-        self._page_listener = LoopbackListener(LoopbackApp(page, *around))
-        self._local_api = LoopbackListener(LoopbackOpenBaoApp(openbao, *around))
-        self._credentials = CredentialsSocket(
-            units.load, prefix, denials, log.warning, self._log_internal_error, self._node.is_starting
+        shared = AppContext(
+            callers=callers, tracking_prefix=prefix, denials=denials, observe=metrics.count_request, admit=self._authority.precheck
         )
+        self._listeners = Listeners(ApiDispatcher(App(routes.api, shared), OpenBaoApp(routes.openbao, shared)))
+        self._page_listener = LoopbackListener(LoopbackApp(routes.page, shared))
+        self._local_api = LoopbackListener(LoopbackOpenBaoApp(routes.openbao, shared))
+        self._credentials = CredentialsSocket(services.unit_credentials.load, prefix, denials, log.warning, self._node.is_starting)
         self._anchors = Anchors(self._membership, writer.checkpoint, self._fsync_executor, log.warning)
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()
@@ -224,9 +222,6 @@ class Daemon:
             log.info("the audit log can be written again")
         else:
             log.warning(trouble.message, next=HINT_FIX_AUDIT_LOG)
-
-    def _log_internal_error(self, tracking_id: str, error: BaseException) -> None:
-        log.error("a request ended in a defect", tracking_id=tracking_id, cause=error)
 
     def _sealing(self) -> KeyringStore:
         server, sealing, given = self._config.server, self._config.sealing, os.environ.get("CREDENTIALS_DIRECTORY")
@@ -291,7 +286,7 @@ class Daemon:
             task.cancel()
         self._page_listener.stop()
         self._local_api.stop()
-        await self._followers.wait_informed()
+        await self._membership.followers.wait_informed()
         await asyncio.gather(self._credentials.stop(), self._listeners.stop(STOP_GRACE))
         if self._membership.sealing.cache is not None:
             await self._membership.sealing.cache.record_age()

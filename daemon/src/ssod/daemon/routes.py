@@ -1,14 +1,23 @@
-"""The routes. Each handler reads the body, calls one use case, and formats the answer. It makes no decision."""
+"""Collects the routes of all features."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
 
 from ssod.access.routes import RoleRoutes
+from ssod.api.app import Route
 from ssod.applications.routes import ApplicationRoutes
 from ssod.applications.watch_routes import WatchRoutes
 from ssod.daemon.openapi_routes import OpenApiRoutes
+from ssod.daemon.wiring import Services
+from ssod.db.environment import ServerRepository
 from ssod.export.routes import ExportRoutes
 from ssod.failover.rollback_routes import RollbackRoutes
 from ssod.failover.routes import MasterRoutes
 from ssod.failover.takeover_routes import TakeoverRoutes
 from ssod.mappings.routes import MappingRoutes
+from ssod.node.context import Context
 from ssod.openbao.kv import OpenBaoKvRoutes
 from ssod.openbao.system import OpenBaoSystemRoutes
 from ssod.openbao.transit import OpenBaoTransitRoutes
@@ -16,30 +25,55 @@ from ssod.rotation.routes import RotationRoutes
 from ssod.secret.routes import SecretRoutes
 from ssod.servers.revocation_routes import RevocationRoutes
 from ssod.status.audit_routes import AuditRoutes
+from ssod.status.page import StatusPage
 from ssod.status.page_routes import PageRoutes
 from ssod.status.peer_routes import PeerStatusRoutes
 from ssod.status.routes import StatusRoutes
+from ssod.system.tls import Identity
 from ssod.unit_credentials.routes import UnitCredentialRoutes
 
-__all__ = [
-    "ApplicationRoutes",
-    "AuditRoutes",
-    "ExportRoutes",
-    "MappingRoutes",
-    "MasterRoutes",
-    "OpenApiRoutes",
-    "OpenBaoKvRoutes",
-    "OpenBaoSystemRoutes",
-    "OpenBaoTransitRoutes",
-    "PageRoutes",
-    "PeerStatusRoutes",
-    "RevocationRoutes",
-    "RoleRoutes",
-    "RollbackRoutes",
-    "RotationRoutes",
-    "SecretRoutes",
-    "StatusRoutes",
-    "TakeoverRoutes",
-    "UnitCredentialRoutes",
-    "WatchRoutes",
-]
+
+class RouteTables(NamedTuple):
+    """`api` includes `page`, the routes of the status page, which ssod can also serve on a loopback address."""
+
+    api: list[Route]
+    page: list[Route]
+    openbao: list[Route]
+
+
+def create_routes(context: Context, services: Services, identity: Callable[[], Identity]) -> RouteTables:
+    """`identity` returns this server's present certificate."""
+    status = StatusRoutes(
+        context,
+        services.encryption,
+        services.eligibility,
+        identity,
+        services.metrics.render,
+        services.auto_takeover.refresh_state,
+        services.pauses,
+    )
+    page = PageRoutes(context, StatusPage(context), status, services.pauses).routes()
+    api = [
+        *status.routes(),
+        *page,
+        *ApplicationRoutes(context, services.encryption, services.applications, services.configs).routes(),
+        *RoleRoutes(services.roles, services.sso).routes(),
+        *UnitCredentialRoutes(services.unit_credentials).routes(),
+        *MappingRoutes(services.mappings, services.credentials, services.tickets).routes(),
+        *WatchRoutes(context).routes(),
+        *ExportRoutes(services.exporter, services.importer).routes(),
+        *SecretRoutes(context, services.secret).routes(),
+        *RotationRoutes(services.rotation).routes(),
+        *AuditRoutes(context).routes(),
+        *RevocationRoutes(services.revocations).routes(),
+        *MasterRoutes(context, services.mastership, services.repair, ServerRepository(context.database)).routes(),
+        *RollbackRoutes(context, services.repair).routes(),
+        *PeerStatusRoutes(context, services.peer_status).routes(),
+        *TakeoverRoutes(services.pauses).routes(),
+    ]
+    openbao = [
+        *OpenBaoSystemRoutes(context).routes(),
+        *OpenBaoKvRoutes(services.applications, services.configs).routes(),
+        *OpenBaoTransitRoutes(context, services.encryption).routes(),
+    ]
+    return RouteTables(api=[*api, *OpenApiRoutes([*api, *openbao]).routes()], page=page, openbao=openbao)

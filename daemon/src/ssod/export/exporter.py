@@ -4,34 +4,24 @@ from __future__ import annotations
 
 import msgspec
 
-from ssod.access.authorizer import Authorizer
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.db.environment import EnvironmentRepository
 from ssod.errors import InvalidValue
 from ssod.export.document import StorePage
 from ssod.export.export_repository import SECTION_COUNT, Cursor, ExportRepository
 from ssod.export.rows import to_document
+from ssod.node.context import Component, Context
 
 PAGE_ENTRIES = 500
 
 _cursor_decoder = msgspec.json.Decoder(Cursor)
 
 
-class Exporter:
-    def __init__(
-        self,
-        pages: ExportRepository,
-        environment: EnvironmentRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-    ) -> None:
+class Exporter(Component):
+    def __init__(self, context: Context, pages: ExportRepository, environment: EnvironmentRepository) -> None:
+        super().__init__(context)
         self._pages = pages
         self._environment = environment
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
 
     async def export_page(self, call: Call, after: str | None) -> StorePage:
         """The next page. `after` is the `next` of the page before it, or None for the first page. Raises InvalidValue."""

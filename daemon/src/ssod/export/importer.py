@@ -11,14 +11,13 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial
 
-from ssod.access.authorizer import Authorizer, Permit
+from ssod.access.authorizer import Permit
 from ssod.applications.configs import config_place
 from ssod.applications.encryption import EncryptionService
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.keyring import Keyring
 from ssod.core.mappings import has_unique_accounts
 from ssod.db.records import Application
 from ssod.db.records import Mapping as MappingRecord
@@ -27,7 +26,7 @@ from ssod.export.document import Store
 from ssod.export.import_repository import ImportRepository, Rows
 from ssod.export.rows import config_label, count_rows, find_errors, mapping_label, row_labels, to_rows, unit_label
 from ssod.mappings.service import credential_place as mapping_place
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.schemas.export import Counts, Imported
 
 # Other requests wait while values are decrypted. So let them run after this many entries.
@@ -38,24 +37,11 @@ MAX_CONDITIONS = 100
 _PlaceOfField = Callable[[str], Place]
 
 
-class Importer:
-    def __init__(
-        self,
-        node: Node,
-        repository: ImportRepository,
-        authority: Authorizer,
-        encryption: EncryptionService,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-    ) -> None:
-        self._node = node
+class Importer(Component):
+    def __init__(self, context: Context, repository: ImportRepository, encryption: EncryptionService) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
         self._encryption = encryption
-        self._audit = audit
-        self._offload = offload
-        self._random = random
 
     async def import_store(self, call: Call, store: Store, *, dry_run: bool) -> Imported:
         """Import the whole document, or nothing. Raises ImportRefused, which lists every condition that prevents the import."""

@@ -5,12 +5,10 @@ core/ha/takeover.py decides when a standby takes over. If two standbys try at th
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.ha.staleness import REPORT_INTERVAL
 from ssod.core.ha.state import Mastership
@@ -32,7 +30,7 @@ from ssod.failover.eligibility import EligibilityChecker
 from ssod.failover.master_check import MasterSelfCheck
 from ssod.failover.mastership import MastershipService
 from ssod.failover.repository import TakeoverRepository
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.system import audit_barrier
 
 # A standby that takes over automatically checks the master every LOOK_PAUSE seconds. Any other standby only checks itself, every
@@ -46,30 +44,25 @@ SELF_CHECK_INTERVAL = 5.0
 _SYSTEM_CALL = Call(Caller(SYSTEM_CALLER, frozenset()), "")
 
 
-class AutoTakeover:
+class AutoTakeover(Component):
     """Use this only from the event loop's thread."""
 
     def __init__(
         self,
-        node: Node,
+        context: Context,
         mastership: MastershipService,
         eligibility: EligibilityChecker,
         self_check: MasterSelfCheck,
         repository: TakeoverRepository,
-        audit: Audit,
-        offload: BlockingExecutor,
-        info: Callable[[str], None],
-        warn: Callable[[str], None],
     ) -> None:
-        self._node = node
+        super().__init__(context)
         self._mastership = mastership
         self._eligibility = eligibility
         self._self_check = self_check
         self._repository = repository
-        self._audit = audit
-        self._offload = offload
-        self._info = info
-        self._warn = warn
+        self._audit = context.audit
+        self._info = context.info
+        self._warn = context.warn
         self._silence = SilenceTimer()
         self._read_at = self._checked_at = self._master_checked_at = self._reported_at = float("-inf")
         self._last_report: tuple[object, ...] = ()

@@ -9,15 +9,13 @@ import asyncio
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import CHECK_TIMEOUT, Audit
+from ssod.common.ports import CHECK_TIMEOUT
 from ssod.core.ha.eligibility import EligibilityFacts, SealedCopyFacts, eligibility_problems, sealed_copy_problem
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
 from ssod.errors import SsodError
+from ssod.node.context import Component, Context
 from ssod.node.keyring_store import NO_KEYRING, keyring_problems
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 
 SCORE_ELIGIBLE = 100
 SCORE_NO_DATABASE = 10  # the server could be the master, but cannot reach the database
@@ -35,23 +33,14 @@ class ClusterScore(NamedTuple):
     reason: str
 
 
-class EligibilityChecker:
-    def __init__(
-        self,
-        node: Node,
-        membership: NodeSync,
-        audit: Audit,
-        disk: BlockingExecutor,
-        host_checks: Sequence[Callable[[], str | None]],
-        read_only: Callable[[], bool],
-    ) -> None:
+class EligibilityChecker(Component):
+    def __init__(self, context: Context, host_checks: Sequence[Callable[[], str | None]]) -> None:
         """`host_checks` are functions that return a problem of this host, or None. They may block."""
-        self._node = node
-        self._membership = membership
-        self._audit = audit
-        self._disk = disk
+        super().__init__(context)
+        self._audit = context.audit
+        self._disk = context.disk_executor
         self._host_checks = host_checks
-        self._is_read_only = read_only
+        self._database = context.database
         self._disk_check: asyncio.Task[list[str]] | None = None
 
     async def cluster_score(self) -> ClusterScore:
@@ -139,4 +128,4 @@ class EligibilityChecker:
             return node.state.database_error
         if not task.done() and node.clock.monotonic() - self._membership.synced_at > MAX_READ_AGE:
             return f"the SSO database has not answered for {CHECK_TIMEOUT:g} s"
-        return "the SSO database is read-only" if self._is_read_only() else None
+        return "the SSO database is read-only" if self._database.read_only else None

@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from ssod.access.authorizer import NO_ROLE, Authorizer
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call, NoticeResult
+from ssod.access.authorizer import NO_ROLE
+from ssod.common.ports import Call, NoticeResult
 from ssod.core.ha.events import Deactivated
 from ssod.core.ha.hints import HINT_STOP_DUPLICATE
 from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
@@ -26,9 +25,8 @@ from ssod.errors import (
     StaleEpoch,
 )
 from ssod.failover.eligibility import EligibilityChecker
+from ssod.node.context import Component, Context
 from ssod.node.keyring_store import keyring_problems, reconcile_keyring
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 from ssod.system import audit_barrier
 
 # A new master notifies all other servers at the same time, and waits this long for their answers (seconds). So servers that are
@@ -52,27 +50,13 @@ class DeactivationResult(NamedTuple):
     epoch: int
 
 
-class MastershipService:
-    def __init__(
-        self,
-        node: Node,
-        membership: NodeSync,
-        repository: EnvironmentRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        eligibility: EligibilityChecker,
-        warn: Callable[[str], None],
-    ) -> None:
-        self._node = node
-        self._membership = membership
+class MastershipService(Component):
+    def __init__(self, context: Context, repository: EnvironmentRepository, eligibility: EligibilityChecker) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
         self._eligibility = eligibility
-        self._warn = warn
-        self.followers = membership.followers
+        self._warn = context.warn
+        self.followers = context.sync.followers
         self._is_activating = False
         self._lock = asyncio.Lock()
 

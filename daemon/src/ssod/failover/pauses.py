@@ -2,25 +2,18 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import Authorizer
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.alerts.candidates import Candidate, list_candidates
 from ssod.core.ha.takeover import Pause, TakeoverState
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.repository import TakeoverRepository
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 
 
-class PauseService:
-    def __init__(
-        self, node: Node, repository: TakeoverRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor
-    ) -> None:
-        self._node = node
+class PauseService(Component):
+    def __init__(self, context: Context, repository: TakeoverRepository) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
 
     async def pause(self, call: Call, reason: str, seconds: float | None) -> Pause:
         """Pause takeovers on all hosts. A new pause replaces one with the same reason."""

@@ -5,16 +5,15 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer, Permit
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call, NoticeResult
+from ssod.access.authorizer import Permit
+from ssod.common.ports import Call, NoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.core.ha.ledger import Ledger, sign_records
 from ssod.db.records import BackupRecord, Environment, KeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
 from ssod.failover.rollback_repository import RepairPlan, RepairRepository
-from ssod.node.sync import NodeSync
+from ssod.node.context import Component, Context
 
 # How long to wait until the other servers have read the repaired database (seconds).
 NOTIFY_TIMEOUT = 2.0
@@ -46,25 +45,11 @@ def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, rand
     return RepairPlan(keys, current, backup, pruned, ledger.active_revocations(now), sign_records(ledger.records, keyring, random))
 
 
-class RepairService:
-    def __init__(
-        self,
-        membership: NodeSync,
-        mastership: MastershipService,
-        repository: RepairRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-    ) -> None:
-        self._node = membership.node
-        self._membership = membership
+class RepairService(Component):
+    def __init__(self, context: Context, mastership: MastershipService, repository: RepairRepository) -> None:
+        super().__init__(context)
         self._mastership = mastership
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
-        self._random = random
 
     async def repair(self, call: Call, *, dry_run: bool) -> RepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import msgspec
 
-from ssod.access.authorizer import Authorizer
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
@@ -13,17 +12,17 @@ from ssod.api.route_spec import ENROLLED, RouteSpec
 from ssod.common.ports import LedgerRequest
 from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirmed, NoKeyring, NotMaster, StaleEpoch
 from ssod.failover.rollback_repair import RepairService
+from ssod.node.context import Component, Context
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.node.sync import NodeSync
 from ssod.schemas import peers as a
 from ssod.schemas.rollback import Repaired
 
 
-class RollbackRoutes:
-    def __init__(self, repair: RepairService, membership: NodeSync, authority: Authorizer) -> None:
+class RollbackRoutes(Component):
+    def __init__(self, context: Context, repair: RepairService) -> None:
+        super().__init__(context)
         self._repair = repair
-        self._membership = membership
-        self._enrolled = PeerAuthenticator(membership, authority)
+        self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
         self._repair_body = body_decoder(d.RepairBody)
         self._ledger_body = body_decoder(d.LedgerBody)
 

@@ -6,14 +6,11 @@ import os
 from typing import Any
 
 from ssod import __version__
-from ssod.access.authorizer import Authorizer
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ENROLLED, WAIT, RouteSpec
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit
 from ssod.core.ha.state import Mastership
 from ssod.core.limits import WAIT_SECONDS
 from ssod.core.names import check_name
@@ -33,9 +30,8 @@ from ssod.errors import (
 )
 from ssod.failover.mastership import MastershipService
 from ssod.failover.rollback_repair import RepairService
+from ssod.node.context import Component, Context
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 from ssod.schemas import peers as a
 from ssod.schemas.master import Activated, Deactivated
 from ssod.schemas.servers import NoticeTaken, Server, ServerRemoved, Servers
@@ -44,27 +40,13 @@ from ssod.servers.removal import remove_server
 from ssod.servers.states import ServerStates
 
 
-class MasterRoutes:
-    def __init__(
-        self,
-        node: Node,
-        membership: NodeSync,
-        mastership: MastershipService,
-        repair: RepairService,
-        servers: ServerRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-    ) -> None:
-        self._node = node
-        self._membership = membership
+class MasterRoutes(Component):
+    def __init__(self, context: Context, mastership: MastershipService, repair: RepairService, servers: ServerRepository) -> None:
+        super().__init__(context)
         self._mastership = mastership
         self._repair = repair
         self._servers = servers
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
-        self._enrolled = PeerAuthenticator(membership, authority)
+        self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
         self._activate_body = body_decoder(d.ActivateBody)
         self._deactivate_body = body_decoder(d.DeactivateBody)
         self._server_body = body_decoder(d.ServerBody)

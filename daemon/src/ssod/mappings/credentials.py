@@ -5,18 +5,15 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer
 from ssod.common.cache import Cache
-from ssod.common.change_feed import ChangeFeed
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.mappings import lookup_principals, supports_mappings
 from ssod.db.records import Application, Mapping, SealedMapping
 from ssod.errors import InvalidValue, MappingDisabled, MappingNotFound, NoCredentials
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import credential_place, format_key_ids
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 
 CACHE_ENTRIES = 20_000
 CACHE_BYTES = 32 << 20
@@ -35,26 +32,15 @@ class DecryptedCredentials(NamedTuple):
     cached_at: datetime | None
 
 
-class CredentialService:
-    def __init__(
-        self,
-        node: Node,
-        repository: MappingRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        feed: ChangeFeed,
-    ) -> None:
-        self._node = node
+class CredentialService(Component):
+    def __init__(self, context: Context, repository: MappingRepository) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
         self._cache: Cache[SealedMapping] = Cache(
             "mapping",
-            feed,
-            node.clock,
-            lambda: node.state.database_error is not None,
+            context.feed,
+            context.node.clock,
+            lambda: context.node.state.database_error is not None,
             lambda sealed: sum(map(len, sealed.envelopes.values())),
             max_entries=CACHE_ENTRIES,
             max_bytes=CACHE_BYTES,

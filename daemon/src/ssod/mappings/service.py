@@ -10,20 +10,19 @@ from collections.abc import Container, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer, Permit
+from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.configs import Changes
 from ssod.applications.encryption import EncryptionService
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.access import normalize_principal
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.keyring import Keyring
 from ssod.core.mappings import account_problem, has_unique_accounts, mapping_problem, strip_account, supports_mappings
 from ssod.db.records import Application, Mapping, MappingChange, SealedMapping
 from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound, VersionConflict
 from ssod.mappings.repository import MappingRepository
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 
 # Other requests wait while mappings are encrypted or compared. So let them run after this many mappings.
 YIELD_EVERY = 50
@@ -77,24 +76,11 @@ def _normalize(desired: MappingSpec, stored: Container[str]) -> MappingSpec:
     return desired._replace(principal=principal, external_id=desired.external_id and strip_account(desired.external_id))
 
 
-class MappingService:
-    def __init__(
-        self,
-        node: Node,
-        repository: MappingRepository,
-        authority: Authorizer,
-        encryption: EncryptionService,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-    ) -> None:
-        self._node = node
+class MappingService(Component):
+    def __init__(self, context: Context, repository: MappingRepository, encryption: EncryptionService) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
         self._encryption = encryption
-        self._audit = audit
-        self._offload = offload
-        self._random = random
 
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
         application = await self._authority.get_application(application_name)

@@ -6,12 +6,10 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from ssod.access.authorizer import Authorizer, Permit
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.access.authorizer import Permit
+from ssod.common.ports import Call
 from ssod.core import tickets
 from ssod.core.crypto import envelope
-from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.ha.health_messages import not_backed_up_error
 from ssod.core.tickets import Ticket
 from ssod.db.records import Application
@@ -19,28 +17,15 @@ from ssod.errors import AuditUnavailable, CiphertextRejected, TicketRejected, Ti
 from ssod.mappings.credentials import CredentialService, DecryptedCredentials
 from ssod.mappings.service import format_key_ids
 from ssod.mappings.ticket_repository import TicketRepository
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.system import audit_barrier
 
 
-class TicketService:
-    def __init__(
-        self,
-        node: Node,
-        repository: TicketRepository,
-        credentials: CredentialService,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-    ) -> None:
-        self._node = node
+class TicketService(Component):
+    def __init__(self, context: Context, repository: TicketRepository, credentials: CredentialService) -> None:
+        super().__init__(context)
         self._repository = repository
         self._credentials = credentials
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
-        self._random = random
 
     async def issue(self, call: Call, application_name: str) -> tuple[str, datetime]:
         """Return a ticket for the caller, as text, and when it expires."""

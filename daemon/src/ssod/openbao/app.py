@@ -13,7 +13,7 @@ from urllib.parse import parse_qsl, unquote
 
 import msgspec
 
-from ssod.api.app import App, FastRoute, Handler, Request, Route
+from ssod.api.app import App, AppContext, FastRoute, Handler, Request, Route
 from ssod.api.protocol import Peer, Send
 from ssod.api.request_body import Headers, require_uncompressed
 from ssod.api.response import JSON, Response, problem_document, problem_response
@@ -92,9 +92,9 @@ class OpenBaoApp(App):
     check_content_type = staticmethod(require_uncompressed)
     error_response = staticmethod(error_response)
 
-    def __init__(self, routes: list[Route], *around: Any) -> None:
+    def __init__(self, routes: list[Route], context: AppContext) -> None:
         guarded = [route._replace(handler=_with_header_check(route.handler)) for route in routes]
-        super().__init__([*guarded, *(each._replace(method="PUT") for each in guarded if each.method == "POST")], *around)
+        super().__init__([*guarded, *(each._replace(method="PUT") for each in guarded if each.method == "POST")], context)
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
         if scope["method"] == "LIST":

@@ -10,13 +10,11 @@ from typing import Annotated, Any
 import msgspec
 
 from ssod import __version__
-from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, QueryParameter, RouteSpec
-from ssod.common.ports import Audit
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, Malformed
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.openbao import schemas as d
 from ssod.schemas.base import format_timestamp
 
@@ -31,13 +29,12 @@ ACTIVE_CODE = QueryParameter("activecode", Code, "The status when this server ca
 SEALED_CODE = QueryParameter("sealedcode", Code, "The status when it cannot, in place of 503.")
 
 
-class OpenBaoSystemRoutes:
+class OpenBaoSystemRoutes(Component):
     """ssod has no tokens, and ignores what a client sends as one."""
 
-    def __init__(self, node: Node, authority: Authorizer, audit: Audit) -> None:
-        self._node = node
-        self._authority = authority
-        self._audit = audit
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._audit = context.audit
 
     def routes(self) -> list[Route]:
         login = _about("Say who the caller is by its connection", d.LoggedIn)

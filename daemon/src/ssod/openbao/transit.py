@@ -9,7 +9,6 @@ from typing import TypeVar
 
 import msgspec
 
-from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request, Route, retry_after
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
@@ -17,6 +16,7 @@ from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRO
 from ssod.applications.encryption import EncryptionService
 from ssod.core.limits import CONTEXT_CHARACTERS, SEALED_BODY_BYTES
 from ssod.errors import InvalidValue, Malformed, MasterLost, NotSupported, Rejected
+from ssod.node.context import Component, Context
 from ssod.openbao import schemas as d
 from ssod.openbao.app import refusal_document
 
@@ -30,11 +30,11 @@ _FIXED = "/v1/transit/{act}/{{key}}"
 _OF_APPLICATION = "/v1/transit/{{application}}/{act}/{{context}}"
 
 
-class OpenBaoTransitRoutes:
+class OpenBaoTransitRoutes(Component):
     """`transit/encrypt/APPLICATION:CONTEXT` is for clients that support only the engine `transit`."""
 
-    def __init__(self, authority: Authorizer, encryption: EncryptionService) -> None:
-        self._authority = authority
+    def __init__(self, context: Context, encryption: EncryptionService) -> None:
+        super().__init__(context)
         self._encryption = encryption
         self._encrypt_body = body_decoder(d.TransitEncryptBody)
         self._decrypt_body = body_decoder(d.TransitDecryptBody)

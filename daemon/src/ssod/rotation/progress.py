@@ -4,22 +4,20 @@ from __future__ import annotations
 
 from typing import Literal, get_args
 
-from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.state import Mastership
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.rotation.repository import RotationRepository
 
 Phase = Literal["idle", "prepared", "backed_up", "re_encrypting"]
 PHASES: tuple[Phase, ...] = get_args(Phase)
 
 
-class ReEncryptionCounter:
+class ReEncryptionCounter(Component):
     """`re_encrypted` values were re-encrypted by this process. `damaged` values could not be decrypted the last time."""
 
-    def __init__(self, node: Node, repository: RotationRepository, offload: BlockingExecutor) -> None:
-        self._node = node
+    def __init__(self, context: Context, repository: RotationRepository) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._offload = offload
         self.re_encrypted = 0
         self.damaged = 0
         # The current secret, and how many values were still under retired ones.

@@ -18,18 +18,15 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
-from ssod.access.authorizer import Authorizer
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call, NoticeResult
-from ssod.core.crypto.keyring import Keyring, RandomBytes, generate
+from ssod.common.ports import Call, NoticeResult
+from ssod.core.crypto.keyring import Keyring, generate
 from ssod.core.ha.ledger import PRUNE, Ledger, LedgerRecord, format_record_time, sign_records
 from ssod.core.ha.rollback import HINT_REPAIR
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Environment, KeyRecord, NextKey
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoSecret, RotationRefused, ServerNotFound
+from ssod.node.context import Component, Context
 from ssod.node.keyring_store import reconcile_keyring
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 from ssod.rotation.batch import BatchResult
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
@@ -86,28 +83,18 @@ class ReEncryptor(Protocol):
         """Re-encrypt one batch, like `re_encryption.re_encrypt`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
 
 
-class RotationService:
+class RotationService(Component):
     def __init__(
         self,
-        node: Node,
-        membership: NodeSync,
+        context: Context,
         environment: EnvironmentRepository,
         repository: RotationRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
         counter: ReEncryptionCounter,
         re_encryption: ReEncryptor,
     ) -> None:
-        self._node = node
-        self._membership = membership
+        super().__init__(context)
         self._environment = environment
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
-        self._random = random
         self._counter = counter
         self._re_encryption = re_encryption
         self._lock = asyncio.Lock()

@@ -26,7 +26,7 @@ from ssod.errors import (
     StaleEpoch,
     WrongPassphrase,
 )
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.schemas import secret as w
 from ssod.schemas.base import format_timestamp
 from ssod.secret.backup import BackupKey
@@ -41,9 +41,9 @@ def _opener(body: d.CompareBody) -> BackupKey:
     return BackupKey(body.passphrase, body.identity, body.shares)
 
 
-class SecretRoutes:
-    def __init__(self, node: Node, secret: SecretService) -> None:
-        self._node = node
+class SecretRoutes(Component):
+    def __init__(self, context: Context, secret: SecretService) -> None:
+        super().__init__(context)
         self._secret = secret
         self._backup_body = body_decoder(d.BackupBody)
         self._verify_body = body_decoder(d.VerifyBody)

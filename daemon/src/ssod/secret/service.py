@@ -9,10 +9,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ssod.access.authorizer import Authorizer
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call, NoticeResult
-from ssod.core.crypto.keyring import Keyring, RandomBytes, generate
+from ssod.common.ports import Call, NoticeResult
+from ssod.core.crypto.keyring import Keyring, generate
 from ssod.core.ha.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_records
 from ssod.core.ha.rollback import ledger_from_keyring
 from ssod.db.environment import EnvironmentRepository
@@ -26,9 +24,8 @@ from ssod.errors import (
     SecretExists,
     ServerNotFound,
 )
+from ssod.node.context import Component, Context
 from ssod.node.keyring_store import reconcile_keyring
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 from ssod.schemas.base import format_timestamp
 from ssod.schemas.secret import About
 from ssod.secret import backup as backups
@@ -62,24 +59,10 @@ def _missing_secrets(keyring: Keyring, environment: Environment, pruned: Collect
     return [] if is_current else ["its current key is not the database's current key"]
 
 
-class SecretService:
-    def __init__(
-        self,
-        node: Node,
-        membership: NodeSync,
-        repository: EnvironmentRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-    ) -> None:
-        self._node = node
-        self._membership = membership
+class SecretService(Component):
+    def __init__(self, context: Context, repository: EnvironmentRepository) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
-        self._random = random
         self._test_identities: OrderedDict[str, str] = OrderedDict()
         self._lock = asyncio.Lock()
 

@@ -5,34 +5,19 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime
 
-from ssod.access.authorizer import Authorizer
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
-from ssod.core.crypto.keyring import RandomBytes
+from ssod.common.ports import Call
 from ssod.core.ha.ledger import Ledger, LedgerRevocation, cancellation_record, sign_records
 from ssod.core.names import check_name
 from ssod.db.records import Certificate, Revocation
 from ssod.errors import InvalidValue, RevocationNotFound
-from ssod.node.sync import NodeSync
+from ssod.node.context import Component, Context
 
 
-class RevocationService:
-    def __init__(
-        self,
-        membership: NodeSync,
-        repository: CertificateRepository,
-        authority: Authorizer,
-        audit: Audit,
-        offload: BlockingExecutor,
-        random: RandomBytes,
-    ) -> None:
-        self._membership = membership
+class RevocationService(Component):
+    def __init__(self, context: Context, repository: CertificateRepository) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
-        self._audit = audit
-        self._offload = offload
-        self._random = random
 
     def list_revocations(self, call: Call) -> list[Revocation]:
         """The revoked certificates that this server knows. This also works while the database is lost."""

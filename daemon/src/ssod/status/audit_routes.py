@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request, Route
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import RouteSpec
-from ssod.common.ports import Audit
+from ssod.node.context import Component, Context
 from ssod.schemas.status import AuditHead
 
 
-class AuditRoutes:
-    def __init__(self, authority: Authorizer, audit: Audit) -> None:
-        self._authority = authority
-        self._audit = audit
+class AuditRoutes(Component):
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._audit = context.audit
 
     def routes(self) -> list[Route]:
         return [

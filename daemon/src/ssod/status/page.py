@@ -8,16 +8,14 @@ from collections.abc import Collection
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from ssod.access.authorizer import Authorizer
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.audit import AuditLine
 from ssod.core.ha import health_messages
 from ssod.core.ha.hints import PROMOTION_HINTS
 from ssod.core.ha.takeover import active_pauses, describe_pause
 from ssod.db.records import Environment
 from ssod.errors import DatabaseUnavailable, Forbidden
-from ssod.node.state import Node
-from ssod.node.sync import NodeSync
+from ssod.node.context import Component, Context
 from ssod.schemas.page import Level
 from ssod.servers.states import ServerStates, ServerStatus
 
@@ -29,12 +27,10 @@ class LastKnown(NamedTuple):
     environment: Environment
 
 
-class StatusPage:
-    def __init__(self, node: Node, membership: NodeSync, authority: Authorizer, audit: Audit) -> None:
-        self._node = node
-        self._membership = membership
-        self._authority = authority
-        self._audit = audit
+class StatusPage(Component):
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._audit = context.audit
 
     def last_known(self) -> LastKnown | None:
         """What this server last read from the database. None if the database can be reached, or if it was never read."""

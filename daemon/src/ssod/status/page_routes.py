@@ -11,7 +11,7 @@ from ssod.api.route_spec import ANYBODY, Html, RouteSpec
 from ssod.core.audit import AuditLine
 from ssod.errors import WrongHost
 from ssod.failover.pauses import PauseService
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.schemas import page as a
 from ssod.schemas.base import format_timestamp
 from ssod.status.assets import HEADERS, PAGE
@@ -19,11 +19,11 @@ from ssod.status.page import LastKnown, StatusPage
 from ssod.status.routes import StatusRoutes
 
 
-class PageRoutes:
+class PageRoutes(Component):
     """The status page. Everybody can see it, but only callers who may read the audit log see its last lines there."""
 
-    def __init__(self, node: Node, page: StatusPage, status: StatusRoutes, pauses: PauseService) -> None:
-        self._node = node
+    def __init__(self, context: Context, page: StatusPage, status: StatusRoutes, pauses: PauseService) -> None:
+        super().__init__(context)
         self._page = page
         self._status = status
         self._pauses = pauses

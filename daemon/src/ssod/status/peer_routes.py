@@ -2,23 +2,22 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import Authorizer
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ENROLLED, RouteSpec
+from ssod.node.context import Component, Context
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.node.sync import NodeSync
 from ssod.schemas import peers as a
 from ssod.status.peer_status import PeerStatusCollector
 
 
-class PeerStatusRoutes:
-    def __init__(self, looks: PeerStatusCollector, membership: NodeSync, authority: Authorizer) -> None:
+class PeerStatusRoutes(Component):
+    def __init__(self, context: Context, looks: PeerStatusCollector) -> None:
+        super().__init__(context)
         self._looks = looks
-        self._authority = authority
-        self._enrolled = PeerAuthenticator(membership, authority)
+        self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
         self._body = body_decoder(d.LookBody)
 
     def routes(self) -> list[Route]:

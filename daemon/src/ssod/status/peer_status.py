@@ -3,26 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
 
 from ssod import __version__
 from ssod.applications.encryption import EncryptionService
-from ssod.common.ports import Call, PeerFailed, Peers, PeerStatus, PeerTooOld
+from ssod.common.ports import Call, PeerFailed, PeerStatus, PeerTooOld
 from ssod.db.records import ServerRecord
 from ssod.errors import SsodError
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 
 PEER_TIMEOUT = 5.0
 
 
-class PeerStatusCollector:
-    def __init__(
-        self, node: Node, encryption: EncryptionService, peers: Peers, enrolled: Callable[[], Mapping[str, ServerRecord]]
-    ) -> None:
-        self._node = node
+class PeerStatusCollector(Component):
+    def __init__(self, context: Context, encryption: EncryptionService) -> None:
+        super().__init__(context)
         self._encryption = encryption
-        self._peers = peers
-        self._enrolled = enrolled
+        self._peers = context.sync.peers
 
     async def get_local(self, call: Call, *, selftest: bool) -> PeerStatus:
         proved, problem = None, ""
@@ -47,7 +43,7 @@ class PeerStatusCollector:
         )
 
     async def collect(self, call: Call, *, selftest: bool) -> list[PeerStatus]:
-        others = [server for name, server in self._enrolled().items() if name != self._node.state.server]
+        others = [server for name, server in self._membership.enrolled.items() if name != self._node.state.server]
         statuses = await asyncio.gather(
             self.get_local(call, selftest=selftest), *(self._query_peer(server, selftest=selftest) for server in others)
         )

@@ -9,22 +9,20 @@ from typing import Any
 import msgspec
 
 from ssod import __version__
-from ssod.access.authorizer import Authorizer
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import ANYBODY, ENCRYPT_ERRORS, RouteSpec
 from ssod.applications.encryption import EncryptionService
-from ssod.common.ports import Audit
 from ssod.core.ha.health_messages import days_left
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
 from ssod.failover.eligibility import MAX_READ_AGE, EligibilityChecker
 from ssod.failover.pauses import PauseService
 from ssod.failover.takeover_routes import takeovers_document
+from ssod.node.context import Component, Context
 from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 from ssod.schemas import master as m
 from ssod.schemas.base import format_timestamp
 from ssod.schemas.status import Health, SelfTest, Status
@@ -33,34 +31,28 @@ from ssod.servers.states import ServerStates
 from ssod.system.tls import Identity
 
 
-class StatusRoutes:
+class StatusRoutes(Component):
     def __init__(
         self,
-        node: Node,
-        membership: NodeSync,
+        context: Context,
         encryption: EncryptionService,
         fitness: EligibilityChecker,
-        audit: Audit,
-        authority: Authorizer,
-        database_kind: str,
         certificate: Callable[[], Identity],
         metrics: Callable[[str], tuple[bytes, str]],
         see_takeovers: Callable[[], Awaitable[None]],
         pauses: PauseService,
     ) -> None:
-        self._node = node
-        self._membership = membership
+        super().__init__(context)
         self._encryption = encryption
         self._fitness = fitness
-        self._audit = audit
-        self._authority = authority
-        self._database_kind = database_kind
+        self._audit = context.audit
+        self._database_kind = context.database.kind
         self._certificate = certificate
         self._metrics = metrics
         self._see_takeovers = see_takeovers
         self._pauses = pauses
-        self._standings = ServerStates(membership)
-        self._started = node.clock.monotonic()
+        self._standings = ServerStates(context.sync)
+        self._started = context.node.clock.monotonic()
 
     def routes(self) -> list[Route]:
         return [

@@ -66,3 +66,7 @@ def error(event: str, *, cause: BaseException | None = None, **fields: object) -
     if cause is not None:
         fields["exception"] = "".join(traceback.format_exception(cause)).rstrip()
     _write("error", event, fields)
+
+
+def internal_error(tracking_id: str, cause: BaseException) -> None:
+    error("a request ended in a defect", tracking_id=tracking_id, cause=cause)

@@ -8,19 +8,17 @@ from __future__ import annotations
 
 import re
 
-from ssod.access.authorizer import NO_ROLE, Authorizer
+from ssod.access.authorizer import NO_ROLE
 from ssod.applications.configs import ConfigService
 from ssod.applications.repository import add_field_hint
 from ssod.common.cache import Cache
-from ssod.common.change_feed import ChangeFeed
-from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.limits import UNIT_CHARACTERS
 from ssod.core.names import check_name
 from ssod.core.units import UNIT_NAME, template_name
 from ssod.db.records import UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
-from ssod.node.state import Node
+from ssod.node.context import Component, Context
 from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
@@ -47,28 +45,16 @@ def check_unit_names(unit: str, credential: str) -> None:
         )
 
 
-class UnitCredentialService:
-    def __init__(
-        self,
-        node: Node,
-        repository: UnitCredentialRepository,
-        authority: Authorizer,
-        configurations: ConfigService,
-        audit: Audit,
-        offload: BlockingExecutor,
-        feed: ChangeFeed,
-    ) -> None:
-        self._node = node
+class UnitCredentialService(Component):
+    def __init__(self, context: Context, repository: UnitCredentialRepository, configurations: ConfigService) -> None:
+        super().__init__(context)
         self._repository = repository
-        self._authority = authority
         self._configurations = configurations
-        self._audit = audit
-        self._offload = offload
         self._cache: Cache[UnitCredential] = Cache(
             "unit-credential",
-            feed,
-            node.clock,
-            lambda: node.state.database_error is not None,
+            context.feed,
+            context.node.clock,
+            lambda: context.node.state.database_error is not None,
             lambda _: GRANT_BYTES,
             max_entries=CACHE_ENTRIES,
             max_bytes=CACHE_ENTRIES * 2 * GRANT_BYTES,

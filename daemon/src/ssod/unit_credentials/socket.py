@@ -16,7 +16,7 @@ from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.units import STARTUP_WAIT_SECONDS
 from ssod.errors import AuditUnavailable, Forbidden, SsodError
-from ssod.system import audit_barrier
+from ssod.system import audit_barrier, log
 from ssod.unit_credentials.unit_peer import identify_peer, parse_address
 
 LoadCredential = Callable[[Call, str, str], Awaitable[bytes]]
@@ -39,7 +39,6 @@ class CredentialsSocket:
         tracking_prefix: str,
         denials: DenialLog,
         warn: Warn,
-        on_internal_error: Callable[[str, BaseException], None],
         is_starting: Callable[[], bool] = lambda: False,
         startup_timeout: float = STARTUP_WAIT_SECONDS,
     ) -> None:
@@ -51,7 +50,6 @@ class CredentialsSocket:
         self._prefix = tracking_prefix
         self._numbers = itertools.count(1)
         self._warn = warn
-        self._on_internal_error = on_internal_error
         self._path: str | None = None
         self._listener: socket.socket | None = None
         self._accept_task: asyncio.Task[None] | None = None
@@ -169,7 +167,7 @@ class CredentialsSocket:
             step = {"next": refusal.next_step} if refusal.next_step else {}
             self._warn("a unit is refused a credential", caller=caller.name, reason=refusal.detail, tracking_id=tracking_id, **step)
         except Exception as error:
-            self._on_internal_error(tracking_id, error)
+            log.internal_error(tracking_id, error)
         return REFUSAL
 
 

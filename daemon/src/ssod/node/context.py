@@ -1,0 +1,43 @@
+"""The collaborators that the services and routes of one server share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from ssod.access.authorizer import Authorizer
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import Audit
+from ssod.core.crypto.keyring import RandomBytes
+from ssod.db.database import Database
+from ssod.node.state import Node
+from ssod.node.sync import NodeSync
+
+
+@dataclass(frozen=True, kw_only=True)
+class Context:
+    """`executor` runs calls that use the database, and `disk_executor` those that use this host's disk."""
+
+    node: Node
+    sync: NodeSync
+    database: Database
+    authorizer: Authorizer
+    audit: Audit
+    feed: ChangeFeed
+    executor: BlockingExecutor
+    disk_executor: BlockingExecutor
+    random: RandomBytes
+    info: Callable[[str], None]
+    warn: Callable[[str], None]
+
+
+class Component:
+    """The base of services and route classes. It has the parts of the context that most of them use."""
+
+    def __init__(self, context: Context) -> None:
+        self._node = context.node
+        self._membership = context.sync
+        self._authority = context.authorizer
+        self._offload = context.executor
+        self._random = context.random
