@@ -27,7 +27,7 @@ class Teller:
     def __init__(self, host: Host) -> None:
         self.host = host
         self.news: list[AlertEvent] = []
-        host.node.certificate_expires = host.node.clock.now().utc + timedelta(days=100)
+        host.node.certificate.set_expiry(host.node.clock.now().utc + timedelta(days=100))
         repository = AlertRepository(host.database)
         self.events = AlertService(host.membership, repository, BlockingExecutor(1), Thresholds(), self.news.append)
 
@@ -259,20 +259,21 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
             return len(asked)
 
         assert await look(0) == 0
-        expires = s1.host.node.certificate_expires = world.clock.now().utc + timedelta(days=3, hours=1)
+        expires = world.clock.now().utc + timedelta(days=3, hours=1)
+        s1.host.node.certificate.set_expiry(expires)
         await look(0)
         assert await look(299) == 0
         assert await look(1) > 0
         assert [(each.event, each.subject, each.value) for each in s1.news] == [("SsoCertificateExpires", "s1", "3")]
         await look(0)
         assert await look(0) == 0
-        s1.host.node.certificate_expires = expires + timedelta(days=300)
+        s1.host.node.certificate.set_expiry(expires + timedelta(days=300))
         assert await look(0) > 0
         assert s1.told == [("SsoCertificateExpires", "s1", True), ("SsoCertificateExpires", "s1", False)]
         assert s1.news[1].value == "3", "what is over is the same that was told"
         await look(0)
         assert await look(0) == 0
-        s1.host.node.certificate_expires = expires
+        s1.host.node.certificate.set_expiry(expires)
         for seconds in (0, 300, 5):
             await look(seconds)
         assert len(s1.told) == 2, "it is held off"

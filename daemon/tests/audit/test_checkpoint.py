@@ -18,12 +18,12 @@ def test_server_records_the_end_of_its_audit_log_in_the_database(run: Run) -> No
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        assert m1.membership.enrolled["m1"].audit_sequence is None
+        assert m1.node.view.enrolled["m1"].audit_sequence is None
         for host in (m1, s1):
             host.audit.last_checkpoint = LATER
             await host.membership.report_audit()
         await m1.membership.sync(reports=True)
-        assert [(each.audit_sequence, each.audit_head) for each in m1.membership.enrolled.values()] == [LATER, LATER]
+        assert [(each.audit_sequence, each.audit_head) for each in m1.node.view.enrolled.values()] == [LATER, LATER]
         changed = m1.servers.all()[0].last_seen
         world.clock.seconds += 5
         await m1.membership.report_audit()
@@ -45,6 +45,6 @@ def test_starting_server_checks_its_audit_log_before_it_reports(run: Run) -> Non
         await again.membership.sync()
         assert again.audit.expected == [LATER]
         assert again.warnings == ["the SSO database knows of line 70"]
-        assert again.membership.enrolled["m1"].audit_sequence == LATER.sequence
+        assert again.node.view.enrolled["m1"].audit_sequence == LATER.sequence
 
     run(story)

@@ -16,7 +16,9 @@ class Watched:
     def __init__(self, refresh_interval: float) -> None:
         self.reads: asyncio.Queue[asyncio.Event] = asyncio.Queue()
         state = SimpleNamespace(database_error=None, refresh_interval=refresh_interval)
-        self.node = SimpleNamespace(is_attached=True, mastership=Mastership.PASSIVE, may_become_master=True, state=state)
+        self.node = SimpleNamespace(
+            is_attached=True, mastership=Mastership.PASSIVE, settings=SimpleNamespace(may_become_master=True), state=state
+        )
         self.retargeted = asyncio.Event()
         parts: list[Any] = [
             SimpleNamespace(node=self.node, sync=self.observe),

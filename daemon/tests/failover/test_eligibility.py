@@ -47,12 +47,12 @@ def test_server_is_fit_before_the_first_secret_exists(run: Run) -> None:
 
 def another_keyring(host: Host) -> None:
     environment = host.environment.read()
-    host.node.adopt(Keyring(environment.id, 1, secret(9), backed_up=True))
+    host.node.keyring_holder.use(Keyring(environment.id, 1, secret(9), backed_up=True))
     (host.root / "m2.sealed").unlink()
 
 
 def no_keyring(host: Host) -> None:
-    host.node.adopt(None)
+    host.node.keyring_holder.use(None)
     (host.root / "m2.sealed").unlink()
 
 

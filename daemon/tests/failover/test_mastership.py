@@ -41,7 +41,7 @@ def test_promoted_server_replaces_the_old_master_on_every_server(run: Run) -> No
         await m1.membership.refresh()
         for host in (m1, m2, s1):
             assert host.node.state.master == "m2"
-            assert host.node.can_encrypt
+            assert host.node.health.can_encrypt
         assert [host.node.mastership for host in (m1, m2, s1)] == [Mastership.PASSIVE, Mastership.ACTIVE, Mastership.PASSIVE]
         assert await m2.mastership.activate(ADMIN, None, dry_run=False) == (False, [])
 
@@ -199,7 +199,7 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
             m1.node.require_master()
         await m2.membership.refresh()
         for host in (m1, m2):  # their next master is expected soon
-            assert host.node.can_encrypt
+            assert host.node.health.can_encrypt
             assert not host.node.is_attached
         world.clock.seconds += HANDOVER_LIMIT
         for host in (m1, m2):
@@ -209,7 +209,7 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
         assert m2.environment.read().earlier_master_confirmed is None, "the next master would have to wait"
         with timed("m2 becomes the master", target=3):
             await m2.mastership.activate(ADMIN, None, dry_run=False)
-        assert m2.node.can_encrypt
+        assert m2.node.health.can_encrypt
 
     run(story)
 

@@ -31,7 +31,7 @@ def decrypts(host: Host, ciphertext: list[str]) -> bool:
 
 
 def sentence(host: Host) -> str:
-    return host.node.rollback.describe(host.node.keyring) or ""
+    return host.node.view.rollback.describe(host.node.keyring) or ""
 
 
 @pytest.mark.parametrize("other", ["m2", "s1"])
@@ -50,7 +50,7 @@ def test_restored_master_gets_the_newer_secret_back(run: Run, other: str, with_d
         if with_database:
             timeline.restore_database(night)
         m1 = await timeline.start("m1")
-        assert (m1.node.key_id, m1.node.mastership, m1.node.can_encrypt) == (new.hex(), "active", not with_database)
+        assert (m1.node.key_id, m1.node.mastership, m1.node.health.can_encrypt) == (new.hex(), "active", not with_database)
         await timeline.settle()
         assert decrypts(m1, today)
         assert decrypts(holder, today)
@@ -74,7 +74,7 @@ def test_server_that_returns_later_tells_the_restored_master(run: Run) -> None:
         assert m1.node.key_id != new.hex(), "nobody could tell it"
         m2 = await timeline.start("m2")
         assert (m1.node.key_id, m2.node.key_id) == (new.hex(), new.hex())
-        assert not m1.node.can_encrypt
+        assert not m1.node.health.can_encrypt
 
     run(story)
 
@@ -91,8 +91,8 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
         s1 = await timeline.start("s1")
         await timeline.settle()
         for host in (m1, m2, s1):
-            assert host.node.rollback.loss_descriptions == lost
-            assert "ssoctl database repair" in host.node.health_summary()
+            assert host.node.view.rollback.loss_descriptions == lost
+            assert "ssoctl database repair" in host.node.health.summary()
             assert decrypts(host, today)
             with pytest.raises(DatabaseRolledBack):
                 encrypt(host)
@@ -106,7 +106,7 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
         assert m1.environment.read().current_key_id != new
         assert await m1.repair.repair(ADMIN, dry_run=False) == (True, lost, [], [])
         assert ("user:admin", "repair database", lost[0], "allowed") in m1.audit.lines
-        assert [(host.node.can_encrypt, sentence(host)) for host in (m1, m2, s1)] == [(True, "")] * 3
+        assert [(host.node.health.can_encrypt, sentence(host)) for host in (m1, m2, s1)] == [(True, "")] * 3
         environment = m1.environment.read()
         assert [key.key_id for key in environment.keys if key.retired_at is None] == [environment.current_key_id] == [new]
         assert not (await m1.repair.repair(ADMIN, dry_run=False)).changed
@@ -130,14 +130,14 @@ def test_plain_server_remembers_a_rollback_without_storing_a_key(run: Run) -> No
         timeline.restore_disk("m1", night)
         m1, s1 = await timeline.start("m1"), await timeline.start("s1")
         await timeline.settle()
-        assert not m1.node.can_encrypt
-        assert not s1.node.can_encrypt
-        assert "restore a backup" in str(s1.node.next_step)
+        assert not m1.node.health.can_encrypt
+        assert not s1.node.health.can_encrypt
+        assert "restore a backup" in str(s1.node.health.next_step)
         result = await m1.repair.repair(ADMIN, dry_run=False)
         assert (result.changed, result.missing_key_ids) == (False, [gone.hex()])
         await timeline.rotate(m1)
         await timeline.settle()
-        assert s1.node.can_encrypt
+        assert s1.node.health.can_encrypt
         assert gone in await timeline.prune(m1)
         await timeline.settle()
         assert sentence(m1) == sentence(s1) == ""
@@ -149,7 +149,7 @@ def test_server_without_the_current_secret_does_not_use_its_retired_one(run: Run
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
-        s1.node.encrypt_while_detached = True
+        s1.node.configure(s1.node.settings._replace(encrypt_while_detached=True))
         world.network.cut.add("s1")
         await timeline.rotate(m1)
         await s1.membership.sync()
@@ -172,11 +172,11 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         m1, m2, s1 = [await timeline.start(name) for name in ("m1", "m2", "s1")]
         assert s1.node.keyring is None
         assert (
-            m1.node.rollback.loss_descriptions
-            == m2.node.rollback.loss_descriptions
+            m1.node.view.rollback.loss_descriptions
+            == m2.node.view.rollback.loss_descriptions
             == ["the revocation of s1", "the removal of server s1"]
         )
-        assert m1.node.can_encrypt
+        assert m1.node.health.can_encrypt
         await m1.repair.repair(ADMIN, dry_run=False)
         assert [each.name for each in m1.standing.read().revoked] == ["s1"]
         assert [each.name for each in m1.servers.all()] == ["m1", "m2"]
@@ -197,7 +197,7 @@ def test_removed_master_does_not_act_on_a_database_that_still_names_it(run: Run)
         with pytest.raises(ActivationRefused):
             await timeline.promote(m1)
         await timeline.promote(m2)
-        assert (m2.node.state.epoch, sorted(m2.membership.enrolled), sentence(m2)) == (3, ["m2"], "")
+        assert (m2.node.state.epoch, sorted(m2.node.view.enrolled), sentence(m2)) == (3, ["m2"], "")
 
     run(story)
 
@@ -214,7 +214,7 @@ def test_removed_server_with_a_new_certificate_stays_removed(run: Run) -> None:
         await m1.repair.repair(ADMIN, dry_run=False)
         m1.servers.enrol("s1", "s1:7443", False, world.clock.now().utc)
         await timeline.settle()
-        assert timeline.running["s1"].node.can_encrypt
+        assert timeline.running["s1"].node.health.can_encrypt
 
     run(story)
 
@@ -233,10 +233,10 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
         timeline.restore_database(night)
         await timeline.promote(await timeline.start("m2"))
         await timeline.poll(m3)
-        m3.node.promotion = PromotionPolicy(is_automatic=True)
+        m3.node.configure(m3.node.settings._replace(promotion=PromotionPolicy(is_automatic=True)))
         await m3.auto_takeover.check_master()
-        assert m3.node.situation is not None
-        assert m3.node.situation.is_master_unfit
+        assert m3.node.takeover.state is not None
+        assert m3.node.takeover.state.is_master_unfit
         timeline.sql("UPDATE environment SET confirmed_at = NULL, confirmed_epoch = NULL")
         timeline.stop("m2")
         await m3.repair.repair(ADMIN, dry_run=False)
@@ -259,7 +259,7 @@ def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run
         timeline.restore_database(night)
         timeline.restore_disk("m1", night)
         m1, s1 = await timeline.start("m1"), await timeline.start("s1")
-        assert "ssoctl servers enrol" in str(s1.node.next_step)
+        assert "ssoctl servers enrol" in str(s1.node.health.next_step)
         m1.servers.enrol("s1", "s1:7443", False, BEGAN)
         assert (await m1.repair.repair(ADMIN, dry_run=False)).changed
         assert decrypts(m1, today)
@@ -282,7 +282,7 @@ def test_plain_server_that_missed_a_cancellation_learns_of_it_from_a_standby(run
         await timeline.promote(m2)
         s1 = await timeline.start("s1")
         await timeline.settle()
-        assert s1.node.can_encrypt
+        assert s1.node.health.can_encrypt
 
     run(story)
 
@@ -297,7 +297,7 @@ def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
         timeline.stop("m1")
         (world.root / "m1.ledger").unlink()
         m1 = await timeline.start("m1")
-        assert (m1.node.key_id, m1.node.can_encrypt, m1.node.rollback.undoes_rotation) == (new.hex(), False, True)
+        assert (m1.node.key_id, m1.node.health.can_encrypt, m1.node.view.rollback.undoes_rotation) == (new.hex(), False, True)
 
     run(story)
 
@@ -332,9 +332,9 @@ def test_cluster_does_not_repair_unseen(run: Run) -> None:
         await timeline.settle()
         timeline.restore_database(night)
         await timeline.promote(m2)
-        assert (m2.node.mastership, m2.node.rollback.undoes_rotation) == ("active", True)
+        assert (m2.node.mastership, m2.node.view.rollback.undoes_rotation) == ("active", True)
         await timeline.promote(m2)
-        assert m2.node.can_encrypt
+        assert m2.node.health.can_encrypt
 
     run(story)
 
@@ -349,9 +349,9 @@ def test_restarted_plain_server_decrypts_while_the_database_lacks_a_change_of_ma
         timeline.restore_database(night)
         await timeline.settle()
         s1 = await timeline.start("s1")
-        assert (s1.node.state.epoch, s1.node.rollback.loss_descriptions) == (2, ["the change of master in epoch 2"])
+        assert (s1.node.state.epoch, s1.node.view.rollback.loss_descriptions) == (2, ["the change of master in epoch 2"])
         assert decrypts(s1, value)
-        assert not s1.node.can_encrypt
+        assert not s1.node.health.can_encrypt
 
     run(story)
 
@@ -413,7 +413,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         for host in (m1, m2):
             assert old.current.id.hex() in host.node.held_key_ids
             assert JOB.key in host.authority.revoked_keys
-            assert len(host.node.rollback.loss_descriptions) == 2
+            assert len(host.node.view.rollback.loss_descriptions) == 2
 
     run(story)
 
@@ -455,7 +455,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         m1, s1 = await timeline.start("m1"), await timeline.start("s1")
         result = await m1.repair.repair(ADMIN, dry_run=False)
         assert (result.lost, result.missing_key_ids) == ([], [old.current.id.hex()] if has_values else [])
-        assert s1.node.can_encrypt
+        assert s1.node.health.can_encrypt
         await m1.membership.sealing.add_secrets(old)
         await timeline.settle()
         assert (old.current.id.hex() in s1.node.held_key_ids, sentence(s1)) == (has_values, "")
@@ -473,7 +473,7 @@ def test_database_from_before_the_first_secret_gets_no_second_one(run: Run) -> N
         with pytest.raises(DatabaseRolledBack):
             await m1.secret.generate(ADMIN)
         await m1.repair.repair(ADMIN, dry_run=False)
-        assert (m1.node.key_id, m1.node.can_encrypt) == (key_id, True)
+        assert (m1.node.key_id, m1.node.health.can_encrypt) == (key_id, True)
 
     run(story)
 
@@ -521,7 +521,7 @@ def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) 
         (world.root / f"m1.sealed.{new.hex()}").replace(world.root / "m1.sealed")
         timeline.restore_database(night)
         m1 = await timeline.start("m1")
-        assert (m1.node.key_id, m1.node.rollback.undoes_rotation) == (new.hex(), True)
+        assert (m1.node.key_id, m1.node.view.rollback.undoes_rotation) == (new.hex(), True)
 
     run(story)
 
@@ -550,7 +550,7 @@ def test_damaged_ledger_is_rebuilt(run: Run, content: bytes) -> None:
         (world.root / "s1.ledger").write_bytes(content)
         s1 = await timeline.start("s1")
         assert "s1.ledger cannot be read" in s1.warnings[0]
-        assert s1.node.can_encrypt
+        assert s1.node.health.can_encrypt
         assert (await timeline.start("s1")).warnings == []
         assert timeline.running["s1"].node.ledger == m1.node.ledger
 
@@ -566,12 +566,12 @@ def test_ledger_that_cannot_be_written_is_reported_and_written_later(run: Run) -
         path.mkdir()
         await m1.revocations.revoke(ADMIN, JOB)
         await timeline.poll(s1)
-        assert "s1.ledger cannot be written" in s1.node.health_summary()
-        assert s1.node.can_encrypt
+        assert "s1.ledger cannot be written" in s1.node.health.summary()
+        assert s1.node.health.can_encrypt
         path.rmdir()
         await timeline.poll(s1)
         await drain()
         assert JOB.key in path.read_text()
-        assert "cannot be written" not in s1.node.health_summary()
+        assert "cannot be written" not in s1.node.health.summary()
 
     run(story)

@@ -164,7 +164,7 @@ class Model:
     def enrolled(self) -> list[Host]:
         """The enrolled servers that nobody refuses."""
         refused = {name for host in self.running.values() for name in host.authority.revoked_keys}
-        return [self.running[name] for name in self.running["m1"].membership.enrolled if name not in refused]
+        return [self.running[name] for name in self.running["m1"].node.view.enrolled if name not in refused]
 
     async def recover(self) -> None:
         """Do what the runbook says. Take from the backups only secrets that no enrolled server has."""
@@ -179,12 +179,12 @@ class Model:
         await self.timeline.promote(master)
         await self.timeline.settle()
         await master.repair.repair(ADMIN, dry_run=False)
-        if master.node.rollback.loss_descriptions == ["the retirement of its current secret"]:
+        if master.node.view.rollback.loss_descriptions == ["the retirement of its current secret"]:
             await self.timeline.rotate(master)
         await self.timeline.settle()
         for host in self.enrolled():
-            assert host.node.can_encrypt, host.node.health_summary()
-            assert host.node.rollback.describe(host.node.keyring) is None
+            assert host.node.health.can_encrypt, host.node.health.summary()
+            assert host.node.view.rollback.describe(host.node.keyring) is None
             for key_id in self.ciphertexts.keys() - self.pruned:
                 assert host.encryption.decrypt(ADMIN, APP, "c", [self.ciphertexts[key_id]]) == [b"value"]
         self.use()

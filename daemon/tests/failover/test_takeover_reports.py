@@ -21,11 +21,11 @@ def test_plain_server_does_not_report_a_pause_that_has_ended(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        s1.node.promotion = PromotionPolicy(is_automatic=True)
+        s1.node.configure(s1.node.settings._replace(promotion=PromotionPolicy(is_automatic=True)))
         m1.takeover_repository.pause("upgrade", "user:ann", None)
         await s1.auto_takeover.refresh_state()
-        assert s1.node.situation is not None
-        assert len(s1.node.situation.pauses) == 1
+        assert s1.node.takeover.state is not None
+        assert len(s1.node.takeover.state.pauses) == 1
         m1.takeover_repository.resume(None)
         metrics, _ = s1.metrics.render("")
         assert b"\nssod_takeover_paused 0.0" in metrics

@@ -39,7 +39,7 @@ async def put(host: Host, **wanted: object) -> None:
 async def lose_master(world: World, host: Host) -> None:
     world.network.cut.add("m1")
     await host.membership.refresh()
-    assert not host.node.can_encrypt
+    assert not host.node.health.can_encrypt
 
 
 def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> None:
@@ -66,7 +66,7 @@ def test_secret_without_a_verified_backup_encrypts_no_ticket(run: Run) -> None:
     async def story(world: World) -> None:
         _, s1 = await with_bank(world)
         assert s1.node.keyring is not None
-        s1.node.adopt(s1.node.keyring.with_backup(False))
+        s1.node.keyring_holder.use(s1.node.keyring.with_backup(False))
         with pytest.raises(NotBackedUp):
             await s1.tickets.issue(ALICE, "bank")
 

@@ -9,6 +9,7 @@ import pytest
 from simulation import ADMIN, Host, World
 
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.events import RefreshIntervalChanged
 from ssod.daemon.loops import KeyringPoller
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -60,7 +61,7 @@ def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> 
 def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitter(run: Run, jitter: float, wait: float) -> None:
     async def story(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
-        s1.node.set_refresh_interval(30)
+        s1.node.apply(RefreshIntervalChanged(30))
         world.network.waits.clear()
         await KeyringPoller(s1.membership, lambda: jitter).poll()
         assert world.network.waits == [pytest.approx(wait)]

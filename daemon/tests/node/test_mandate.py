@@ -63,10 +63,10 @@ def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
         await m1.membership.handle_mandate_change()
         await s1.membership.refresh()
         assert not s1.node.is_attached
-        assert s1.node.can_encrypt  # m1 has reported that it stopped acting, so it does not count as lost
+        assert s1.node.health.can_encrypt  # m1 has reported that it stopped acting, so it does not count as lost
         await m1.membership.sync()
         assert m1.node.state.mastership is Mastership.PASSIVE
-        assert "no mandate was given" in m1.node.health_summary()
+        assert "no mandate was given" in m1.node.health.summary()
         m1.mandate.gone = False
         await m1.membership.handle_mandate_change()
         assert m1.node.mastership is Mastership.ACTIVE

@@ -54,11 +54,11 @@ def test_sealed_cache_decrypts_for_a_limited_time_without_the_master(run: Run) -
         world.clock.seconds += 600
         again = await restarted(world)
         assert opens(again, sealed)
-        again.node.encrypt_while_detached = True
+        again.node.configure(again.node.settings._replace(encrypt_while_detached=True))
         with pytest.raises(MasterLost):
             again.encryption.encrypt(ADMIN, APP, "c", [b"value"])
-        assert not again.node.can_encrypt
-        assert "decrypting from the sealed cache until 2026-01-02T04:20:45Z, refusing to encrypt" in again.node.health_summary()
+        assert not again.node.health.can_encrypt
+        assert "decrypting from the sealed cache until 2026-01-02T04:20:45Z, refusing to encrypt" in again.node.health.summary()
         world.clock.seconds += HOUR - 601
         assert opens(again, sealed)
         world.clock.seconds += 1
@@ -81,8 +81,8 @@ def test_time_limit_ends_when_the_master_confirms_the_keyring(run: Run) -> None:
         again = await restarted(world)
         world.network.cut.clear()
         await again.membership.refresh()
-        assert again.node.can_encrypt
-        assert again.node.borrowed_until is None
+        assert again.node.health.can_encrypt
+        assert again.node.keyring_holder.cached_until is None
         world.network.cut.add("m1")
         world.clock.seconds += 100 * HOUR
         await again.membership.refresh()
@@ -167,7 +167,7 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
         await again.membership.sync()
         with pytest.raises(NoKeyring, match="this server was removed from the environment, and its sealed cache is destroyed"):
             opens(again, sealed)
-        assert again.node.sealed_key_id is None
+        assert again.node.seal.key_id is None
 
     run(story)
 
@@ -180,7 +180,7 @@ def test_server_learns_of_its_removal_from_the_master(run: Run) -> None:
         remove_s1(m1)
         await m1.membership.sync()
         s1.database.lost = True
-        master = m1.membership.enrolled["m1"]
+        master = m1.node.view.enrolled["m1"]
         await s1.membership.follow(master, 0)
         assert not (world.root / "s1.sealed").exists()
 
@@ -251,10 +251,10 @@ def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
         await again.membership.refresh()
         await again.authority.reload()
         assert opens(again, sealed)
-        assert again.node.can_encrypt
-        assert "the token is not there" in (again.node.seal_problem or "")
+        assert again.node.health.can_encrypt
+        assert "the token is not there" in (again.node.seal.problem or "")
         fickle.away = False
         await again.membership.refresh()
-        assert again.node.seal_problem is None
+        assert again.node.seal.problem is None
 
     run(story)

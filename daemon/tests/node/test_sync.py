@@ -36,7 +36,7 @@ def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:
         for host in (m2, s1):
             assert host.node.is_attached
             assert host.node.key_id == m1.node.key_id
-            assert host.node.can_encrypt
+            assert host.node.health.can_encrypt
         kept = m2.kept()
         assert kept is not None
         assert kept.current.id.hex() == m1.node.key_id
@@ -108,7 +108,7 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
         m1, m2 = await world.servers("m1", "m2")
         world.clock.seconds += CONFIRMATION_WINDOW + 0.1
         assert m1.node.mastership is Mastership.UNCONFIRMED
-        assert not m1.node.can_encrypt
+        assert not m1.node.health.can_encrypt
         for use in (m1.node.require_master, m1.node.keyring_for_encryption):
             with pytest.raises(MastershipUnconfirmed):
                 use()
@@ -138,7 +138,7 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
         m1.database.lost = True
         world.clock.seconds += CONFIRMATION_WINDOW - 1
         await m1.membership.sync()
-        assert m1.node.can_encrypt
+        assert m1.node.health.can_encrypt
         world.clock.seconds += 2
         await m1.membership.sync()
         assert m1.node.mastership is Mastership.UNCONFIRMED
@@ -147,7 +147,7 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
         assert m1.encryption.decrypt(ADMIN, APP, "c", [sealed]) == [b"value"]
         m1.database.lost = False
         await m1.membership.sync()
-        assert m1.node.can_encrypt
+        assert m1.node.health.can_encrypt
 
     run(story)
 
@@ -158,7 +158,7 @@ def test_server_stops_encrypting_when_a_refresh_is_overdue(run: Run) -> None:
     async def story(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
         world.clock.seconds += 60 * 1.1 + ATTACHMENT_SLACK
-        assert s1.node.can_encrypt
+        assert s1.node.health.can_encrypt
         world.clock.seconds += 0.1
         with pytest.raises(MasterLost, match="master m1 not seen for"):
             s1.node.keyring_for_encryption()
@@ -232,21 +232,21 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
                 await host.membership.force_report()
                 await host.membership.refresh()
         assert of_servers() == 0
-        assert m1.membership.enrolled.keys() == s1.membership.enrolled.keys() == {"m1", "s1"}
+        assert m1.node.view.enrolled.keys() == s1.node.view.enrolled.keys() == {"m1", "s1"}
 
         m1.servers.enrol("s2", "s2:7443", False, world.clock.now().utc)
         for host in (m1, s1):
             reads.clear()
             await host.membership.sync()
             assert of_servers() == 1
-            assert "s2" in host.membership.enrolled
+            assert "s2" in host.node.view.enrolled
 
         # The reports of other servers are read only on request.
         world.clock.seconds += MAX_READ_AGE
         s1.servers.report("m1", REPORT)
         await s1.membership.sync_if_stale(reports=True)
         assert of_servers() == 1
-        assert s1.membership.enrolled["m1"].version == REPORT.version
+        assert s1.node.view.enrolled["m1"].version == REPORT.version
 
         s1.database.lost = True
         await s1.membership.sync()
@@ -276,7 +276,7 @@ def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
             await host.authority.reload()
         assert again.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
         assert again.node.state.epoch == 1
-        assert not again.node.can_encrypt
+        assert not again.node.health.can_encrypt
         assert plain.node.keyring is None
 
     run(story)
@@ -312,7 +312,7 @@ def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_cana
             (canary,) = environment.canaries.values()
             with m1.database.transaction() as connection:
                 connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
-        m2.node.adopt(None)
+        m2.node.keyring_holder.use(None)
         await m2.membership.sync()
         assert m2.kept() is not None
         assert m2.node.keyring is None
@@ -347,7 +347,7 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
         await m1.membership.sync()
         database.release()
         await slow
-        assert m1.membership.enrolled["s1"].version == REPORT.version
+        assert m1.node.view.enrolled["s1"].version == REPORT.version
 
     run(story)
 
@@ -367,7 +367,7 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
 
         async def read_and_check() -> bool:
             await m1.membership.sync()
-            return m1.node.can_encrypt
+            return m1.node.health.can_encrypt
 
         overtaken = asyncio.create_task(read_and_check())
         await database.wait_until_held()
@@ -390,12 +390,12 @@ def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> N
         detaching = asyncio.create_task(s1.membership.handle_notification())
         await database.wait_until_held()
         world.network.cut.clear()
-        attaching = asyncio.create_task(s1.membership.follow(s1.membership.enrolled["m1"], 0))
+        attaching = asyncio.create_task(s1.membership.follow(s1.node.view.enrolled["m1"], 0))
         await s1.node.wait_for_change(LIMIT)
         database.release()
         await asyncio.gather(detaching, attaching)
         await m1.membership.sync(reports=True)
-        assert m1.membership.enrolled["s1"].attached
+        assert m1.node.view.enrolled["s1"].attached
 
     run(story)
 
@@ -442,7 +442,7 @@ def test_age_of_a_report_does_not_depend_on_the_clocks_of_servers(run: Run, minu
         await s1.membership.force_report()
         world.clock.began = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
         await m1.membership.sync(reports=True)
-        seen = m1.membership.enrolled["s1"].last_seen
+        seen = m1.node.view.enrolled["s1"].last_seen
         assert seen is not None
         assert abs(world.clock.now().utc - seen) < timedelta(seconds=60)
 
@@ -473,8 +473,8 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
             await host.membership.sync()
         assert original.node.mastership is Mastership.ACTIVE
         assert clone.node.mastership is Mastership.PASSIVE
-        assert "another running ssod is the master as m1" in clone.node.health_summary()
-        assert "another running ssod calls itself m1 too" in original.node.health_summary()
+        assert "another running ssod is the master as m1" in clone.node.health.summary()
+        assert "another running ssod calls itself m1 too" in original.node.health.summary()
         await clone.authority.reload()
         assert not (await clone.mastership.deactivate(ADMIN, dry_run=False)).changed
         with pytest.raises(ActivationRefused):

@@ -62,7 +62,7 @@ def test_every_server_decrypts_old_values_after_a_rotation(run: Run) -> None:
         coming = await rotate(m1, m2, s1)
         for host in (m1, m2, s1):
             assert host.node.key_id == coming.hex()
-            assert host.node.can_encrypt
+            assert host.node.health.can_encrypt
             assert host.encryption.decrypt(ADMIN, APP, "c", [kept]) == [b"value"]
         sealed = m2.kept()
         assert sealed is not None
@@ -100,7 +100,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
             world.network.cut.add("s1")
         if who == "m2 has no sealed copy":
             await m2.membership.handle_notification()
-            m2.node.sealed_key_id = None
+            m2.node.seal.set_key_id(None)
         with pytest.raises(RotationRefused) as refusal:
             await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
         (condition,) = refusal.value.conditions
@@ -161,8 +161,8 @@ def test_outdated_master_does_not_return_servers_to_the_old_secret(run: Run) -> 
         coming = await rotate(m1, s1)
         held = m1.node.keyring
         assert held is not None
-        m1.node.adopt(held.with_current(before.current.id).with_backup(True))
-        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        m1.node.keyring_holder.use(held.with_current(before.current.id).with_backup(True))
+        await s1.membership.follow(s1.node.view.enrolled["m1"], 0)
         assert s1.node.key_id == coming.hex()
 
     run(story)
@@ -199,7 +199,7 @@ def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
         assert before is not None
 
         async def stay(*, join: bool = False) -> None:
-            s1.node.adopt(before)
+            s1.node.keyring_holder.use(before)
 
         s1.membership.refresh = stay  # type: ignore[method-assign]
         with pytest.raises(StaleKey):
@@ -360,7 +360,7 @@ def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
         keyring = m1.node.keyring
         assert keyring is not None
         before = keyring.with_current(next(key for key in keyring.keys if key != coming))
-        m2.node.adopt(None)
+        m2.node.keyring_holder.use(None)
         m2.sealed.write(before)
         await m2.membership.sync()
         assert m2.node.key_id == coming.hex()
@@ -391,7 +391,7 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         with sqlite3.connect(copy) as kept, sqlite3.connect(world.root / "sso.db") as live:
             kept.backup(live)
         await m1.membership.sync()
-        assert not m1.node.can_encrypt
+        assert not m1.node.health.can_encrypt
         seen = m1.node.state.epoch
         if moved:
             assert (await m1.mastership.deactivate(ADMIN, dry_run=False)).epoch == m1.environment.read().epoch < seen
@@ -449,7 +449,7 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
         if who == "cut off":
             world.network.cut.add("s1")
         else:
-            s1.node.adopt(before)
+            s1.node.keyring_holder.use(before)
             s1.membership.handle_notification = nothing  # type: ignore[method-assign]
         for dry_run in (True, False):
             found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=dry_run)

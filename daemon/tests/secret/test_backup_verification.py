@@ -54,7 +54,7 @@ async def check_that_a_backup_is_still_needed(master: Host, keyring: Keyring) ->
     with pytest.raises(NotBackedUp):
         master.node.keyring_for_encryption()
     await verify(master, keyring)
-    assert master.node.can_encrypt
+    assert master.node.health.can_encrypt
 
 
 def test_backup_of_another_environment_does_not_count_as_verified(run: Run) -> None:

@@ -43,7 +43,7 @@ def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) ->
         for host in (m1, s1):
             page = await looked(host)
             assert states(page) == {"m1": ("master", "attached"), "m2": ("standby", "attached"), "s1": ("server", "attached")}
-            assert (page.level([]), page.concerns(), host.node.next_step, page.candidates()) == ("well", [], None, [])
+            assert (page.level([]), page.concerns(), host.node.health.next_step, page.candidates()) == ("well", [], None, [])
             assert page.last_known() is None
         assert (await looked(m1)).level(["the disk is full"]) == "warning"
 
@@ -68,7 +68,7 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         lost = next(each for each in page.server_states() if each.name == "m1")
         assert lost.reason == "this server does not reach it: no answer from m1"
         assert page.level([]) == "alarm"
-        assert "promote_master.yml" in str(s1.node.next_step)
+        assert "promote_master.yml" in str(s1.node.health.next_step)
         assert page.candidates() == ["m2", "a2"]
         m2.certificate_problem = "its certificate has expired"
         for host in (m2, a2):
@@ -92,7 +92,7 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
         m2.mandate.managed_by = "cluster"
         await m2.membership.handle_notification()
         page = await looked(m2)
-        assert (m2.node.next_step, page.candidates()) == (HINT_CLUSTER, [])
+        assert (m2.node.health.next_step, page.candidates()) == (HINT_CLUSTER, [])
 
     run(story)
 
@@ -171,11 +171,11 @@ def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -
         world.clock.seconds += 1
         assert states(await looked(s1))["m1"] == ("master", "lost")
         world.clock.seconds += 1
-        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
+        await s1.membership.follow(s1.node.view.enrolled["m1"], 0)
         assert states(page_of(s1))["m1"] == ("master", "attached")
         world.network.cut.add("m1")
-        await s1.membership.follow(s1.membership.enrolled["m1"], 0)
-        assert "not seen for 0 s" in s1.node.health_summary()
+        await s1.membership.follow(s1.node.view.enrolled["m1"], 0)
+        assert "not seen for 0 s" in s1.node.health.summary()
 
     run(story)
 

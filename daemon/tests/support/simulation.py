@@ -51,7 +51,7 @@ from ssod.node.context import Context
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
-from ssod.node.state import Node
+from ssod.node.state import Node, NodeSettings
 from ssod.node.sync import NodeSync
 from ssod.rotation.batch import re_encrypt_batch
 from ssod.rotation.repository import RotationRepository
@@ -201,9 +201,9 @@ class Network:
             raise PeerFailed(f"no answer from {server.name}")
         host = self.hosts[server.name]
         self._refuse_revoked(asking, server.name)
-        if asking not in host.membership.enrolled:
+        if asking not in host.node.view.enrolled:
             await host.membership.sync()
-        if asking not in host.membership.enrolled:
+        if asking not in host.node.view.enrolled:
             raise PeerFailed(f"{asking} is not enrolled")
         try:
             return host.membership.ledger_sync.handle_pull(ADMIN, asking, request)
@@ -224,7 +224,7 @@ class Network:
         await host.membership.handle_notification()
         node = host.node
         return NoticeResult(
-            server.name, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.sealed_key_id
+            server.name, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.seal.key_id
         )
 
     async def get_status(self, server: ServerRecord, *, selftest: bool) -> PeerStatus:
@@ -275,9 +275,7 @@ class Host(Services):
         self.sealed = world.sealed_copy(name)
         self.offload = BlockingExecutor()
         state = State(name, 60, since=world.clock.now())
-        self.node = Node(
-            state, world.clock, self.said.append, self.mandate, self.audit, may_become_master=standby, encrypt_while_detached=False
-        )
+        self.node = Node(state, NodeSettings(self.mandate, standby), world.clock, self.said.append, self.audit, lambda: True)
         self.cache = (
             SealedCache(self.node, self.sealed, self.offload, self.warnings.append, cache_max_age) if cache_max_age else None
         )
@@ -324,7 +322,7 @@ class Host(Services):
         world.network.hosts[name] = self
 
     def _note_removal(self) -> None:
-        self.node.removed = "REMOVED" if self.node.state.server in self.authority.revoked_keys else None
+        self.node.certificate.set_revoked(BEGAN if self.node.state.server in self.authority.revoked_keys else None)
 
     def kept(self) -> Keyring | None:
         """The keyring that is sealed on this host's disk."""
@@ -357,7 +355,9 @@ class World:
     async def make_ready(self, hosts: list[Host]) -> None:
         master = hosts[0]
         for host in hosts:
-            master.servers.enrol(host.node.state.server, f"{host.node.state.server}:7443", host.node.may_become_master, BEGAN)
+            master.servers.enrol(
+                host.node.state.server, f"{host.node.state.server}:7443", host.node.settings.may_become_master, BEGAN
+            )
         master.application_repository.put(APP, None)
         await master.mastership.activate(ADMIN, None, dry_run=False)
         await master.secret.generate(ADMIN)

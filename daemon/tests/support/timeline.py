@@ -121,7 +121,7 @@ class Timeline:
         held = master.node.keyring_for_decryption().keys.keys()
         record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, BEGAN, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
-        answers = await master.membership.notifier.notify_and_wait(sorted(master.membership.enrolled), 30)
+        answers = await master.membership.notifier.notify_and_wait(sorted(master.node.view.enrolled), 30)
         without = [each.name for each in answers if prepared.next_key_id.hex() not in each.held_key_ids]
         await master.rotation.switch(ADMIN, without, 30, dry_run=False)
         await drain()

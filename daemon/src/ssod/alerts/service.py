@@ -115,32 +115,32 @@ class AlertService:
         return await self._executor(self._repository.read_view, servers)
 
     def _local_state(self) -> LocalState:
-        node, known = self._node, self._membership.last_known
-        expires = node.certificate_expires
+        node, known = self._node, self._node.view.last_known
+        expires = node.certificate.expires_at
         return LocalState(
             node.state.server,
-            node.state.server in self._membership.enrolled and node.removed is None,
+            node.state.server in self._node.view.enrolled and node.certificate.removal_message is None,
             node.is_attached,
             node.mastership is Mastership.ACTIVE,
             node.keyring is None and known is not None and known.current_key_id is not None,
             days_left(expires, node.clock.now()) if expires is not None else self._thresholds.certificate_days,
-            node.is_audit_down,
-            node.expiring_authority,
-            summarize_takeovers(node.situation),
-            node.rollback.describe(node.keyring),
+            node.health.is_audit_down,
+            node.certificate.expiring_ca,
+            summarize_takeovers(node.takeover.state),
+            node.view.rollback.describe(node.keyring),
         )
 
     def _misses_confirmations(self) -> bool:
         """Return whether the master has stopped confirming its mastership. Only this shows a frozen master, because the connections
         of the other servers to it stay open.
         """
-        environment = self._node.environment
+        environment = self._node.view.environment
         confirmation = environment.confirmation if environment is not None else None
         last, first_seen = self._confirmation
         if confirmation is None or confirmation != last:
-            self._confirmation = (confirmation, self._membership.synced_at)
+            self._confirmation = (confirmation, self._node.view.synced_at)
             return confirmation is None
-        return self._membership.synced_at - first_seen > CONFIRMATION_WINDOW
+        return self._node.view.synced_at - first_seen > CONFIRMATION_WINDOW
 
     async def _claim_and_send(self, notification: Notification) -> None:
         condition, open_alert = notification

@@ -10,6 +10,7 @@ from contextlib import suppress
 from ssod.access.authorizer import Authorizer
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit
+from ssod.core.ha.events import RefreshIntervalChanged
 from ssod.core.ha.state import Mastership
 from ssod.daemon.change_dispatcher import ChangeDispatcher
 from ssod.db.environment import Database
@@ -91,7 +92,7 @@ class Warden:
             checked.result()  # if the task failed with an unexpected exception, raise it here
         if self._checking is None:
             self._checking = asyncio.create_task(self._membership.handle_mandate_change())
-        await asyncio.sleep(MANDATE_INTERVAL if node.mandate.managed_by == "cluster" else MANDATE_INTERVAL_NO_CLUSTER)
+        await asyncio.sleep(MANDATE_INTERVAL if node.settings.mandate.managed_by == "cluster" else MANDATE_INTERVAL_NO_CLUSTER)
 
 
 class Anchors:
@@ -255,7 +256,7 @@ class DatabasePoller:
         if node.mastership is Mastership.ACTIVE:
             pause = POLL_INTERVAL_MASTER
         if node.state.database_error is not None:
-            pause = RECONNECT_INTERVAL_STANDBY if node.may_become_master else RECONNECT_INTERVAL
+            pause = RECONNECT_INTERVAL_STANDBY if node.settings.may_become_master else RECONNECT_INTERVAL
         return min(pause, node.state.refresh_interval)
 
     async def _read_database(self) -> bool:
@@ -301,7 +302,7 @@ class KeyringPoller:
             # First get a new answer from the master. If `seconds` is less than before, the last answer may be too old, and this
             # server would count as detached.
             await self._membership.refresh()
-            self._membership.node.set_refresh_interval(seconds)
+            self._membership.node.apply(RefreshIntervalChanged(seconds))
             self._target_changed.set()
 
     @staticmethod

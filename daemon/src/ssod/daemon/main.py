@@ -34,10 +34,10 @@ from ssod.common.executor import BlockingExecutor, database_timeout_error, disk_
 from ssod.config import Config, find_warnings, load
 from ssod.core.audit import AuditProblem
 from ssod.core.ha.events import LogMessage
-from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG, removal_message
+from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
 from ssod.core.ha.state import State
 from ssod.daemon.change_dispatcher import ChangeDispatcher
-from ssod.daemon.from_config import create_audit_mirror, create_mandate, create_promotion
+from ssod.daemon.from_config import create_audit_mirror, create_node_settings
 from ssod.daemon.loops import (
     CHECKPOINT_TIMEOUT,
     Anchors,
@@ -106,23 +106,14 @@ class Daemon:
         )
         self._audit = AuditLog(writer, self._audit_trouble, log.warning)
         state = State(config.server.name, config.master.refresh_interval, since=clock.now())
-        self._node = Node(
-            state,
-            clock,
-            self._announce,
-            create_mandate(config.master),
-            self._audit,
-            may_become_master=config.server.may_become_master,
-            encrypt_while_detached=config.master.encrypt_while_detached == "allow",
-        )
-        self._node.promotion = create_promotion(config.master)
+        standing = AccessRepository(self._database)
+        self._authority = Authorizer(standing, self._db_executor, config.grants, self._audit)
+        settings = create_node_settings(config.server, config.master)
+        self._node = Node(state, settings, clock, self._announce, self._audit, self._authority.is_loaded)
         environment, servers = EnvironmentRepository(self._database), ServerRepository(self._database)
         certificate = self._certificate = OwnCertificate(
             self._node, config.tls, CertificateRepository(self._database), self._disk_executor
         )
-        standing = AccessRepository(self._database)
-        self._authority = Authorizer(standing, self._db_executor, config.grants, self._audit)
-        self._node.has_read_applications = self._authority.is_loaded
         self._peers = PeerClient(lambda: certificate.loaded.client, self._authority.reject_revoked, certificate.client_problem)
         self._membership = NodeSync(
             self._node,
@@ -174,7 +165,9 @@ class Daemon:
         self._listeners = Listeners(ApiDispatcher(App(routes.api, shared), OpenBaoApp(routes.openbao, shared)))
         self._page_listener = LoopbackListener(LoopbackApp(routes.page, shared))
         self._local_api = LoopbackListener(LoopbackOpenBaoApp(routes.openbao, shared))
-        self._credentials = CredentialsSocket(services.unit_credentials.load, prefix, denials, log.warning, self._node.is_starting)
+        self._credentials = CredentialsSocket(
+            services.unit_credentials.load, prefix, denials, log.warning, self._node.health.is_starting
+        )
         self._anchors = Anchors(self._membership, writer.checkpoint, self._fsync_executor, log.warning)
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()
@@ -208,7 +201,7 @@ class Daemon:
     def _refuse_revoked(self) -> None:
         """Call this when the list of revoked certificates has changed. This server's own certificate may be on it."""
         own = self._authority.revoked_keys.get(self._certificate.identity.key)
-        self._node.removed = removal_message(own.revoked_at) if own is not None else None
+        self._node.certificate.set_revoked(own.revoked_at if own is not None else None)
         self._listeners.disconnect_revoked(self._authority.revoked_keys)
         if own is not None and self._membership.sealing.cache is not None:
             self._membership.track_tasks([asyncio.ensure_future(self._membership.sealing.cache.destroy())])
@@ -267,8 +260,8 @@ class Daemon:
                     await self._authority.reload()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
-        self._notifier.ready(self._node.health_summary())
-        log.info("started", version=__version__, server=self._config.server.name, health=self._node.health_summary())
+        self._notifier.ready(self._node.health.summary())
+        log.info("started", version=__version__, server=self._config.server.name, health=self._node.health.summary())
         for work in self._loops():
             keep(asyncio.create_task(forever(work, self._loop_failed, 1.0)))
         keep(asyncio.create_task(schema.retry_until_checked(self._stopping.set)))
@@ -320,7 +313,7 @@ class Daemon:
         sent = ""
         while True:
             self._notifier.ping_watchdog()
-            sentence = self._node.health_summary()
+            sentence = self._node.health.summary()
             if sentence != sent and self._notifier.status(sentence):
                 sent = sentence
             await asyncio.sleep(interval)  # systemd expects a message at this interval
@@ -345,7 +338,7 @@ class Daemon:
             except (SsodError, OSError, ValueError) as error:
                 reasons = getattr(error, "conditions", ()) or (str(error),)
                 log.error("the reload is refused and nothing was changed", reasons=list(reasons))
-                self._notifier.ready(self._node.health_summary())
+                self._notifier.ready(self._node.health.summary())
                 return
             fixed = [part for part in Config.__struct_fields__ if getattr(config, part) != getattr(self._config, part)]
             fixed = [part for part in fixed if part not in RELOADABLE_SECTIONS]
@@ -356,15 +349,13 @@ class Daemon:
             self._refuse_revoked()
             self._authority.configure(config.grants)
             self._listener.invalidate_access()
-            self._node.encrypt_while_detached = config.master.encrypt_while_detached == "allow"
-            self._node.mandate = create_mandate(config.master)
-            self._node.promotion = create_promotion(config.master)
+            self._node.configure(create_node_settings(self._config.server, config.master))
             await self._peers.replace_connections()
             await self._listeners.reload(loaded.server)
             await self._membership.force_report()
             await self._follower.set_refresh_interval(config.master.refresh_interval)
             log.info("reloaded")
-            self._notifier.ready(self._node.health_summary())
+            self._notifier.ready(self._node.health.summary())
 
 
 def _log_config_warnings(config: Config) -> None:

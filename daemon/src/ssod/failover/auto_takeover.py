@@ -71,7 +71,7 @@ class AutoTakeover(Component):
     @property
     def _is_automatic_standby(self) -> bool:
         """Whether this server takes over automatically if the master is lost."""
-        return self._node.promotion.is_automatic and self._node.may_become_master
+        return self._node.settings.promotion.is_automatic and self._node.settings.may_become_master
 
     @property
     def check_interval(self) -> float:
@@ -82,12 +82,12 @@ class AutoTakeover(Component):
         """Check the master once, and take over if it is lost. If automatic takeovers are off, a standby only reports whether it
         could be the master.
         """
-        if not self._node.may_become_master:
+        if not self._node.settings.may_become_master:
             return
         if self._node.state.database_error is not None:
             self._last_report = ()  # a restored copy of the database may lack this server's report, so report again
         try:
-            if not self._node.promotion.is_automatic:
+            if not self._node.settings.promotion.is_automatic:
                 await self._report_eligibility()
                 return
             situation = await self._read_state()
@@ -102,8 +102,8 @@ class AutoTakeover(Component):
 
     async def refresh_state(self) -> None:
         """Read the latest takeovers and pauses, before the status of this server is shown."""
-        if not self._node.promotion.is_automatic:
-            self._node.situation = None
+        if not self._node.settings.promotion.is_automatic:
+            self._node.takeover.set_state(None)
         elif self._node.clock.monotonic() - self._read_at > CHECK_INTERVAL:
             try:
                 await self._read_state()
@@ -114,16 +114,16 @@ class AutoTakeover(Component):
         self._read_at = self._node.clock.monotonic()
         state = self._node.state
         situation = await self._offload(self._repository.read_state, state.epoch, state.master)
-        if self._node.has_removed_master and situation.master == state.master:
+        if self._node.health.has_removed_master and situation.master == state.master:
             situation = situation._replace(master_problems=("it was removed before the database was rolled back",))
-        self._node.situation = situation
+        self._node.takeover.set_state(situation)
         return situation
 
     async def _take_over_if_due(self, situation: TakeoverState) -> None:
         node = self._node
         watched = self._silence.measure(situation, node.clock.monotonic())
         await self._report_eligibility()
-        standby = Standby(node.state.server, node.promotion, 0, tuple(self._node.unfit))
+        standby = Standby(node.state.server, node.settings.promotion, 0, node.takeover.problems)
         if (situation.master is not None or situation.is_rolled_back) and wait_reason(standby, situation, watched) is not None:
             self._last_warning = None
             return
@@ -133,19 +133,22 @@ class AutoTakeover(Component):
                 self._warn_once(f"{standby.name} does not take over from {situation.master or 'anybody'}: {'; '.join(blockers)}")
             return
         reports = await self._offload(self._repository.read_reports)
-        standby = standby._replace(position=takeover_position(standby.name, node.promotion.rank, reports, situation))
+        standby = standby._replace(position=takeover_position(standby.name, node.settings.promotion.rank, reports, situation))
         if not takeover_blockers(standby, situation, watched):
             await self._take_over(situation, watched)
 
     async def _report_eligibility(self) -> None:
         """Write to the database whether this standby could be the master. The other standbys and people read this."""
-        now, promotion = self._node.clock.monotonic(), self._node.promotion
+        now, promotion = self._node.clock.monotonic(), self._node.settings.promotion
         if now - self._checked_at >= SELF_CHECK_INTERVAL:
-            self._node.unfit, self._checked_at = await self._eligibility.takeover_problems(), now
-        report = (promotion, *self._node.unfit)
+            self._node.takeover.set_problems(await self._eligibility.takeover_problems())
+            self._checked_at = now
+        report = (promotion, *self._node.takeover.problems)
         if report != self._last_report or now - self._reported_at >= REPORT_INTERVAL:
             after = promotion.after if promotion.is_automatic else None
-            await self._offload(self._repository.put_report, self._node.state.server, promotion.rank, after, self._node.unfit)
+            await self._offload(
+                self._repository.put_report, self._node.state.server, promotion.rank, after, self._node.takeover.problems
+            )
             self._last_report, self._reported_at = report, now
 
     async def _report_as_master(self, situation: TakeoverState) -> None:
@@ -162,7 +165,13 @@ class AutoTakeover(Component):
         if problems:
             self._warn_once(f"this master cannot hand out the keyring, and asks a standby to take over: {'; '.join(problems)}")
         if tuple(problems) != situation.master_problems or (problems and now - self._reported_at >= REPORT_INTERVAL):
-            await self._offload(self._repository.put_report, node.state.server, node.promotion.rank, node.promotion.after, problems)
+            await self._offload(
+                self._repository.put_report,
+                node.state.server,
+                node.settings.promotion.rank,
+                node.settings.promotion.after,
+                problems,
+            )
             self._last_report, self._reported_at = (), now
 
     async def _take_over(self, situation: TakeoverState, watched: float) -> None:
@@ -172,7 +181,8 @@ class AutoTakeover(Component):
             new_epoch = await self._mastership.take_over(_SYSTEM_CALL, situation.epoch, reason, write)
         except ActivationRefused as refusal:
             # Report at once that this server cannot be the master, so that the next standby need not wait for it.
-            self._node.unfit, self._checked_at = list(refusal.conditions), self._node.clock.monotonic()
+            self._node.takeover.set_problems(refusal.conditions)
+            self._checked_at = self._node.clock.monotonic()
             self._warn_once(f"{refusal.detail} from {situation.master}: {'; '.join(refusal.conditions)}")
         except DatabaseUnavailable:
             raise

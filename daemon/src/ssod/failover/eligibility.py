@@ -49,7 +49,8 @@ class EligibilityChecker(Component):
         failed = self._problems(host_problems)
         score = SCORE_INELIGIBLE if failed else SCORE_NO_DATABASE if database else SCORE_ELIGIBLE
         reason = "; ".join([*failed, database] if database else failed)
-        return ClusterScore(self._node.mastership, self._node.mandate.is_granted(), score, reason)
+        self._node.step_down_if_unmandated()  # the cluster relies on the mastership in this answer
+        return ClusterScore(self._node.mastership, self._node.has_mandate, score, reason)
 
     async def takeover_problems(self) -> list[str]:
         """Why this server cannot take over automatically. Empty if it can, or if only the database is lost."""
@@ -58,19 +59,19 @@ class EligibilityChecker(Component):
     def serving_problems(self) -> list[str]:
         """What prevents this server from handing out the keyring. A damaged file does not, because ssod has read it already."""
         node, found = self._node, []
-        if node.certificate_expires is not None and node.certificate_expires < node.clock.now().utc:
+        if node.certificate.has_expired(node.clock.now().utc):
             found.append("the certificate that it uses has expired")
-        if node.audit_problem is not None and node.is_audit_down:
-            found.append(node.audit_problem.message)
-        return eligibility_problems(self._facts(self._membership.last_known, found))
+        if node.health.audit_problem is not None and node.health.is_audit_down:
+            found.append(node.health.audit_problem.message)
+        return eligibility_problems(self._facts(self._node.view.last_known, found))
 
     def _problems(self, host_problems: list[str]) -> list[str]:
-        node, environment = self._node, self._membership.last_known
+        node, environment = self._node, self._node.view.last_known
         failed = eligibility_problems(self._facts(environment, host_problems))
-        if node.may_become_master:
-            current = environment.current_key_id if environment and not node.rollback.undoes_rotation else None
+        if node.settings.may_become_master:
+            current = environment.current_key_id if environment and not node.view.rollback.undoes_rotation else None
             needed = current.hex() if current else node.key_id
-            missing = sealed_copy_problem(SealedCopyFacts(needed, node.sealed_key_id, node.seal_problem))
+            missing = sealed_copy_problem(SealedCopyFacts(needed, node.seal.key_id, node.seal.problem))
             failed.extend([missing] if missing is not None else [])
         return failed
 
@@ -86,10 +87,12 @@ class EligibilityChecker(Component):
         keyring = [] if node.keyring is not None else [NO_KEYRING]
         is_enrolled = True
         if environment is not None:
-            is_enrolled = node.state.server in self._membership.enrolled and node.removed is None
+            is_enrolled = node.state.server in self._node.view.enrolled and node.certificate.removal_message is None
             keyring = keyring_problems(node.keyring, environment, node.ledger.pruned)
         keyring = [] if after_restore else keyring
-        return EligibilityFacts(node.state.server, node.may_become_master, is_enrolled, tuple(keyring), tuple(host_problems))
+        return EligibilityFacts(
+            node.state.server, node.settings.may_become_master, is_enrolled, tuple(keyring), tuple(host_problems)
+        )
 
     async def _check_disk_with_timeout(self) -> list[str]:
         # Only one check of the disk runs at a time. If the disk hangs, later callers share that check and do not queue.
@@ -126,6 +129,6 @@ class EligibilityChecker(Component):
         node = self._node
         if node.state.database_error is not None:
             return node.state.database_error
-        if not task.done() and node.clock.monotonic() - self._membership.synced_at > MAX_READ_AGE:
+        if not task.done() and node.clock.monotonic() - self._node.view.synced_at > MAX_READ_AGE:
             return f"the SSO database has not answered for {CHECK_TIMEOUT:g} s"
         return "the SSO database is read-only" if self._database.read_only else None

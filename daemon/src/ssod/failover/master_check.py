@@ -34,7 +34,7 @@ class MasterSelfCheck:
             return []
         await membership.sync_if_stale(reports=True)
         now = node.clock.now().utc
-        others = [each for name, each in membership.enrolled.items() if name != node.state.server]
+        others = [each for name, each in membership.node.view.enrolled.items() if name != node.state.server]
         running = [each for each in others if each.epoch == node.state.epoch and not is_stale(each.last_seen, now)]
         detached = [each for each in running if not each.attached]
         is_reached = any(each.attached and membership.followers.has_open_request(each.name) for each in others)
@@ -55,7 +55,7 @@ class MasterSelfCheck:
         """Whether only open connections still work, for example after a change of the firewall. In some networks, a host never
         reaches its own address. So a failure counts only after a success.
         """
-        itself = self._membership.enrolled.get(self._membership.node.state.server)
+        itself = self._membership.node.view.enrolled.get(self._membership.node.state.server)
         if itself is None or (self._has_reached_itself and not is_suspected):
             return False
         is_reachable = await self._probe(itself) is not None

@@ -80,6 +80,7 @@ class MastershipService(Component):
         async with self._lock:
             node = self._node
             environment = await self._sync_with_peers()
+            node.step_down_if_unmandated()
             if environment is not None and node.mastership is Mastership.ACTIVE:
                 return False, []
             failed = await self._failed_conditions(environment, after_restore=after_restore)
@@ -89,7 +90,7 @@ class MastershipService(Component):
             if failed:
                 raise ActivationRefused(
                     f"{node.state.server} cannot become the master, and nothing was changed",
-                    next_step="fix every condition, or choose another standby" if node.mandate.is_granted() else HINT_USE_CLUSTER,
+                    next_step="fix every condition, or choose another standby" if node.has_mandate else HINT_USE_CLUSTER,
                     conditions=[*failed, *database],
                 )
             if database or environment is None:  # only the database prevents the activation
@@ -146,6 +147,7 @@ class MastershipService(Component):
     async def _sync_with_peers(self) -> Environment | None:
         """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
         environment = await self._membership.sync_and_wait()
+        self._node.step_down_if_unmandated()
         if environment is None or self._node.mastership is Mastership.ACTIVE:
             return environment
         await self._membership.ledger_sync.prepare_mastership(environment.master)
@@ -183,12 +185,13 @@ class MastershipService(Component):
         deadline = self._node.clock.monotonic() + CONFIRMATION_WINDOW + REPLY_WAIT_SECONDS
         while True:
             environment = await self._membership.sync()
+            self._node.step_down_if_unmandated()
             if self._node.mastership is Mastership.ACTIVE:
                 return
             if environment is not None and environment.master != self._node.state.server:
                 raise StaleEpoch(self._node.state.epoch, environment.epoch, environment.master)
-            if not self._node.mandate.is_granted():
-                raise MastershipUnconfirmed(self._node.mandate.missing_reason(), next_step=HINT_USE_CLUSTER)
+            if not self._node.has_mandate:
+                raise MastershipUnconfirmed(self._node.settings.mandate.missing_reason(), next_step=HINT_USE_CLUSTER)
             left = deadline - self._node.clock.monotonic()
             if left <= 0:
                 raise MastershipUnconfirmed(
@@ -199,10 +202,10 @@ class MastershipService(Component):
 
     async def _failed_conditions(self, environment: Environment | None, *, after_restore: bool) -> list[str]:
         node = self._node
-        failed = [] if after_restore or node.mandate.is_granted() else [node.mandate.missing_reason()]
+        failed = [] if after_restore or node.has_mandate else [node.settings.mandate.missing_reason()]
         if node.state.duplicate is not None and environment is not None and environment.holder.is_live:
             failed.append(f"{node.state.reason}: {HINT_STOP_DUPLICATE}")
-        known = environment or self._membership.last_known
+        known = environment or self._node.view.last_known
         failed.extend(await self._eligibility.promotion_problems(known, after_restore=after_restore))
         if node.keyring is not None:
             try:
@@ -217,7 +220,7 @@ class MastershipService(Component):
         """
         sealed = await self._membership.sealing.read_sealed()
         if sealed is None and environment.current_key_id is not None:
-            return [self._node.seal_problem or "there is no sealed copy of the keyring on this host's disk"]
+            return [self._node.seal.problem or "there is no sealed copy of the keyring on this host's disk"]
         failed = keyring_problems(sealed, environment, self._node.ledger.pruned)
         return [f"the sealed copy on this host's disk is of no use: {each}" for each in failed]
 
@@ -237,14 +240,14 @@ class MastershipService(Component):
         """
         permit = self._authority.authorize(call, "manage master", audit="later")
         node = self._node
-        stepped_down = node.step_down_if_unmandated() or node.pending_step_down is not None
+        stepped_down = node.step_down_if_unmandated() or node.lease.pending_step_down is not None
         async with self._lock:
             environment = await self._sync_for_deactivation()
             if environment is None:
-                if node.mandate.is_granted():
+                if node.has_mandate:
                     raise DatabaseUnavailable(
                         f"a mastership ends in the SSO database, which cannot be reached: {node.state.database_error}",
-                        next_step=f"{node.detached_hint}. Meanwhile, this master is unconfirmed and refuses requests",
+                        next_step=f"{node.health.detached_hint}. Meanwhile, this master is unconfirmed and refuses requests",
                     )
                 return DeactivationResult(stepped_down, False, node.state.epoch)
             if environment.master != node.state.server or node.state.duplicate is not None:
@@ -264,11 +267,11 @@ class MastershipService(Component):
                 epoch = await self._offload(self._repository.deactivate, node.state.server, environment.epoch, acts=acts)
             except StaleEpoch:
                 await self._membership.sync()
-                if node.mandate.is_granted():
+                if node.has_mandate:
                     raise
                 return DeactivationResult(stepped_down, True, node.state.epoch)
             except DatabaseUnavailable:
-                if node.mandate.is_granted():
+                if node.has_mandate:
                     raise
                 return DeactivationResult(stepped_down, False, node.state.epoch)
             self._membership.changed_mastership(Deactivated(epoch, node.clock.now()))
@@ -278,7 +281,7 @@ class MastershipService(Component):
 
     async def _sync_for_deactivation(self) -> Environment | None:
         """Read the environment from the database. None if it does not answer. Without a mandate, wait only LEAVE_SECONDS."""
-        if self._node.mandate.is_granted():
+        if self._node.has_mandate:
             return await self._membership.sync()
         task = asyncio.ensure_future(self._membership.sync())
         self._membership.track_tasks([task])
@@ -309,7 +312,7 @@ class MastershipService(Component):
         deadline, ledger = node.clock.monotonic() + wait, node.ledger
         while True:
             node.require_master()
-            if peer not in self._membership.enrolled:
+            if peer not in self._node.view.enrolled:
                 raise NotEnrolled(f"{peer} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
             keyring = node.keyring
             current = keyring.etag if keyring is not None else None

@@ -53,5 +53,7 @@ class PauseService(Component):
 
     async def _refresh_state(self) -> None:
         """Read the pauses again, so that the status of this server shows the change at once."""
-        if self._node.promotion.is_automatic:
-            self._node.situation = await self._offload(self._repository.read_state, self._node.state.epoch, self._node.state.master)
+        if self._node.settings.promotion.is_automatic:
+            self._node.takeover.set_state(
+                await self._offload(self._repository.read_state, self._node.state.epoch, self._node.state.master)
+            )

@@ -6,6 +6,7 @@ Times are by the database's clock.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from sqlalchemy import Connection, delete, insert, or_, select, update
@@ -99,10 +100,10 @@ class TakeoverRepository:
                 for each in read_servers(connection)
             )
 
-    def put_report(self, server: str, rank: int, after: float | None, problems: list[str]) -> None:
+    def put_report(self, server: str, rank: int, after: float | None, problems: Sequence[str]) -> None:
         table, is_own_row = t.takeover_standby, t.takeover_standby.c.server == server
         with self._database.transaction() as connection:
-            values = {"rank": rank, "after": after, "unfit": problems, "at": read_clock(connection)}
+            values = {"rank": rank, "after": after, "unfit": list(problems), "at": read_clock(connection)}
             if connection.execute(update(table).where(is_own_row).values(values)).rowcount == 0:
                 connection.execute(delete(table).where(table.c.server.not_in(select(t.server.c.name))))
                 connection.execute(insert(table).values(server=server, **values))

@@ -61,16 +61,16 @@ class RepairService(Component):
         await self._read_environment()
         await self._membership.ledger_sync.pull_from_all()
         await self._read_environment()
-        repairable = node.rollback.repairable_losses(node.keyring)
-        if node.state.older_epoch is not None or node.has_removed_master:
+        repairable = node.view.rollback.repairable_losses(node.keyring)
+        if node.state.older_epoch is not None or node.health.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
         elif repairable:
             node.require_master()
         if not dry_run:
             await self._write_back(permit)
-        lost = [each for each in node.rollback.loss_descriptions if not (dry_run and each in repairable)]
+        lost = [each for each in node.view.rollback.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [each for each in repairable if each not in lost]
-        return RepairResult(bool(repaired), repaired, lost, node.rollback.missing_key_ids(node.keyring))
+        return RepairResult(bool(repaired), repaired, lost, node.view.rollback.missing_key_ids(node.keyring))
 
     async def activate(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
@@ -78,9 +78,9 @@ class RepairService(Component):
         """Like MastershipService.activate, and then repair the database: whoever promotes a server expects it to work."""
         permit = self._authority.authorize(call, "manage master", audit="later")
         changed, replies = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
-        if changed and self._node.mandate.managed_by == "cluster":
+        if changed and self._node.settings.mandate.managed_by == "cluster":
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
-        repairable = self._node.rollback.repairable_losses(self._node.keyring)
+        repairable = self._node.view.rollback.repairable_losses(self._node.keyring)
         if not dry_run:
             await self._write_back(permit)
         return changed or bool(repairable), replies
@@ -88,22 +88,22 @@ class RepairService(Component):
     async def _write_back(self, permit: Permit) -> None:
         """Write back what can be repaired, if anything."""
         node = self._node
-        if not node.rollback.repairable_losses(node.keyring):
+        if not node.view.rollback.repairable_losses(node.keyring):
             return
         environment = await self._read_environment()
         keyring, now = node.keyring_for_decryption(), node.clock.now().utc
         plan = plan_repair(node.ledger, keyring, environment, self._random, now)
-        permit.audit("repair database", ", ".join(node.rollback.repairable_losses(keyring)), keyring.current.id.hex())
+        permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
         await self._authority.reload([])
-        await self._membership.notifier.notify_and_wait(sorted(self._membership.enrolled), NOTIFY_TIMEOUT)
+        await self._membership.notifier.notify_and_wait(sorted(self._membership.node.view.enrolled), NOTIFY_TIMEOUT)
 
     async def _read_environment(self) -> Environment:
         environment = await self._membership.sync_and_wait()
         if environment is None:
             raise DatabaseUnavailable(
                 f"the SSO database cannot be repaired, because it cannot be reached: {self._node.state.database_error}",
-                next_step=self._node.detached_hint,
+                next_step=self._node.health.detached_hint,
             )
         return environment

@@ -153,7 +153,7 @@ class MasterRoutes(Component):
         return json_response(self._server_document(server))
 
     def _server_document(self, server: ServerRecord) -> dict[str, Any]:
-        return server_document(self._membership.to_local_time(server), ServerStates(self._membership), self._node.clock.now().utc)
+        return server_document(self._node.view.to_local_time(server), ServerStates(self._membership), self._node.clock.now().utc)
 
     async def remove(self, request: Request) -> Response:
         permit = self._authority.authorize(request.call, "manage servers", audit="later")
@@ -191,6 +191,6 @@ class MasterRoutes(Component):
                 "epoch": node.state.epoch,
                 "version": __version__,
                 "held_key_ids": node.held_key_ids,
-                "sealed_key_id": node.sealed_key_id,
+                "sealed_key_id": node.seal.key_id,
             }
         )

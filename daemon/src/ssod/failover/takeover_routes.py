@@ -68,11 +68,11 @@ class TakeoverRoutes:
 
 def takeovers_document(node: Node) -> dict[str, Any] | None:
     """The part of a status about takeovers. None if servers do not take over automatically, or if it is not known."""
-    situation: TakeoverState | None = node.situation
-    if situation is None or not node.promotion.is_automatic:
+    situation: TakeoverState | None = node.takeover.state
+    if situation is None or not node.settings.promotion.is_automatic:
         return None
     return {
-        "after": node.promotion.after,
+        "after": node.settings.promotion.after,
         "prevented": global_blockers(situation),
         "pauses": [_pause_document(each) for each in situation.pauses],
         "last": _takeover_document(situation.takeovers[0]) if situation.takeovers else None,

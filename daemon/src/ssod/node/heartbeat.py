@@ -80,7 +80,7 @@ class Heartbeat:
         node = self._node
         if node.state.duplicate is not None:
             return None  # another machine with this name writes the reports
-        report = ServerReport(node.is_attached, node.key_id, node.sealed_key_id, node.state.epoch, __version__)
+        report = ServerReport(node.is_attached, node.key_id, node.seal.key_id, node.state.epoch, __version__)
         is_recent = node.clock.monotonic() - self._reported_at < REPORT_INTERVAL
         return None if report == self._last_report and is_recent and not self._is_forced else report
 

@@ -79,7 +79,7 @@ class KeyringFetcher:
         """Use the master's keyring, and keep the secrets that it lacks. The database decides which secret is current. If the
         master's keyring and this server's last read of the database disagree about that, read the database again first.
         """
-        environment = self._node.environment
+        environment = self._node.view.environment
         if environment is not None and environment.current_key_id not in {None, keyring.current.id}:
             environment = await self._observe()
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
+from ssod.core.ha.events import KeyringUnsealed
 from ssod.core.ha.rollback import with_newest_current
 from ssod.db.records import Environment
 from ssod.node.sealed_cache import SealedCache
@@ -74,7 +74,7 @@ def create_sealing(
     """Decide what this server keeps in the file `path`: the sealed copy if it may become the master, otherwise the sealed cache. If
     `cache_max_age` is 0, there is no cache, and an existing one is destroyed. `keys` returns the keys that encrypt the file.
     """
-    if node.may_become_master:
+    if node.settings.may_become_master:
         return KeyringStore(node, SealedCopy(path, keys()), disk, warn)
     if cache_max_age:
         return KeyringStore(node, None, disk, warn, SealedCache(node, SealedCopy(path, keys()), disk, warn, cache_max_age))
@@ -107,11 +107,9 @@ class KeyringStore:
         copy = self.cache.copy if self.cache is not None else self._copy
         return copy.sealing_key_name if copy is not None else None
 
-    def _problem(self, reason: str | None) -> None:
-        # in a cluster, this check runs every few seconds, so warn only once
-        if reason is not None and reason != self._node.seal_problem:
-            self._warn(reason)
-        self._node.seal_problem = reason
+    def _set_problem(self, problem: str | None) -> None:
+        if self._node.seal.set_problem(problem) and problem is not None:
+            self._warn(problem)
 
     async def _read_copy(self) -> tuple[SealedContent | None, bool]:
         """Return the content of the sealed copy, and whether a new copy may replace it. If the copy cannot be read only because its
@@ -122,12 +120,12 @@ class KeyringStore:
         try:
             content = await self._disk(self._copy.read)
         except (UnsealError, OSError) as error:
-            self._problem(f"the sealed copy of the keyring is of no use: {error}")
-            self._node.sealed_under = None
+            self._set_problem(f"the sealed copy of the keyring is of no use: {error}")
+            self._node.seal.set_sealing_key(None)
             return None, not isinstance(error, SealUnavailable)
-        self._node.sealed_under = content.key_name if content is not None else None
+        self._node.seal.set_sealing_key(content.key_name if content is not None else None)
         if content is None or content.key_name == self.sealing_key_name:
-            self._problem(None)
+            self._set_problem(None)
         return content, True
 
     async def destroy_cache_if_removed(self, *, is_revoked: bool = False) -> None:
@@ -155,9 +153,9 @@ class KeyringStore:
         keyring = match_to_database(content.keyring, environment) if content is not None else None
         if content is None or keyring is None or self._node.keyring is not None:
             return
-        self._node.adopt(keyring)
-        self._node.sealed_key_id = keyring.current.id.hex()
-        self._node.state = replace(self._node.state, epoch=max(keyring.epoch, self._node.state.epoch))
+        self._node.keyring_holder.use(keyring)
+        self._node.seal.set_key_id(keyring.current.id)
+        self._node.apply(KeyringUnsealed(keyring.epoch))
         if content.key_name != self.sealing_key_name:
             await self._reseal(content.keyring)
 
@@ -165,7 +163,7 @@ class KeyringStore:
         try:
             await self.seal(keyring)
         except OSError as error:
-            self._problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
+            self._set_problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
 
     async def check_sealed_copy(self) -> None:
         """Check the sealed copy on the disk. Write a new one if it is missing or outdated, or if it is encrypted with another key
@@ -176,12 +174,12 @@ class KeyringStore:
             return
         content, replaceable = await self._read_copy()
         keyring = node.keyring
-        node.sealed_key_id = content.keyring.current.id.hex() if content is not None else None
+        node.seal.set_key_id(content.keyring.current.id if content is not None else None)
         if keyring is None or not replaceable:
             return
         if content is not None and content.keyring.current.id == keyring.current.id:
             if keyring.keys.keys() - content.keyring.keys.keys():
-                node.sealed_key_id = None  # a copy that lacks a retired secret counts as missing
+                node.seal.set_key_id(None)  # a copy that lacks a retired secret counts as missing
             elif content.key_name == self.sealing_key_name and content.keyring.keys.keys() == keyring.keys.keys():
                 return
         async with self._lock:
@@ -211,9 +209,9 @@ class KeyringStore:
     async def _write(self, keyring: Keyring) -> None:
         if self._copy is not None:
             written = await self._disk(self._copy.write, keyring)
-            self._node.sealed_key_id = keyring.current.id.hex()
-            self._node.sealed_under = written.key_name
-            self._problem(
+            self._node.seal.set_key_id(keyring.current.id)
+            self._node.seal.set_sealing_key(written.key_name)
+            self._set_problem(
                 f"the sealed copy stays under {written.key_name}, for {self.sealing_key_name} cannot be used: {written.problem}"
                 if written.problem is not None
                 else None
@@ -224,19 +222,21 @@ class KeyringStore:
         has one. If the disk is full, use the keyring without a copy.
         """
         async with self._lock:
-            if self._node.keyring is not None:
-                await self._replace(change(self._node.keyring))
+            if (keyring := self._node.keyring) is not None:
+                await self._replace(change(keyring))
 
     async def update(self, change: Callable[[Keyring | None], Keyring]) -> None:
         """Like `update_if_present`, but also if this server has no keyring yet."""
         async with self._lock:
+            self._node.keyring_holder.drop_if_expired()  # otherwise the new keyring would keep the expiry of the cached one
             await self._replace(change(self._node.keyring))
 
     async def add_secrets(self, other: Keyring) -> bool:
         """Add the secrets of another server's keyring, except pruned ones. Returns whether this server lacked one."""
         node = self._node
         async with self._lock:
-            before, unwanted = node.held_key_ids, node.ledger.pruned - node.rollback.needed
+            self._node.keyring_holder.drop_if_expired()
+            before, unwanted = node.held_key_ids, node.ledger.pruned - node.view.rollback.needed
             await self._replace((node.keyring or other).with_secrets_of(other, unwanted))
             return node.held_key_ids != before
 
@@ -250,6 +250,6 @@ class KeyringStore:
             keyring = await self._with_sealed_secrets(keyring)
             await self._write(keyring)
         except OSError as error:
-            self._node.sealed_key_id = None
-            self._problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
-        self._node.adopt(keyring)
+            self._node.seal.set_key_id(None)
+            self._set_problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
+        self._node.keyring_holder.use(keyring)

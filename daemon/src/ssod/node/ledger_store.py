@@ -58,7 +58,7 @@ class LedgerStore:
     def _set(self, ledger: Ledger) -> bool:
         if ledger == self._node.ledger:
             return False
-        self._node.ledger = ledger
+        self._node.view.set_ledger(ledger)
         self.on_change()
         if self._node.state.mastership is not Mastership.PASSIVE:
             self._node.wake_waiters()  # the other servers learn the new digest
@@ -106,7 +106,7 @@ class LedgerStore:
             undoes_rotation,
             node.ledger.retired,
             needed_secrets(node.ledger, environment.canaries),
-            has_lost_this_server=bool(lost) and not is_listed and node.removed is None,
+            has_lost_this_server=bool(lost) and not is_listed and node.certificate.removal_message is None,
             has_unchecked_records=not stored.tags.keys() <= set(node.ledger.records),
         )
 
@@ -116,7 +116,7 @@ class LedgerStore:
             if self._saved == self._node.ledger:
                 return
             self._write_task = asyncio.create_task(self._write())
-        elif self._node.ledger_problem is not None:
+        elif self._node.view.ledger_problem is not None:
             return  # do not wait for a disk that has failed before
         with suppress(TimeoutError):
             await asyncio.wait_for(asyncio.shield(self._write_task), WRITE_WAIT_SECONDS)
@@ -129,8 +129,9 @@ class LedgerStore:
                 await self._disk(write_atomically, self._path, content)
             except OSError as error:
                 problem = f"{self._path} cannot be written, so a restart would hide a rollback: {error.strerror or error}"
-                if problem != node.ledger_problem:
+                if problem != node.view.ledger_problem:
                     self._warn(problem)
-                node.ledger_problem = problem
+                node.view.set_ledger_problem(problem)
                 return
-            self._saved, node.ledger_problem = ledger, None
+            self._saved = ledger
+            node.view.set_ledger_problem(None)

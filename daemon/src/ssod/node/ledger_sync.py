@@ -65,7 +65,9 @@ class LedgerSync:
         """
         node = self._node
         # A standby without any keyring waits for the master, or for a backup.
-        wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.rollback.loss_descriptions)
+        wants_secrets = (
+            node.keyring is not None or node.state.master == node.state.server or bool(node.view.rollback.loss_descriptions)
+        )
         request = LedgerRequest(node.ledger.digest, node.held_key_ids, wants_secrets, call_back)
         ledger, keyring = await self._peers.fetch_ledger(server, request, REQUEST_TIMEOUT)
         is_new = self._store.add(ledger)
@@ -79,11 +81,11 @@ class LedgerSync:
         held, theirs = set(node.held_key_ids), set(request.held_key_ids)
         if server is None:
             return node.ledger, None
-        may_know_more = request.digest != node.ledger.digest or bool(theirs - held and node.may_become_master)
+        may_know_more = request.digest != node.ledger.digest or bool(theirs - held and node.settings.may_become_master)
         if request.call_back and may_know_more and (peer not in self._callbacks or self._callbacks[peer].done()):
             self._callbacks[peer] = asyncio.create_task(self._pull_in_background(server, call_back=False))
         # A plain server gets its keyring from the master. But after a rollback, there may be no master until somebody repairs it.
-        keyring = node.keyring if server.may_become_master or node.rollback.loss_descriptions else None
+        keyring = node.keyring if server.may_become_master or node.view.rollback.loss_descriptions else None
         if keyring is None or not request.wants_secrets or held <= theirs:
             return node.ledger, None
         self._audit.record(call, "disclose keyring", peer, keyring.current.id.hex())
@@ -131,14 +133,14 @@ class LedgerSync:
     async def retry_if_incomplete(self) -> None:
         """While the database has lost something, or this server lacks a secret, ask the other servers from time to time."""
         node, now = self._node, self._node.clock.monotonic()
-        missing = node.rollback.missing_key_ids(node.keyring)
-        lacks_keyring = node.keyring is None and bool(node.rollback.needed) and node.state.master == node.state.server
+        missing = node.view.rollback.missing_key_ids(node.keyring)
+        lacks_keyring = node.keyring is None and bool(node.view.rollback.needed) and node.state.master == node.state.server
         # A record that this server cannot check may cancel the revocation for which it refuses the master.
         problems = (
-            node.rollback.loss_descriptions,
+            node.view.rollback.loss_descriptions,
             missing,
             lacks_keyring,
-            node.rollback.has_unchecked_records and not node.is_attached,
+            node.view.rollback.has_unchecked_records and not node.is_attached,
         )
         if problems != self._problems:
             self._problems, self._retry_at, self._retry_delay = problems, now, FIRST_RETRY
@@ -146,6 +148,6 @@ class LedgerSync:
             return
         self._retry_at, self._retry_delay = now + self._retry_delay, min(2 * self._retry_delay, LAST_RETRY)
         # Any server may have the secret. But if all servers asked all others, the cost would grow with the square of their number.
-        asks_all = node.may_become_master and (missing or lacks_keyring or node.mastership is Mastership.ACTIVE)
+        asks_all = node.settings.may_become_master and (missing or lacks_keyring or node.mastership is Mastership.ACTIVE)
         if tasks := self._start_pulls(each for each in self._other_servers() if asks_all or each.may_become_master):
             await asyncio.wait(tasks.values(), timeout=REPLY_WAIT_SECONDS)

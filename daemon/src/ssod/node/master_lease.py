@@ -17,7 +17,6 @@ from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import RIVAL_REPORT_INTERVAL, Environment
 from ssod.errors import DatabaseUnavailable
 from ssod.node.keyring_store import KeyringStore, keyring_problems, reconcile_keyring
-from ssod.node.read_sequence import ReadSequence
 from ssod.node.state import Node
 
 
@@ -27,7 +26,6 @@ class MasterLease:
         node: Node,
         repository: EnvironmentRepository,
         sealing: KeyringStore,
-        reads: ReadSequence,
         offload: BlockingExecutor,
         warn: Callable[[str], None],
         notify_all: Callable[[], None],
@@ -35,7 +33,7 @@ class MasterLease:
         self._node = node
         self._repository = repository
         self._sealing = sealing
-        self._reads = reads
+        self._reads = node.view.reads
         self._offload = offload
         self._warn = warn
         self._notify_all = notify_all
@@ -52,7 +50,7 @@ class MasterLease:
         DatabaseUnavailable.
 
         The confirmation counts from `started`, the time of the request, because the answer may have taken long. `read_number` is
-        the number of the caller's read of the database (LookOrder). If the result of a later read was used already, this
+        the number of the caller's read of the database. If the result of a later read was used already, this
         confirmation does not change the server's state.
         """
         state = self._node.state
@@ -68,11 +66,11 @@ class MasterLease:
         confirmed = await self._offload(self._repository.confirm, node.state.server, epoch, previous_holder)
         if confirmed is None:
             return False
-        node.confirmation = confirmed
+        node.lease.confirm(confirmed)
         if node.state.mastership is Mastership.PASSIVE:
             # If this server does not begin to act as the master now, it must withdraw this confirmation, so that another server
             # does not have to wait until the confirmation expires.
-            node.pending_step_down = (epoch, confirmed)
+            node.lease.queue_step_down(epoch, confirmed)
         return True
 
     async def find_duplicate_instance(self, environment: Environment) -> DuplicateInstance | None:
@@ -90,7 +88,7 @@ class MasterLease:
 
     def warn_of_duplicate(self) -> None:
         """If this server is the master, and another running ssod has the same name, warn once in the journal."""
-        rival = self._node.rival_warning()
+        rival = self._node.health.rival_warning()
         if rival is not None and rival != self._last_warning:
             self._warn(rival)
         self._last_warning = rival
@@ -113,7 +111,7 @@ class MasterLease:
         confirmation expires.
         """
         async with self._write_lock:
-            pending = self._node.pending_step_down
+            pending = self._node.lease.pending_step_down
             if pending is None:
                 return
             try:
@@ -121,13 +119,14 @@ class MasterLease:
             except DatabaseUnavailable as error:
                 self._node.record_database_error(error)
                 return  # `record_step_down` runs again after the next successful read of the database
-            if self._node.pending_step_down == pending:
-                self._node.pending_step_down = None
+            if self._node.lease.pending_step_down == pending:
+                self._node.lease.clear_step_down()
 
     async def release(self) -> None:
         """Release the mastership when `ssod` stops."""
+        self._node.step_down_if_unmandated()
         if self._node.mastership is Mastership.ACTIVE:
-            self._node.pending_step_down = (self._node.state.epoch, self._node.confirmation)
+            self._node.lease.queue_step_down(self._node.state.epoch, self._node.lease.confirmed_at)
         await self.record_step_down()
 
     def apply_change(self, event: Activated | Deactivated) -> None:
@@ -141,10 +140,10 @@ class MasterLease:
     async def resume(self, environment: Environment) -> None:
         """The database names this server as the master: begin to act, if this server has the right keyring."""
         node = self._node
-        if not node.mandate.is_granted():
-            self._do_not_resume(environment, node.mandate.missing_reason())
+        if not node.has_mandate:
+            self._do_not_resume(environment, node.settings.mandate.missing_reason())
             return
-        if node.removed is not None or node.has_removed_master:
+        if node.certificate.removal_message is not None or node.health.has_removed_master:
             self._do_not_resume(environment, "the restored database names this server as the master, but it was removed since")
             return
         failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned), self._keyring_problems
@@ -173,15 +172,13 @@ class MasterLease:
             held = await self._renew(environment.epoch, previous_holder)
             # Meanwhile, this server may have learnt that another server is the master.
             unchanged = accepted == self._reads.last_accepted and node.state.mastership is Mastership.PASSIVE
-            if held and unchanged and node.mandate.is_granted():
-                node.pending_step_down = None
+            if held and unchanged and node.has_mandate:
+                node.lease.clear_step_down()
                 self.apply_change(Activated(environment.epoch, started))
 
     def _do_not_resume(self, environment: Environment, reason: str) -> None:
         node = self._node
         node.apply(MasterLost(reason, node.clock.now()))
         if node.state.mastership is Mastership.PASSIVE and environment.confirmation is not None and self._claim is Claim.OURS:
-            node.pending_step_down = (
-                environment.epoch,
-                environment.confirmation,
-            )  # withdraw the confirmation from before ssod was killed
+            # withdraw the confirmation from before ssod was killed
+            node.lease.queue_step_down(environment.epoch, environment.confirmation)

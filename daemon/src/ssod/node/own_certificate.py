@@ -29,7 +29,7 @@ class OwnCertificate:
         """Use a new certificate. `loaded` is the content of the `files`."""
         self._files = files
         self.loaded = loaded
-        self._node.certificate_expires, self._node.expiring_authority = loaded.identity.expiry
+        self._node.certificate.set_expiry(*loaded.identity.expiry)
 
     @property
     def identity(self) -> tls.Identity:

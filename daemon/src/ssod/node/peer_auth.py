@@ -37,7 +37,7 @@ class PeerAuthenticator:
         """Find the enrolled name among all names in the certificate. A company's CA may put several names into it, in any order,
         and in upper or lower case.
         """
-        enrolled = self._membership.enrolled
+        enrolled = self._membership.node.view.enrolled
         if peer.name in enrolled:
             return peer.name
         names = {each.lower() for each in peer.names}

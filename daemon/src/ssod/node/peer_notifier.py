@@ -82,7 +82,7 @@ class PeerNotifier:
             0.0,
             None,
             node.held_key_ids,
-            node.sealed_key_id,
+            node.seal.key_id,
         )
         timed_out = f"no answer within {timeout:g} s"
         return [

@@ -13,8 +13,9 @@ from typing import NamedTuple
 
 from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha import cache_expiry, health_messages
+from ssod.core.ha import cache_expiry
 from ssod.core.ha.cache_expiry import CacheExpired, LastConfirmed
+from ssod.core.ha.state import Instant
 from ssod.node.state import Node
 from ssod.seal.sealed_file import SealedCopy, UnsealError
 
@@ -59,7 +60,7 @@ class SealedCache:
                 return
             if content is None or content.confirmed is None:
                 return
-            node.sealed_under = content.key_name
+            node.seal.set_sealing_key(content.key_name)
             now = node.clock.now()
             try:
                 left = cache_expiry.seconds_left(content.confirmed, self.max_age, now)
@@ -71,16 +72,19 @@ class SealedCache:
                 return
             self.last_confirmed = content.confirmed
             self._use = CacheUse(content.confirmed, now.monotonic, self.max_age - left)
-            node.seal_problem = None
-            node.sealed_key_id = keyring.current.id.hex()
-            node.borrow(keyring, now.monotonic + left, cache_expiry.expires_at(content.confirmed, self.max_age))
+            node.seal.set_problem(None)
+            node.seal.set_key_id(keyring.current.id)
+            node.keyring_holder.use_cached(
+                keyring, Instant(now.monotonic + left, cache_expiry.expires_at(content.confirmed, self.max_age))
+            )
             # Record the age now. Otherwise, the cache would look younger if the clock is set back before the next start.
             await self._write(content.keyring, cache_expiry.with_age(content.confirmed, self.max_age - left))
 
     def _refuse(self, reason: str) -> None:
-        if reason != self._node.cache_refusal:  # `load` runs at every read of the database, so warn only once
+        if reason != self._node.keyring_holder.cache_problem:  # `load` runs at every read of the database, so warn only once
             self._warn(reason)
-        self._node.cache_refusal = reason
+        if self._node.keyring is None:  # another call of `load` may have succeeded meanwhile
+            self._node.keyring_holder.drop_cached(reason)
 
     async def confirm(self) -> None:
         """Call this when the master has just confirmed the keyring that this server uses."""
@@ -88,7 +92,7 @@ class SealedCache:
         keyring = node.keyring
         if keyring is None or not node.is_attached:
             return
-        node.keep_borrowed()
+        node.keyring_holder.confirm_cached()
         self._use = None
         now = node.clock.now()
         written = (keyring.etag, now.monotonic)
@@ -120,17 +124,20 @@ class SealedCache:
         async with self._lock:
             if self._use is not None:
                 self._use = None
-                self._node.give_back("this server was removed from the environment, and its sealed cache is destroyed")
+                self._node.keyring_holder.drop_cached(
+                    "this server was removed from the environment, and its sealed cache is destroyed"
+                )
             self._last_write = self.last_confirmed = None
             try:
                 await self._disk(self.copy.destroy)
             except OSError as error:
                 self._warn(f"the sealed cache of the keyring cannot be destroyed: {error.strerror or error}")
                 return
-            self._node.sealed_key_id = self._node.sealed_under = None
+            self._node.seal.set_key_id(None)
+            self._node.seal.set_sealing_key(None)
 
     def _is_removed(self) -> bool:
-        return self._node.removed is not None or health_messages.database_revocation_message(self._node.state) is not None
+        return self._node.health.removal_message is not None
 
     async def _write(self, keyring: Keyring, confirmed: LastConfirmed) -> bool:
         node = self._node
@@ -138,11 +145,11 @@ class SealedCache:
             written = await self._disk(self.copy.write, keyring, confirmed)
         except OSError as error:
             reason = f"the keyring could not be sealed on this host's disk: {error.strerror or error}"
-            if reason != node.seal_problem:
+            if node.seal.set_problem(reason):
                 self._warn(reason)
-            node.seal_problem = reason
             return False
-        node.seal_problem = written.problem
-        node.sealed_under, node.sealed_key_id = written.key_name, keyring.current.id.hex()
+        node.seal.set_problem(written.problem)
+        node.seal.set_sealing_key(written.key_name)
+        node.seal.set_key_id(keyring.current.id)
         self.last_confirmed = confirmed
         return True

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable
-from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from ssod.common.executor import BlockingExecutor
@@ -29,15 +28,11 @@ from ssod.node.ledger_store import LedgerStore
 from ssod.node.ledger_sync import LedgerSync
 from ssod.node.master_lease import MasterLease
 from ssod.node.peer_notifier import PeerNotifier
-from ssod.node.read_sequence import ReadSequence
 from ssod.node.state import Node
 from ssod.system.inflight import InFlight
 
 # If several callers ask for the status within this time, read the database only once (seconds).
 MAX_READ_AGE = 0.5
-
-# Up to this difference, the clocks of this host and the database count as equal, because an answer may take that long.
-CLOCK_TOLERANCE = timedelta(seconds=5)
 
 # How long to wait for the master's answer if a caller waits for it too (seconds). The background loop waits longer.
 FETCH_TIMEOUT = 5.0
@@ -67,32 +62,27 @@ class NodeSync:
         self._refreshing: asyncio.Task[None] | None = None
         self._refreshing_next: asyncio.Task[None] | None = None
         self._looking: dict[bool, asyncio.Task[Environment | None]] = {}
-        self.synced_at = self.reports_read_at = float("-inf")
-        self._mandated = node.mandate.is_granted()
+        self._mandated = node.has_mandate
         self._background: set[asyncio.Task[Any]] = set()
-        self._order = ReadSequence()
-        self._order_of_servers = ReadSequence()
         self._steps = InFlight()
         self.followers = Followers(node.clock.monotonic)
-        self.notifier = PeerNotifier(node, peers, self.followers, lambda: self.enrolled, self.track_tasks)
-        self._holding = MasterLease(node, environment, sealing, self._order, offload, warn, self.notifier.notify_all)
+        self.notifier = PeerNotifier(node, peers, self.followers, lambda: self.node.view.enrolled, self.track_tasks)
+        self._holding = MasterLease(node, environment, sealing, offload, warn, self.notifier.notify_all)
         self._reports = Heartbeat(node, servers, audit, offload, warn, note_certificate)
-        self.ledger_sync = LedgerSync(node, ledger, sealing, peers, audit, lambda: self.enrolled, self.sync, self.track_tasks)
-        self._following = KeyringFetcher(node, peers, sealing, self.ledger_sync, self.sync, self.report, lambda: self.last_known)
-        self.last_known: Environment | None = None
-        # The enrolled servers. Read them again only if `_roster` has changed, or if somebody asks for their reports.
-        self.enrolled: dict[str, ServerRecord] = {}
-        self._listed: dict[str, ServerRecord] = {}
-        self._roster: str | None = None
-        # How far the database's clock is ahead of this host's.
-        self._ahead = timedelta(0)
+        self.ledger_sync = LedgerSync(
+            node, ledger, sealing, peers, audit, lambda: self.node.view.enrolled, self.sync, self.track_tasks
+        )
+        self._following = KeyringFetcher(
+            node, peers, sealing, self.ledger_sync, self.sync, self.report, lambda: self.node.view.last_known
+        )
 
     async def sync_if_stale(self, *, reports: bool = False) -> None:
         """Like `sync`, for callers that only show the result. Calls at the same time, or within LOOK_PAUSE, share one read of
         the database.
         """
-        looked = self.reports_read_at if reports else self.synced_at
-        if self.node.environment is not None and self.node.clock.monotonic() - looked < MAX_READ_AGE:
+        self.node.step_down_if_unmandated()
+        looked = self.node.view.reports_read_at if reports else self.node.view.synced_at
+        if self.node.view.environment is not None and self.node.clock.monotonic() - looked < MAX_READ_AGE:
             return
         looking = self._looking.get(reports)
         if looking is None or looking.done():
@@ -104,32 +94,32 @@ class NodeSync:
         of servers only if it has changed. With `reports`, always reads this list, with the last report of each server.
         """
         node = self.node
-        number = self._order.start()
+        number = node.view.reads.start()
         started, ledger_before = node.clock.now(), node.ledger
         node.step_down_if_unmandated()
+        node.keyring_holder.drop_if_expired()
         confirmed = False
         try:
             confirmed = await self._holding.confirm(number, started)
-            snapshot = await self._offload(self._environment.read_snapshot, None if reports else self._roster)
+            snapshot = await self._offload(self._environment.read_snapshot, None if reports else node.view.roster)
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
-                return node.environment  # a table is locked, but the mastership is confirmed, so the master continues
-            if self._order.accept(number):
+                return node.view.environment  # a table is locked, but the mastership is confirmed, so the master continues
+            if node.view.reads.accept(number):
                 node.record_database_error(error)
-                node.environment = self._roster = None  # the database may be replaced before it is back
+                node.view.clear_environment()
             await self.sealing.destroy_cache_if_removed()
             return None
         environment = snapshot.environment
         if node.keyring is None and environment.current_key_id is not None:
             await self.sealing.load(environment)
-        is_newest = self._order.accept(number)
+        is_newest = node.view.reads.accept(number)
         # A later read may have overtaken this one. If the roster is the same, that read has left out the reports, so keep these.
-        if is_newest or environment.roster == self._roster:
-            self._take_servers(number, snapshot)
+        if is_newest or environment.roster == node.view.roster:
+            node.view.set_servers(number, snapshot, node.clock.now())
         if not is_newest:
             await self._steps.wait_idle()  # the caller may have changed the database, and relies on the result
-            return node.environment
-        self.synced_at = node.clock.monotonic()
+            return node.view.environment
         with self._steps.track():
             must_prepare = await self._apply_snapshot(snapshot, started, ledger_before)
             await self._update_backup_flag()
@@ -137,7 +127,7 @@ class NodeSync:
             await self.ledger_sync.prepare_mastership()
             return await self.sync()
         await self._holding.record_step_down()
-        await self._reports.verify_audit_head(self.enrolled)
+        await self._reports.verify_audit_head(self.node.view.enrolled)
         await self.report()
         return environment
 
@@ -150,45 +140,23 @@ class NodeSync:
             await self._steps.wait_idle()
         return environment
 
-    def _take_servers(self, number: int, snapshot: EnvironmentSnapshot) -> None:
-        node, (environment, _, servers, read_at) = self.node, snapshot
-        if servers is None or not self._order_of_servers.accept(number):
-            return
-        if read_at is not None:
-            ahead = datetime.fromtimestamp(read_at, UTC) - node.clock.now().utc
-            self._ahead = ahead if abs(ahead) > CLOCK_TOLERANCE else timedelta(0)
-        self._listed = {server.name: self.to_local_time(server) for server in servers}
-        self._roster, self.reports_read_at = environment.roster, node.clock.monotonic()
-        self._leave_out_removed()
-
-    def _leave_out_removed(self) -> None:
-        """A restored database may list servers that were removed since."""
-        node = self.node
-        suspects = {each.subject for each in node.ledger.records} & self._listed.keys()
-        removed = {name for name in suspects if node.ledger.has_removed(name, self._listed[name].enrolled_at)}
-        enrolled = {name: server for name, server in self._listed.items() if name not in removed}
-        if self.enrolled.keys() - enrolled.keys():
-            node.wake_waiters()  # end the request of a removed server that waits for a keyring
-        self.enrolled, node.roster = enrolled, {name: server.may_become_master for name, server in enrolled.items()}
-
     async def _apply_snapshot(self, snapshot: EnvironmentSnapshot, started: Instant, ledger_before: Ledger) -> bool:
         """Apply a read of the database. `ledger_before` is the ledger from before that read. Returns whether this server is to be
         the master, and must first ask the others what they have seen.
         """
         node, environment = self.node, snapshot.environment
-        node.environment = self.last_known = environment
-        node.read_at = started.monotonic
+        node.view.set_environment(environment, started.monotonic, node.clock.monotonic())
         duplicate = await self._holding.find_duplicate_instance(environment)
         if ledger_before.environment == environment.id and ledger_before.epoch > environment.epoch:
             node.apply(EpochRemembered(ledger_before.master, ledger_before.epoch))
         effect = node.apply(EnvironmentRead(environment.master, environment.epoch, started, duplicate))
         if node.keyring is not None and node.keyring.environment != environment.id:
             self._warn("the keyring of this host belongs to another environment and is not used")
-            node.adopt(None)
+            node.keyring_holder.use(None)
         await self._update_ledger(snapshot, ledger_before)
         await self.sealing.destroy_cache_if_removed()
         if isinstance(effect, ResumeMastership):
-            if node.mandate.is_granted() and not self.ledger_sync.is_prepared:
+            if node.has_mandate and not self.ledger_sync.is_prepared:
                 return True
             await self._holding.resume(environment)
         elif isinstance(effect, NotifyPeers):
@@ -202,9 +170,9 @@ class NodeSync:
         """Add a read of the database to the ledger, fit the keyring to both, and find out what the database has lost."""
         node, environment = self.node, snapshot.environment
         self.ledger.add_stored(snapshot.stored, environment.current_key_id)
-        self._leave_out_removed()
+        node.view.exclude_removed()
         rollback = self.ledger.detect_rollback(
-            ledger_before, snapshot.stored, environment, is_listed=node.state.server in self._listed
+            ledger_before, snapshot.stored, environment, is_listed=node.state.server in node.view.listed
         )
         is_believed = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
 
@@ -214,7 +182,8 @@ class NodeSync:
 
         # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.
         await self.sealing.update_if_present(fit)
-        before, node.rollback = node.rollback, rollback
+        before = node.view.rollback
+        node.view.set_rollback(rollback)
         await self.ledger.save()
         if rollback.loss_descriptions != before.loss_descriptions:
             self._warn(rollback.describe(node.keyring) or "the SSO database has everything again that it had lost")
@@ -225,12 +194,6 @@ class NodeSync:
         self.ledger.add(ledger)
         await self.sync_and_wait()
 
-    def to_local_time(self, server: ServerRecord) -> ServerRecord:
-        """Convert `last_seen` of a server from the database's clock to this host's clock, because callers compare it with the time
-        on this host.
-        """
-        return server._replace(last_seen=server.last_seen - self._ahead) if server.last_seen is not None and self._ahead else server
-
     async def record_step_down(self) -> None:
         """Record in the database that this server has stepped down."""
         await self._holding.record_step_down()
@@ -240,9 +203,9 @@ class NodeSync:
         mandate, read the database, which may name this server as the master.
         """
         node = self.node
-        given = node.mandate.is_granted()
+        given = node.has_mandate
         came, self._mandated = given and not self._mandated, given
-        if node.step_down_if_unmandated() or (node.pending_step_down is not None and node.state.database_error is None):
+        if node.step_down_if_unmandated() or (node.lease.pending_step_down is not None and node.state.database_error is None):
             await self.record_step_down()
         elif came and node.state.master == node.state.server and node.state.mastership is Mastership.PASSIVE:
             await self.sync()
@@ -261,7 +224,7 @@ class NodeSync:
         """
 
         def mark(keyring: Keyring) -> Keyring:
-            environment = self.last_known  # the newest read, so that a slow older one cannot undo it
+            environment = self.node.view.last_known  # the newest read, so that a slow older one cannot undo it
             if environment is None or keyring.current.id != environment.current_key_id:
                 return keyring
             return keyring.with_backup(environment.backup is not None and environment.backup.key_id == keyring.current.id)
@@ -285,7 +248,7 @@ class NodeSync:
         master = self.node.state.master
         if master is None or master == self.node.state.server:
             return None
-        return self.enrolled.get(master)
+        return self.node.view.enrolled.get(master)
 
     async def follow(self, master: ServerRecord, wait: float, limit: float | None = None) -> bool:
         """Ask the master for a newer keyring than this server has. See Following.follow."""

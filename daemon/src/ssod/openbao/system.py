@@ -111,7 +111,7 @@ class OpenBaoSystemRoutes(Component):
 
     async def health(self, request: Request) -> Response:
         await self._audit.check()
-        sealed = not self._node.can_decrypt
+        sealed = not self._node.health.can_decrypt
         health = d.SealHealth(
             initialized=self._initialized,
             sealed=sealed,
@@ -126,7 +126,9 @@ class OpenBaoSystemRoutes(Component):
 
     async def seal_status(self, _request: Request) -> Response:
         await self._audit.check()
-        return json_response(d.SealStatus(initialized=self._initialized, sealed=not self._node.can_decrypt, version=__version__))
+        return json_response(
+            d.SealStatus(initialized=self._initialized, sealed=not self._node.health.can_decrypt, version=__version__)
+        )
 
     def leader(self, _request: Request) -> Response:
         return json_response(d.Leader())
@@ -134,7 +136,7 @@ class OpenBaoSystemRoutes(Component):
     @property
     def _initialized(self) -> bool:
         """Whether there is a master secret, as far as this server knows."""
-        environment = self._node.environment
+        environment = self._node.view.environment
         return self._node.keyring is not None or environment is None or environment.current_key_id is not None
 
 

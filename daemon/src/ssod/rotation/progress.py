@@ -26,7 +26,7 @@ class ReEncryptionCounter(Component):
     @property
     def _current_key_id(self) -> bytes | None:
         """The id of the current secret. None if this server is not the master, or if there is no master secret."""
-        environment = self._node.environment
+        environment = self._node.view.environment
         return environment.current_key_id if environment is not None and self._node.mastership is Mastership.ACTIVE else None
 
     @property
@@ -38,7 +38,7 @@ class ReEncryptionCounter(Component):
 
     @property
     def phase(self) -> Phase | None:
-        environment = self._node.environment
+        environment = self._node.view.environment
         if environment is None or self._current_key_id is None:
             return None
         if environment.next_key is not None:
@@ -52,7 +52,7 @@ class ReEncryptionCounter(Component):
 
     async def recount(self) -> None:
         """Let the database count the values under retired secrets. An index makes this fast. Raises DatabaseUnavailable."""
-        current, environment, before = self._current_key_id, self._node.environment, self.re_encrypted
+        current, environment, before = self._current_key_id, self._node.view.environment, self.re_encrypted
         if current is None or environment is None:
             return
         retired = [key.key_id for key in environment.keys if key.key_id != current]

@@ -103,7 +103,9 @@ class RotationService(Component):
         self._authority.authorize(call, "manage secret", audit="never")
         before = self._counter.re_encrypted
         environment = await self._offload(self._environment.read)
-        progress = Progress(environment, await self._offload(self._repository.count_by_key), self._node.rollback.undoes_rotation)
+        progress = Progress(
+            environment, await self._offload(self._repository.count_by_key), self._node.view.rollback.undoes_rotation
+        )
         if environment.current_key_id is not None:
             self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
         return progress
@@ -113,12 +115,12 @@ class RotationService(Component):
         self._node.require_master()
         await self._membership.sync_and_wait()
         self._node.require_master()
-        self._node.rollback.raise_if_repair_needed(self._node.keyring)
-        environment, keyring = self._node.environment, self._node.keyring
+        self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
+        environment, keyring = self._node.view.environment, self._node.keyring
         if environment is None:
             raise DatabaseUnavailable(
                 f"a rotation is written down in the SSO database, which cannot be reached: {self._node.state.database_error}",
-                next_step=f"{self._node.detached_hint}. Then run this again to continue",
+                next_step=f"{self._node.health.detached_hint}. Then run this again to continue",
             )
         if keyring is None or environment.current_key_id is None:
             raise NoSecret("there is no master secret to rotate", next_step="generate it: run site.yml")
@@ -166,7 +168,7 @@ class RotationService(Component):
         async with self._lock:
             permit = self._authority.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._load_state()
-            enrolled = self._membership.enrolled
+            enrolled = self._membership.node.view.enrolled
             unknown = sorted(set(without) - enrolled.keys())
             if unknown:
                 raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="leave out only servers that are enrolled")
@@ -216,13 +218,13 @@ class RotationService(Component):
                 failed.append(f"{each.name} cannot be asked: {each.detail}")
             elif key_id not in each.held_key_ids:
                 failed.append(f"{each.name} does not hold it{f': {each.detail}' if each.detail else ''}")
-            elif self._membership.enrolled[each.name].may_become_master and each.sealed_key_id is None:
+            elif self._membership.node.view.enrolled[each.name].may_become_master and each.sealed_key_id is None:
                 failed.append(f"{each.name} may become master, and has no whole sealed copy of its keyring")
         return failed
 
     async def _find_outdated_server(self, current: bytes) -> str | None:
         """A sentence about the first server that may still use an earlier secret. None if all servers use the current one."""
-        for each in await self._membership.notifier.notify_and_wait(sorted(self._membership.enrolled), PEER_TIMEOUT):
+        for each in await self._membership.notifier.notify_and_wait(sorted(self._membership.node.view.enrolled), PEER_TIMEOUT):
             if not each.reachable:
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
@@ -236,7 +238,7 @@ class RotationService(Component):
         keyring = self._node.keyring
         if keyring is None:
             raise NoSecret("this master holds no keyring", next_step="see `ssoctl status`")
-        if (refusal := self._node.rollback.encrypt_refusal(keyring)) is not None:
+        if (refusal := self._node.view.rollback.encrypt_refusal(keyring)) is not None:
             raise refusal
         permit.audit("re-encrypt values", f"up to {limit}", keyring.current.id.hex())
         await audit_barrier.wait_written()
@@ -253,7 +255,7 @@ class RotationService(Component):
         async with self._lock:
             permit = self._authority.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._load_state()
-            if self._node.rollback.undoes_rotation:
+            if self._node.view.rollback.undoes_rotation:
                 raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR)
             counts, now = await self._offload(self._repository.count_by_key), self._node.clock.now().utc
             retired_at = _retirement_times(environment, keyring, self._node.ledger)

@@ -151,7 +151,7 @@ class SecretRoutes(Component):
             "generated_at": next((key["created_at"] for key in keys if key["state"] == "current"), None),
             "keys": keys,
             "held_key_ids": sorted(key.hex() for key in keyring.keys) if keyring else [],
-            "sealed_key_id": self._node.sealed_key_id,
+            "sealed_key_id": self._node.seal.key_id,
             "backup": backup and backup_document(backup),
         }
 
@@ -208,7 +208,7 @@ class SecretRoutes(Component):
     async def distribute(self, request: Request) -> Response:
         body = self._distribute_body(request.body)
         noticed = await self._secret.distribute(request.call, body.servers, body.timeout)
-        environment = self._node.environment
+        environment = self._node.view.environment
         coming = environment.next_key if environment else None
         return json_response(
             {

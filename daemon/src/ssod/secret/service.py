@@ -76,7 +76,7 @@ class SecretService(Component):
         async with self._lock:
             self._node.require_master()
             await self._membership.sync_and_wait()
-            self._node.rollback.raise_if_repair_needed(self._node.keyring)
+            self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
             environment = await self._offload(self._repository.read)
             if environment.current_key_id is not None:
                 raise SecretExists(
@@ -96,7 +96,7 @@ class SecretService(Component):
             await self._membership.sealing.seal(keyring)
             key = KeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._offload(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
-            self._node.adopt(keyring)
+            self._node.keyring_holder.use(keyring)
             await self._membership.sync()
             return await self._offload(self._repository.read)
 
@@ -155,7 +155,7 @@ class SecretService(Component):
             )
         if record:
             self._node.require_master()
-            self._node.rollback.raise_if_repair_needed(held)
+            self._node.view.rollback.raise_if_repair_needed(held)
             timestamp = self._node.clock.now().utc
             entry = BackupRecord(digest, held.current.id, timestamp, place, protection)
             await self._offload(
@@ -187,7 +187,7 @@ class SecretService(Component):
         If an error is raised, nothing has changed. Raises WrongPassphrase, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld.
         """
         permit = self._authority.authorize(call, "manage secret", audit="later")
-        if not self._node.may_become_master:
+        if not self._node.settings.may_become_master:
             raise RestoreRefused(
                 "this server may not become master, so it keeps no keyring of its own",
                 next_step="restore on the master or on a standby (server.may_become_master)",
@@ -211,7 +211,7 @@ class SecretService(Component):
         new = keyring.keys.keys() - (held.keys.keys() if held is not None else set())
         merged, changed = reconcile_keyring(keyring.with_secrets_of(held), environment), bool(new)
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
-        recovered = new & (self._node.rollback.needed | self._node.ledger.pruned)
+        recovered = new & (self._node.view.rollback.needed | self._node.ledger.pruned)
         if missing_secrets := _missing_secrets(merged if recovered else keyring, environment, self._node.ledger.pruned):
             raise BackupTooOld(
                 f"the backup was made on {keyring.current.created_at} or later, and lacks a key that the database needs",
@@ -240,7 +240,7 @@ class SecretService(Component):
         permit = self._authority.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         await self._membership.sync()
-        enrolled = self._membership.enrolled
+        enrolled = self._membership.node.view.enrolled
         unknown = sorted(set(names or ()) - enrolled.keys())
         if unknown:
             raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="enrol them, or name only enrolled servers")

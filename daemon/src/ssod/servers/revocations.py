@@ -43,7 +43,7 @@ class RevocationService(Component):
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
         node = self._membership.node
-        if node.removed is not None:
+        if node.certificate.removal_message is not None:
             node.keyring_for_decryption()  # no other server listens to this one, so it must sign
         records = {cancellation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
         # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.

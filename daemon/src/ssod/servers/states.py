@@ -33,25 +33,29 @@ class ServerStates:
     def read_at(self) -> datetime:
         """When this server last read the reports of the servers. Call this only if it has read them."""
         now = self._node.clock.now()
-        return now.utc - timedelta(seconds=now.monotonic - self._membership.reports_read_at)
+        return now.utc - timedelta(seconds=now.monotonic - self._node.view.reports_read_at)
 
     def all(self) -> list[ServerStatus]:
-        return [self.status_of(server, self.read_at()) for server in self._membership.enrolled.values()]
+        return [self.status_of(server, self.read_at()) for server in self._node.view.enrolled.values()]
 
     def status_of(self, server: ServerRecord, read_at: datetime) -> ServerStatus:
         """`read_at` is when `server` was read from the database. A newer report may exist that this server could not read."""
-        node, state, environment = self._node, self._node.state, self._membership.last_known
+        node, state, environment = self._node, self._node.state, self._node.view.last_known
         is_master = environment is not None and server.name == environment.master
         position: Position = "master" if is_master else "standby" if server.may_become_master else "server"
         if server.name == state.server:
             lapsed = node.attachment is not state.attachment
-            reason = node.removed or ("the master has not been heard of for too long" if lapsed else state.reason)
-            return ServerStatus(server.name, position, node.attachment.value, reason, node.since.utc)
+            reason = node.certificate.removal_message or (
+                "the master has not been heard of for too long" if lapsed else state.reason
+            )
+            return ServerStatus(server.name, position, node.attachment.value, reason, node.health.since.utc)
         if server.name == state.master and node.attachment is Attachment.DETACHED:
-            return ServerStatus(server.name, position, "lost", f"this server does not reach it: {state.reason}", node.since.utc)
+            return ServerStatus(
+                server.name, position, "lost", f"this server does not reach it: {state.reason}", node.health.since.utc
+            )
         if server.name == state.master and node.is_attached and state.last_seen is not None:
             # The connection to a frozen master stays open, so only the database shows that it does not act.
-            if node.is_master_unconfirmed:
+            if node.health.is_master_unconfirmed:
                 return ServerStatus(server.name, position, "lost", "it does not confirm its mastership", state.last_seen.utc)
             return ServerStatus(server.name, position, "attached", "this server is attached to it", state.last_seen.utc)
         return ServerStatus(server.name, position, *self._from_report(server, environment, read_at), server.last_seen)

@@ -29,28 +29,32 @@ class _NodeCollector(Collector):
         now = node.clock.monotonic()
         for name, text, value in (
             ("ssod_attached", "Whether this server reached the master within its last refresh.", node.is_attached),
-            ("ssod_can_encrypt", "Whether this server may encrypt now.", node.can_encrypt),
-            ("ssod_can_decrypt", "Whether this server may decrypt now.", node.can_decrypt),
-            ("ssod_audit_writable", "Whether the audit log can be written: without it nothing is done.", not node.is_audit_down),
-            ("ssod_may_become_master", "Whether this server may become the master.", node.may_become_master),
+            ("ssod_can_encrypt", "Whether this server may encrypt now.", node.health.can_encrypt),
+            ("ssod_can_decrypt", "Whether this server may decrypt now.", node.health.can_decrypt),
+            (
+                "ssod_audit_writable",
+                "Whether the audit log can be written: without it nothing is done.",
+                not node.health.is_audit_down,
+            ),
+            ("ssod_may_become_master", "Whether this server may become the master.", node.settings.may_become_master),
             (
                 "ssod_fit_as_master",
                 "Whether this server is the active master, or could be promoted now.",
-                node.mastership == "active" or not node.unfit,
+                node.mastership == "active" or not node.takeover.problems,
             ),
             (
                 "ssod_sealed_copy_current",
                 "Whether the sealed copy on this server's disk holds the current secret.",
-                node.key_id is not None and node.sealed_key_id == node.key_id,
+                node.key_id is not None and node.seal.key_id == node.key_id,
             ),
             ("ssod_master_active", "Whether this server is the active master.", node.mastership == "active"),
             ("ssod_epoch", "Newest epoch that this server has seen.", state.epoch),
             ("ssod_database_reachable", "Whether the SSO database answered last.", state.database_error is None),
-            ("ssod_database_losses", "How many changes the SSO database has lost in a rollback.", len(node.rollback.losses)),
+            ("ssod_database_losses", "How many changes the SSO database has lost in a rollback.", len(node.view.rollback.losses)),
             (
                 "ssod_secrets_missing",
                 "How many master secrets this server lacks.",
-                len(node.rollback.missing_key_ids(node.keyring)),
+                len(node.view.rollback.missing_key_ids(node.keyring)),
             ),
             (
                 "ssod_backed_up",
@@ -70,9 +74,13 @@ class _NodeCollector(Collector):
             (
                 "ssod_certificate_expires_soon",
                 "Whether this server's certificate is overdue for its renewal.",
-                node.certificate_warning() is not None,
+                node.health.certificate_warning() is not None,
             ),
-            ("ssod_certificate_revoked", "Whether this server was removed: its certificate is refused.", node.removed is not None),
+            (
+                "ssod_certificate_revoked",
+                "Whether this server was removed: its certificate is refused.",
+                node.certificate.removal_message is not None,
+            ),
         ):
             yield GaugeMetricFamily(name, text, value=float(value))
         yield from _takeover_metrics(node)
@@ -82,17 +90,17 @@ class _NodeCollector(Collector):
                 "When the current master secret was generated.",
                 value=datetime.fromisoformat(node.keyring.current.created_at).timestamp(),
             )
-        if node.environment is not None and node.environment.backup is not None:
+        if node.view.environment is not None and node.view.environment.backup is not None:
             yield GaugeMetricFamily(
                 "ssod_backup_verified_timestamp_seconds",
                 "When the newest backup of the current secret was verified.",
-                value=node.environment.backup.verified_at.timestamp(),
+                value=node.view.environment.backup.verified_at.timestamp(),
             )
         if state.last_seen is not None:
             age = now - state.last_seen.monotonic
             yield GaugeMetricFamily("ssod_last_refresh_age_seconds", "Seconds since the master last answered.", value=age)
         certificate = "Always 1. The label names the CA that expires before this server's certificate; it is empty if none does."
-        yield InfoMetricFamily("ssod_certificate", certificate, {"expiring_authority": node.expiring_authority or ""})
+        yield InfoMetricFamily("ssod_certificate", certificate, {"expiring_authority": node.certificate.expiring_ca or ""})
         labels = {"server": state.server, "version": __version__, "key_id": node.key_id or "", "master": state.master or ""}
         yield InfoMetricFamily("ssod", "This server: always 1.", labels)
 
@@ -100,12 +108,12 @@ class _NodeCollector(Collector):
 def _takeover_metrics(node: Node) -> Iterator[GaugeMetricFamily]:
     # Data about takeovers is read regularly only on servers that can become the master. On other servers, it may be days old, so do
     # not show it.
-    situation = node.situation if node.may_become_master else None
+    situation = node.takeover.state if node.settings.may_become_master else None
     takeovers = summarize_takeovers(situation)
     last = situation.takeovers[0] if situation is not None and situation.takeovers else None
     took_over = last is not None and last.server == node.state.server
     for name, text, value in (
-        ("ssod_takeover_automatic", "Whether standbys replace a lost master by themselves.", node.promotion.is_automatic),
+        ("ssod_takeover_automatic", "Whether standbys replace a lost master by themselves.", node.settings.promotion.is_automatic),
         ("ssod_takeover_paused", "Whether somebody has paused takeovers.", takeovers.paused),
         ("ssod_takeover_stopped", "Whether there were too many takeovers, so that a person has to look first.", takeovers.stopped),
         ("ssod_takeover_timestamp_seconds", "When a standby last took over; 0 if none did.", last.at if last else 0),

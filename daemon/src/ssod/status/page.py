@@ -34,14 +34,14 @@ class StatusPage(Component):
 
     def last_known(self) -> LastKnown | None:
         """What this server last read from the database. None if the database can be reached, or if it was never read."""
-        known = self._membership.last_known
-        if self._node.environment is not None or known is None:
+        known = self._node.view.last_known
+        if self._node.view.environment is not None or known is None:
             return None
         return LastKnown(self._read_at(), known)
 
     def _read_at(self) -> datetime:
         now = self._node.clock.now()
-        return now.utc - timedelta(seconds=now.monotonic - self._membership.synced_at)
+        return now.utc - timedelta(seconds=now.monotonic - self._node.view.synced_at)
 
     def server_states(self) -> list[ServerStatus]:
         return ServerStates(self._membership).all()
@@ -50,11 +50,11 @@ class StatusPage(Component):
         """If the next step is a promotion, return the standbys in `fit`. If `fit` has none, return all standbys that send reports,
         because promote_master.yml can restore a backup on them. Standbys with the current secret come first.
         """
-        environment = self._membership.last_known
-        if self._node.next_step not in PROMOTION_HINTS or environment is None:
+        environment = self._node.view.last_known
+        if self._node.health.next_step not in PROMOTION_HINTS or environment is None:
             return []
         reported = [each for each in self.server_states() if each.position == "standby" and each.state not in {"silent", "unknown"}]
-        enrolled, current = self._membership.enrolled, environment.current_key_id
+        enrolled, current = self._node.view.enrolled, environment.current_key_id
         names = [each.name for each in reported]
         return sorted(
             [name for name in names if name in fit] or names,
@@ -63,7 +63,7 @@ class StatusPage(Component):
 
     def concerns(self) -> list[str]:
         """All problems that the status sentence of this server does not mention."""
-        node, known = self._node, self._membership.last_known
+        node, known = self._node, self._node.view.last_known
         found = [
             f"{each.name} is {each.state}: {each.reason}"
             for each in self.server_states()
@@ -73,8 +73,8 @@ class StatusPage(Component):
             found.append(f"the SSO database cannot be reached: {node.state.database_error}")
         if known is not None and known.current_key_id is not None and known.backup is None:
             found.append("the current master secret has no verified backup: run backup_secret.yml")
-        if node.situation is not None and node.promotion.is_automatic:
-            found.extend(describe_pause(each) for each in active_pauses(node.situation.pauses, node.situation.now))
+        if node.takeover.state is not None and node.settings.promotion.is_automatic:
+            found.extend(describe_pause(each) for each in active_pauses(node.takeover.state.pauses, node.takeover.state.now))
         if self._authority.disabled_at is not None:
             found.append(
                 f"SSO is disabled everywhere since {self._authority.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
@@ -84,10 +84,10 @@ class StatusPage(Component):
     def level(self, unfit: list[str]) -> Level:
         """How serious the worst problem is. `unfit` are the reasons why this server or a standby could not become the master."""
         node = self._node
-        if node.removed or not node.can_decrypt or not node.can_encrypt or not node.is_attached:
+        if node.certificate.removal_message or not node.health.can_decrypt or not node.health.can_encrypt or not node.is_attached:
             return "alarm"
         age_warning = health_messages.secret_age_warning(node.keyring, node.clock.now())
-        has_warning = unfit or node.audit_problem or node.seal_problem or node.certificate_warning() or age_warning
+        has_warning = unfit or node.health.audit_problem or node.seal.problem or node.health.certificate_warning() or age_warning
         return "warning" if self.concerns() or has_warning else "well"
 
     def recent_audit_lines(self, call: Call) -> tuple[list[AuditLine] | None, str | None]:

@@ -64,7 +64,7 @@ class PageRoutes(Component):
                 "remembered": self._remembered_document(page.last_known()),
                 "standings": [each._asdict() | {"since": format_timestamp(each.since)} for each in page.server_states()],
                 "concerns": page.concerns() + unfit,
-                "next": self._node.next_step,
+                "next": self._node.health.next_step,
                 "candidates": page.candidates(fit),
                 "reader": {"name": caller.name, "refusal": refusal},
                 "acts": [_act_document(each) for each in acts] if acts is not None else None,

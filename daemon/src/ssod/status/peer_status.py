@@ -37,13 +37,13 @@ class PeerStatusCollector(Component):
             node.state.epoch,
             node.key_id,
             __version__,
-            node.health_summary(),
+            node.health.summary(),
             proved,
             problem,
         )
 
     async def collect(self, call: Call, *, selftest: bool) -> list[PeerStatus]:
-        others = [server for name, server in self._membership.enrolled.items() if name != self._node.state.server]
+        others = [server for name, server in self._membership.node.view.enrolled.items() if name != self._node.state.server]
         statuses = await asyncio.gather(
             self.get_local(call, selftest=selftest), *(self._query_peer(server, selftest=selftest) for server in others)
         )

@@ -92,8 +92,8 @@ class StatusRoutes(Component):
 
     async def health(self, _request: Request) -> Response:
         await self._audit.check()
-        status = 200 if self._node.can_decrypt else 503
-        body = {"state": self._node.attachment, "sentence": self._node.health_summary()}
+        status = 200 if self._node.health.can_decrypt else 503
+        body = {"state": self._node.attachment, "sentence": self._node.health.summary()}
         return Response(msgspec.json.encode(body), status)
 
     async def metrics(self, request: Request) -> Response:
@@ -103,32 +103,32 @@ class StatusRoutes(Component):
 
     async def status_document(self) -> dict[str, Any]:
         await self._audit.check()
-        unfit = await self._fitness.takeover_problems() if self._node.may_become_master else []
+        unfit = await self._fitness.takeover_problems() if self._node.settings.may_become_master else []
         standbys = await self._standby_documents()
-        node, state, environment = self._node, self._node.state, self._node.environment
+        node, state, environment = self._node, self._node.state, self._node.view.environment
         return {
             "server": {
                 "name": state.server,
                 "version": __version__,
                 "state": node.attachment,
-                "since": format_timestamp(node.since.utc),
-                "sentence": node.health_summary(),
-                "next": node.next_step,
+                "since": format_timestamp(node.health.since.utc),
+                "sentence": node.health.summary(),
+                "next": node.health.next_step,
                 "key_id": node.key_id,
-                "sealed_key_id": node.sealed_key_id,
+                "sealed_key_id": node.seal.key_id,
                 "sealing": self._sealing_document(),
                 "held_key_ids": node.held_key_ids,
                 "epoch": state.epoch,
                 "master": state.master,
                 "mastership": node.mastership,
-                "managed_by": node.mandate.managed_by,
+                "managed_by": node.settings.mandate.managed_by,
                 "promotion": _promotion(node),
-                "mandate": node.mandate.is_granted(),
-                "may_become_master": node.may_become_master,
+                "mandate": node.has_mandate,
+                "may_become_master": node.settings.may_become_master,
                 "unfit": unfit,
-                "can_encrypt": node.can_encrypt,
-                "can_decrypt": node.can_decrypt,
-                "audit_problem": node.audit_problem.message if node.audit_problem is not None else "",
+                "can_encrypt": node.health.can_encrypt,
+                "can_decrypt": node.health.can_decrypt,
+                "audit_problem": node.health.audit_problem.message if node.health.audit_problem is not None else "",
                 "certificate_expires_at": format_timestamp(self._certificate().expiry.at),
                 "certificate": self._certificate_document(),
                 "uptime_seconds": round(node.clock.monotonic() - self._started),
@@ -140,14 +140,16 @@ class StatusRoutes(Component):
             },
             "environment": environment and self.environment_document(environment),
             "servers": self.server_documents() if environment else None,
-            "servers_read_at": format_timestamp(self._standings.read_at()) if environment and self._membership.enrolled else None,
+            "servers_read_at": format_timestamp(self._standings.read_at())
+            if environment and self._membership.node.view.enrolled
+            else None,
             "standbys": standbys,
             "takeovers": takeovers_document(node),
             "rollback": self._rollback_document(),
         }
 
     def _rollback_document(self) -> dict[str, Any] | None:
-        rollback, keyring = self._node.rollback, self._node.keyring
+        rollback, keyring = self._node.view.rollback, self._node.keyring
         sentence = rollback.describe(keyring)
         return (
             {"lost": rollback.loss_descriptions, "missing_key_ids": rollback.missing_key_ids(keyring), "sentence": sentence}
@@ -156,12 +158,18 @@ class StatusRoutes(Component):
         )
 
     def server_documents(self) -> list[dict[str, Any]]:
-        return [server_document(each, self._standings, self._standings.read_at()) for each in self._membership.enrolled.values()]
+        return [
+            server_document(each, self._standings, self._standings.read_at())
+            for each in self._membership.node.view.enrolled.values()
+        ]
 
     async def _standby_documents(self) -> list[dict[str, Any]] | None:
         """Only the master judges the standbys. If it could not read their reports a moment ago, it does not wait for them again."""
         node = self._node
-        is_read = node.environment is not None and node.clock.monotonic() - self._membership.reports_read_at <= MAX_READ_AGE
+        is_read = (
+            node.view.environment is not None
+            and node.clock.monotonic() - self._membership.node.view.reports_read_at <= MAX_READ_AGE
+        )
         found = await self._pauses.standbys() if is_read and node.mastership is Mastership.ACTIVE else None
         return None if found is None else [each._asdict() for each in self._standings.mark_silent_unfit(found)]
 
@@ -183,23 +191,23 @@ class StatusRoutes(Component):
         """How many seconds ago the master last confirmed its mastership, by the database's clock. None if it has stepped down."""
         if environment.confirmed_ago is None:
             return None
-        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._membership.synced_at, 3)
+        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._membership.node.view.synced_at, 3)
 
     def _sealing_document(self) -> dict[str, Any]:
         node, sealing = self._node, self._membership.sealing
         cache = sealing.cache
         return {
             "key": sealing.sealing_key_name,
-            "sealed_under": node.sealed_under,
-            "problem": node.seal_problem,
+            "sealed_under": node.seal.sealing_key,
+            "problem": node.seal.problem,
             "cache": cache
             and {
                 "max_age_seconds": cache.max_age,
                 "vouched_at": format_timestamp(datetime.fromtimestamp(cache.last_confirmed.at, UTC))
                 if cache.last_confirmed
                 else None,
-                "used_until": format_timestamp(node.borrowed_until),
-                "refusal": node.cache_refusal,
+                "used_until": format_timestamp(node.keyring_holder.cached_until),
+                "refusal": node.keyring_holder.cache_problem,
             },
         }
 
@@ -214,13 +222,13 @@ class StatusRoutes(Component):
             "expiring_authority": authority or "",
             "issuer": certificate.issuer,
             "authorities": certificate.authorities,
-            "revoked": self._node.removed is not None,
+            "revoked": self._node.certificate.removal_message is not None,
         }
 
     async def present_document(self) -> dict[str, Any]:
         # Read the database now: people assume that the status is current, even if it is seconds old.
         await self._membership.sync_if_stale(reports=True)
-        if self._node.environment is not None:  # do not wait a second time for a database that does not answer
+        if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
             await self._see_takeovers()
         return await self.status_document()
 
@@ -251,13 +259,13 @@ class StatusRoutes(Component):
                 "master": node.state.master,
                 "epoch": node.state.epoch,
                 "mastership": node.mastership,
-                "managed_by": node.mandate.managed_by,
+                "managed_by": node.settings.mandate.managed_by,
                 "promotion": _promotion(node),
-                "may_become_master": node.may_become_master,
-                "sentence": node.health_summary(),
+                "may_become_master": node.settings.may_become_master,
+                "sentence": node.health.summary(),
             }
         )
 
 
 def _promotion(node: Node) -> str:
-    return "automatic" if node.promotion.is_automatic else "manual"
+    return "automatic" if node.settings.promotion.is_automatic else "manual"

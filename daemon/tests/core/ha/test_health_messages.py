@@ -231,9 +231,9 @@ STEPS = {
     "there is no standby": (DETACHED, AUTOMATIC._replace(has_standby=False), hints.HINT_NO_STANDBY),
     "only this server has lost the master": (DETACHED, CLUSTER._replace(is_master_running=True), hints.HINT_CHECK_NETWORK),
     "no promotion works without the database": (NO_DATABASE, HintFacts(), hints.HINT_FIX_DATABASE),
-    "the database refuses the password": (NO_DATABASE, HintFacts(database_hint="correct it"), "correct it"),
-    "the error of the database is over": (DETACHED, HintFacts(database_hint="correct it"), HINT_PROMOTE),
-    "a master lacks the database": (DOUBTED, HintFacts(database_hint="correct it"), "correct it"),
+    "the database refuses the password": (replace(NO_DATABASE, database_hint="correct it"), HintFacts(), "correct it"),
+    "the error of the database is over": (replace(DETACHED, database_hint="correct it"), HintFacts(), HINT_PROMOTE),
+    "a master lacks the database": (replace(DOUBTED, database_hint="correct it"), HintFacts(), "correct it"),
     "a master's confirmation is late": (replace(PAUSED, database_error=None), HintFacts(), hints.HINT_FIX_DATABASE),
     "its own certificate has expired": (NO_DATABASE, HintFacts(renewal_hint=hints.HINT_RENEW), hints.HINT_RENEW),
     "the master's certificate has expired": (

@@ -17,12 +17,14 @@ from ssod.core.ha.events import (
     EnvironmentRead,
     EpochRemembered,
     Event,
+    KeyringUnsealed,
     LogMessage,
     MandateWithdrawn,
     MasterAnswered,
     MasterLeft,
     MasterLost,
     NotifyPeers,
+    RefreshIntervalChanged,
     ResumeMastership,
     SteppedDown,
     WakeWaiters,
@@ -343,6 +345,22 @@ ROWS = [
         {"mastership": PASSIVE, "master": None, "epoch": 4},
         (LogMessage, SteppedDown, WakeWaiters),
         False,
+    ),
+    # in every state
+    *(
+        row
+        for state in (FOLLOWER, MASTER, DOUBTED)
+        for row in (
+            Row("takes a higher epoch from its disk", state, KeyringUnsealed(4), {"epoch": 4, "mastership": state.mastership}),
+            Row("ignores a lower epoch on its disk", state, KeyringUnsealed(2), {"epoch": 3}),
+            Row("changes its refresh interval", state, RefreshIntervalChanged(30), {"refresh_interval": 30}),
+            Row(
+                "keeps the hint of a database error",
+                replace(state, database_error="x"),
+                DatabaseLost("y", NOW, "z"),
+                {"database_hint": "z"},
+            ),
+        )
     ),
 ]
 

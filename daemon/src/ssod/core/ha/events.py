@@ -31,6 +31,7 @@ class EpochRemembered:
 class DatabaseLost:
     reason: str
     at: Instant
+    hint: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +80,18 @@ class MandateWithdrawn:
     at: Instant
 
 
+@dataclass(frozen=True, slots=True)
+class KeyringUnsealed:
+    """The sealed copy on this host's disk was written in `epoch`."""
+
+    epoch: int
+
+
+@dataclass(frozen=True, slots=True)
+class RefreshIntervalChanged:
+    seconds: float
+
+
 Event = (
     EnvironmentRead
     | EpochRemembered
@@ -89,6 +102,8 @@ Event = (
     | Activated
     | Deactivated
     | MandateWithdrawn
+    | KeyringUnsealed
+    | RefreshIntervalChanged
 )
 
 

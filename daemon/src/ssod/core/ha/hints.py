@@ -47,14 +47,14 @@ OVERDUE_SECONDS = 20.0
 
 class HintFacts(NamedTuple):
     """What a server knows apart from its state. `renewal_hint` is how to renew its certificate, if that has expired.
-    `database_hint` is what to do about the last error of the database. `is_master_running`: the master has confirmed its mastership
+
+    `is_master_running`: the master has confirmed its mastership
     in the database since this server lost it. `lost_seconds` is how long ago this server lost the master.
     """
 
     is_removed: bool = False
     is_enrolled: bool = True
     renewal_hint: str | None = None
-    database_hint: str | None = None
     lacks_secret: bool = False
     is_master_running: bool = False
     is_cluster: bool = False
@@ -73,7 +73,7 @@ def next_step(state: State, facts: HintFacts) -> str:
         (facts.is_removed, HINT_ADD_AGAIN),
         (state.duplicate is not None and state.duplicate.is_copy, HINT_STOP_DUPLICATE),
         (facts.renewal_hint is not None, facts.renewal_hint or ""),
-        (state.database_error is not None, facts.database_hint or HINT_FIX_DATABASE),
+        (state.database_error is not None, state.database_hint or HINT_FIX_DATABASE),
         (state.older_epoch is not None, HINT_TAKEOVER if takes_over else HINT_PROMOTE_RESTORED),
         (state.mastership is not Mastership.PASSIVE, HINT_FIX_DATABASE),  # its confirmation is late, and no error has arrived yet
         (state.epoch == 0 and state.attachment is Attachment.STARTING, HINT_STARTING),

@@ -70,6 +70,7 @@ class State:
     last_seen: Instant | None = None
     reason: str = "starting"
     database_error: str | None = None
+    database_hint: str | None = None  # what to do about the last error of the database
     # The time at which the master left in good order. It is set only if this server was that master, or was attached to it.
     master_left_at: Instant | None = None
     duplicate: DuplicateInstance | None = None

@@ -18,12 +18,14 @@ from ssod.core.ha.events import (
     EnvironmentRead,
     EpochRemembered,
     Event,
+    KeyringUnsealed,
     LogMessage,
     MandateWithdrawn,
     MasterAnswered,
     MasterLeft,
     MasterLost,
     NotifyPeers,
+    RefreshIntervalChanged,
     ResumeMastership,
     SteppedDown,
     WakeWaiters,
@@ -146,11 +148,10 @@ def _passive_master_left(state: State, event: MasterLeft) -> Result:
 
 
 def _database_lost(state: State, event: DatabaseLost) -> Result:
+    after = replace(state, database_error=event.reason, database_hint=event.hint)
     if state.database_error is not None:
-        return replace(state, database_error=event.reason), ()
-    return replace(state, database_error=event.reason), (
-        LogMessage(f"the SSO database cannot be reached: {event.reason}", is_warning=True),
-    )
+        return after, ()
+    return after, (LogMessage(f"the SSO database cannot be reached: {event.reason}", is_warning=True),)
 
 
 def _activated(state: State, event: Activated) -> Result:
@@ -221,6 +222,14 @@ def _mandate_withdrawn(state: State, event: MandateWithdrawn) -> Result:
     )
 
 
+def _keyring_unsealed(state: State, event: KeyringUnsealed) -> Result:
+    return replace(state, epoch=max(state.epoch, event.epoch)), ()
+
+
+def _refresh_interval_changed(state: State, event: RefreshIntervalChanged) -> Result:
+    return replace(state, refresh_interval=event.seconds), ()
+
+
 def _ignore(state: State, _event: object) -> Result:
     return state, ()
 
@@ -236,32 +245,30 @@ _P, _A, _U = Mastership.PASSIVE, Mastership.ACTIVE, Mastership.UNCONFIRMED
 # What each event changes, by the present mastership. A new master ignores late answers of the earlier one.
 TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_P, EnvironmentRead): _passive_environment_read,
-    (_P, EpochRemembered): _epoch_remembered,
     (_P, DatabaseLost): _database_lost,
     (_P, MasterAnswered): _passive_master_answered,
     (_P, MasterLost): _passive_master_lost,
     (_P, MasterLeft): _passive_master_left,
-    (_P, Activated): _activated,
     (_P, Deactivated): _passive_deactivated,
     (_P, MandateWithdrawn): _ignore,
     (_A, EnvironmentRead): _master_environment_read,
-    (_A, EpochRemembered): _epoch_remembered,
     (_A, DatabaseLost): _active_database_lost,
     (_A, MasterAnswered): _ignore,
     (_A, MasterLost): _ignore,
     (_A, MasterLeft): _ignore,
-    (_A, Activated): _activated,
     (_A, Deactivated): _deactivated,
     (_A, MandateWithdrawn): _mandate_withdrawn,
     (_U, EnvironmentRead): _master_environment_read,
-    (_U, EpochRemembered): _epoch_remembered,
     (_U, DatabaseLost): _database_lost,
     (_U, MasterAnswered): _ignore,
     (_U, MasterLost): _ignore,
     (_U, MasterLeft): _ignore,
-    (_U, Activated): _activated,
     (_U, Deactivated): _deactivated,
     (_U, MandateWithdrawn): _mandate_withdrawn,
+    **{(each, Activated): _activated for each in Mastership},
+    **{(each, EpochRemembered): _epoch_remembered for each in Mastership},
+    **{(each, KeyringUnsealed): _keyring_unsealed for each in Mastership},
+    **{(each, RefreshIntervalChanged): _refresh_interval_changed for each in Mastership},
 }
 
 

@@ -1,0 +1,158 @@
+"""Explains the state of this server to people: what it can do, why it refuses, and what to do next. It changes nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from ssod.common.ports import Audit
+from ssod.core.audit import AuditProblem
+from ssod.core.ha import health_messages as messages
+from ssod.core.ha import hints
+from ssod.core.ha.state import Instant, Mastership, State, is_awaiting_successor
+from ssod.errors import Unavailable
+
+if TYPE_CHECKING:
+    from ssod.node.state import Node
+
+
+class Health:
+    def __init__(self, node: Node, audit: Audit, is_policy_loaded: Callable[[], bool]) -> None:
+        self._node = node
+        self._audit = audit
+        self._is_policy_loaded = is_policy_loaded
+
+    @property
+    def can_encrypt(self) -> bool:
+        return self.encrypt_refusal() is None and self.can_decrypt
+
+    @property
+    def can_decrypt(self) -> bool:
+        return self._node.keyring is not None and not self.is_audit_down and not self._lacks_policy
+
+    @property
+    def audit_problem(self) -> AuditProblem | None:
+        return self._audit.problem
+
+    @property
+    def is_audit_down(self) -> bool:
+        """Whether the audit log cannot be written. This server then refuses every request that must be audited."""
+        return self._audit.problem is not None and self._audit.problem.blocks_requests
+
+    @property
+    def _lacks_policy(self) -> bool:
+        """Whether this server cannot find out who may use an application. It then refuses every request for an application."""
+        return self._node.state.database_error is not None and not self._is_policy_loaded()
+
+    def is_starting(self) -> bool:
+        """Whether this server still waits for the keyring, or for its first read of the applications."""
+        node = self._node
+        if node.certificate.removal_message is not None:
+            return False
+        return not self._is_policy_loaded() or (node.keyring is None and not node.is_attached)
+
+    @property
+    def removal_message(self) -> str | None:
+        """Set if this server or the database knows that this server's certificate is revoked."""
+        return self._node.certificate.removal_message or messages.database_revocation_message(self._node.state)
+
+    @property
+    def has_removed_master(self) -> bool:
+        """Whether a restored database names a master that was removed since. That master does not know it, and may act."""
+        master, view = self._node.state.master, self._node.view
+        return bool(view.rollback.losses) and master is not None and master not in view.enrolled
+
+    @property
+    def is_master_unconfirmed(self) -> bool:
+        """Whether the database shows that the master does not act. That counts only if the master has not answered since."""
+        last_seen, view = self._node.state.last_seen, self._node.view
+        has_answered = last_seen is not None and last_seen.monotonic >= view.read_started_at
+        return view.environment is not None and not view.environment.holder.is_live and not has_answered
+
+    @property
+    def since(self) -> Instant:
+        """When this server became attached or detached."""
+        node, view = self._node, self._node.view
+        holder = view.environment.holder if view.environment is not None and self.is_master_unconfirmed else None
+        silent_since = view.read_started_at - holder.age if holder is not None and holder.confirmed_at is not None else None
+        return messages.state_since(node.state, node.clock.now(), silent_since)
+
+    @property
+    def _shown_state(self) -> State:
+        return replace(self._node.state, since=self.since)
+
+    def encrypt_refusal(self) -> Unavailable | None:
+        node, keyring = self._node, self._node.keyring
+        if keyring is None:
+            return self.no_keyring_error()
+        while_detached = node.settings.encrypt_while_detached and not node.keyring_holder.is_cached
+        return node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
+            self._shown_state, keyring, node.clock.now(), self._facts(), while_detached=while_detached, decrypts=self.can_decrypt
+        )
+
+    def no_keyring_error(self) -> Unavailable:
+        node = self._node
+        return messages.no_keyring_error(self._shown_state, node.clock.now(), self._facts(), node.keyring_holder.cache_problem)
+
+    def _facts(self) -> hints.HintFacts:
+        node, view, settings, takeovers = self._node, self._node.view, self._node.settings, self._node.takeover.state
+        now, environment, since = node.clock.now(), view.environment, self.since.monotonic
+        current = environment.current_key_id if environment is not None else None
+        holder = environment.holder if environment is not None else None
+        renewal = hints.HINT_RENEW if node.certificate.expiring_ca is None else hints.HINT_RENEW_CA
+        return hints.HintFacts(
+            is_removed=self.removal_message is not None,
+            is_enrolled=environment is None or node.state.server in view.enrolled,
+            renewal_hint=renewal if node.certificate.has_expired(now.utc) else None,
+            lacks_secret=current is not None and current.hex() not in node.held_key_ids,
+            is_master_running=holder is not None and holder.is_live and view.read_started_at - holder.age > since,
+            is_cluster=settings.mandate.managed_by == "cluster",
+            has_standby=any(each.may_become_master and name != node.state.master for name, each in view.enrolled.items()),
+            promotion=settings.promotion,
+            # Other servers do not read the pauses regularly, so theirs may have ended long ago.
+            is_paused=settings.may_become_master and takeovers is not None and bool(takeovers.pauses),
+            lost_seconds=now.monotonic - since,
+        )
+
+    @property
+    def detached_hint(self) -> str:
+        """What a person must do if this server is not attached, or cannot use the database."""
+        return hints.next_step(self._node.state, self._facts())
+
+    @property
+    def next_step(self) -> str | None:
+        """What a person must do so that this server is attached and can encrypt. None if there is nothing to do."""
+        node = self._node
+        if self.is_audit_down:
+            return messages.HINT_FIX_AUDIT_LOG
+        if (refusal := self.encrypt_refusal()) is not None:
+            return refusal.next_step
+        if node.view.rollback.describe(node.keyring) is not None:
+            return node.view.rollback.next_step(node.keyring)
+        has_master = node.is_attached or is_awaiting_successor(node.state, node.clock.monotonic())
+        return None if has_master and node.state.database_error is None and not self.removal_message else self.detached_hint
+
+    def certificate_warning(self) -> str | None:
+        certificate = self._node.certificate
+        return messages.certificate_warning(certificate.expires_at, self._node.clock.now(), certificate.expiring_ca)
+
+    def rival_warning(self) -> str | None:
+        node, environment = self._node, self._node.view.environment
+        rival = environment.rival if environment is not None and node.mastership is Mastership.ACTIVE else None
+        return messages.rival_warning(rival, node.state.server)
+
+    def summary(self) -> str:
+        node, keyring, now = self._node, self._node.keyring, self._node.clock.now()
+        main = messages.health_summary(self._shown_state, keyring, now, self.encrypt_refusal(), node.keyring_holder.cached_until)
+        if keyring is not None and self._lacks_policy:
+            main = messages.no_access_policy_summary(node.attachment, node.state)
+        if (problem := self.audit_problem) is not None:
+            main = (
+                messages.audit_failure_summary(node.attachment, problem)
+                if problem.blocks_requests
+                else f"{main}; {problem.message}"
+            )
+        problems = [self.rival_warning(), node.view.rollback.describe(keyring), node.seal.problem, node.view.ledger_problem]
+        warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now)]
+        return "; ".join(filter(None, [self.removal_message, main, *problems, *warnings]))

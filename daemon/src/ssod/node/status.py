@@ -1,0 +1,69 @@
+"""The last known status of this server's sealed file, certificate, lease and takeovers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from datetime import datetime
+
+from ssod.core.ha.health_messages import removal_message
+from ssod.core.ha.takeover import TakeoverState
+
+
+class SealStatus:
+    """The sealed copy or cache on this host's disk."""
+
+    key_id: str | None = None  # of its current secret; None if the file is missing or outdated
+    sealing_key: str | None = None  # the name of the key that encrypts it
+    problem: str | None = None
+
+    def set_key_id(self, key_id: bytes | None) -> None:
+        self.key_id = key_id.hex() if key_id is not None else None
+
+    def set_sealing_key(self, name: str | None) -> None:
+        self.sealing_key = name
+
+    def set_problem(self, problem: str | None) -> bool:
+        """Returns whether the problem is new. Checks repeat every few seconds, and must warn only once."""
+        before, self.problem = self.problem, problem
+        return problem not in {None, before}
+
+
+class CertificateStatus:
+    expires_at: datetime | None = None
+    expiring_ca: str | None = None  # set if `expires_at` is that of a CA above the certificate, which expires earlier
+    removal_message: str | None = None  # set if the certificate is revoked: this server was removed from the environment
+
+    def set_expiry(self, expires_at: datetime, ca_name: str | None = None) -> None:
+        self.expires_at, self.expiring_ca = expires_at, ca_name
+
+    def set_revoked(self, since: datetime | None) -> None:
+        self.removal_message = removal_message(since) if since is not None else None
+
+    def has_expired(self, now: datetime) -> bool:
+        return self.expires_at is not None and self.expires_at < now
+
+
+class LeaseStatus:
+    confirmed_at: float | None = None  # when the database last confirmed this server's mastership, by its own clock
+    # The epoch and the last confirmation of a mastership that has ended, while the database does not know that yet.
+    pending_step_down: tuple[int, float | None] | None = None
+
+    def confirm(self, at: float) -> None:
+        self.confirmed_at = at
+
+    def queue_step_down(self, epoch: int, confirmed_at: float | None) -> None:
+        self.pending_step_down = (epoch, confirmed_at)
+
+    def clear_step_down(self) -> None:
+        self.pending_step_down = None
+
+
+class TakeoverStatus:
+    state: TakeoverState | None = None  # as last read from the database
+    problems: tuple[str, ...] = ("it has not been checked yet",)  # why this server could not be the master
+
+    def set_state(self, state: TakeoverState | None) -> None:
+        self.state = state
+
+    def set_problems(self, problems: Iterable[str]) -> None:
+        self.problems = tuple(problems)

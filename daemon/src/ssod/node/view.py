@@ -1,0 +1,78 @@
+"""What this server knows of the environment: its last read of the database, the enrolled servers, and its ledger."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
+
+from ssod.core.ha.ledger import Ledger
+from ssod.core.ha.rollback import Rollback
+from ssod.core.ha.state import Instant
+from ssod.db.records import Environment, EnvironmentSnapshot, ServerRecord
+from ssod.node.read_sequence import ReadSequence
+
+# Up to this difference, the clocks of this host and the database count as equal, because an answer may take that long.
+CLOCK_TOLERANCE = timedelta(seconds=5)
+
+
+class DatabaseView:
+    """Times are in monotonic seconds."""
+
+    def __init__(self, on_server_removed: Callable[[], None]) -> None:
+        self._on_server_removed = on_server_removed
+        self.reads = ReadSequence()
+        self.environment: Environment | None = None  # None while the database cannot be reached
+        self.last_known: Environment | None = None
+        self.read_started_at = self.synced_at = self.reports_read_at = float("-inf")
+        # The enrolled servers. They are read again only if `roster` has changed, or if somebody asks for their reports.
+        self.enrolled: dict[str, ServerRecord] = {}
+        self.listed: dict[str, ServerRecord] = {}  # a restored database may also list servers that were removed since
+        self.roster: str | None = None
+        # What this server has seen, why it cannot store that, and what the database has lost of it.
+        self.ledger = Ledger()
+        self.ledger_problem: str | None = None
+        self.rollback = Rollback()
+        self._server_reads = ReadSequence()
+        self._clock_offset = timedelta(0)  # how far the database's clock is ahead of this host's
+
+    def set_environment(self, environment: Environment, started: float, now: float) -> None:
+        self.environment = self.last_known = environment
+        self.read_started_at, self.synced_at = started, now
+
+    def clear_environment(self) -> None:
+        self.environment = self.roster = None  # the database may be replaced before it is back
+
+    def set_servers(self, read_number: int, snapshot: EnvironmentSnapshot, now: Instant) -> None:
+        """Use the servers of a read, unless it has none, or a later read had them."""
+        environment, _, servers, read_at = snapshot
+        if servers is None or not self._server_reads.accept(read_number):
+            return
+        if read_at is not None:
+            offset = datetime.fromtimestamp(read_at, UTC) - now.utc
+            self._clock_offset = offset if abs(offset) > CLOCK_TOLERANCE else timedelta(0)
+        self.listed = {server.name: self.to_local_time(server) for server in servers}
+        self.roster, self.reports_read_at = environment.roster, now.monotonic
+        self.exclude_removed()
+
+    def exclude_removed(self) -> None:
+        """Leave out the servers whose removal is in the ledger."""
+        suspects = {each.subject for each in self.ledger.records} & self.listed.keys()
+        removed = {name for name in suspects if self.ledger.has_removed(name, self.listed[name].enrolled_at)}
+        before, self.enrolled = self.enrolled, {name: server for name, server in self.listed.items() if name not in removed}
+        if before.keys() - self.enrolled.keys():
+            self._on_server_removed()
+
+    def set_ledger(self, ledger: Ledger) -> None:
+        self.ledger = ledger
+
+    def set_ledger_problem(self, problem: str | None) -> None:
+        self.ledger_problem = problem
+
+    def set_rollback(self, rollback: Rollback) -> None:
+        self.rollback = rollback
+
+    def to_local_time(self, server: ServerRecord) -> ServerRecord:
+        """Convert `last_seen` from the database's clock to this host's clock, with which callers compare it."""
+        if server.last_seen is None or not self._clock_offset:
+            return server
+        return server._replace(last_seen=server.last_seen - self._clock_offset)
