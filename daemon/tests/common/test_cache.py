@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from simulation import FakeClock
 
-from ssod.common.cache import ENTRY_BYTES, NAME_BYTES, Cache, Key
+from ssod.common.cache import ENTRY_BYTES, NAME_BYTES, Cache, CacheLimits, Key
 from ssod.common.change_feed import ChangeFeed
 from ssod.db.changes import Change
 from ssod.errors import ConfigNotFound, DatabaseUnavailable
@@ -34,7 +34,7 @@ class Store:
         self.values: dict[Key, bytes] = {KEY: b"1"}
         self.asked = 0
         self.gate: asyncio.Event | None = None
-        self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, lambda: self.lost, len, max_entries=count, max_bytes=room)
+        self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, lambda: self.lost, len, CacheLimits(count, room))
 
     def loader(self, key: Key) -> Callable[[], Awaitable[bytes]]:
         async def load() -> bytes:

@@ -26,23 +26,24 @@ class Issued(NamedTuple):
         return self.certificate.public_bytes(Encoding.PEM)
 
 
-def issue(
-    subject: str,
-    issuer: Issued | None = None,
-    *,
-    ca: bool = False,
-    names: Sequence[x509.GeneralName] = (),
-    usages: Sequence[x509.ObjectIdentifier] = (),
-    days: float = 300,
-    ends: datetime | None = None,
-    begins: float = -10,
-    key: Key | None = None,
-    bare: bool = False,
-    extension: x509.ExtensionType | None = None,
-) -> Issued:
-    """With `issuer` None, the certificate is self-signed. `days` and `begins` count from now. `ends` replaces `days`. `bare` omits
-    key usage and key identifiers. `extension` is an additional extension with any content.
+class Profile(NamedTuple):
+    """`days` and `begins` count from now. `ends` replaces `days`. `bare` omits key usage and key identifiers. `extension` is an
+    additional extension with any content.
     """
+
+    ca: bool = False
+    names: Sequence[x509.GeneralName] = ()
+    usages: Sequence[x509.ObjectIdentifier] = ()
+    days: float = 300
+    ends: datetime | None = None
+    begins: float = -10
+    bare: bool = False
+    extension: x509.ExtensionType | None = None
+
+
+def issue(subject: str, issuer: Issued | None = None, *, key: Key | None = None, **options: Any) -> Issued:
+    """With `issuer` None, the certificate is self-signed. `options` are the fields of Profile."""
+    profile = Profile(**options)
     key = key or ec.generate_private_key(ec.SECP256R1())
     now, signing = datetime.now(UTC), issuer.key if issuer is not None else key
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, subject)] if subject else [])
@@ -52,22 +53,22 @@ def issue(
         .issuer_name(issuer.certificate.subject if issuer is not None else name)
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
-        .not_valid_before(now + timedelta(days=begins))
-        .not_valid_after(ends or now + timedelta(days=days))
+        .not_valid_before(now + timedelta(days=profile.begins))
+        .not_valid_after(profile.ends or now + timedelta(days=profile.days))
     )
-    if ca:
-        builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=not bare)
-    if ca and not bare:
+    if profile.ca:
+        builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=not profile.bare)
+    if profile.ca and not profile.bare:
         builder = builder.add_extension(x509.KeyUsage(False, False, False, False, False, True, True, False, False), critical=True)
-    if not bare:
+    if not profile.bare:
         builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
         builder = builder.add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(signing.public_key()), critical=False)
-    if names:
-        builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=not subject)
-    if usages:
-        builder = builder.add_extension(x509.ExtendedKeyUsage(usages), critical=False)
-    if extension is not None:
-        builder = builder.add_extension(extension, critical=False)
+    if profile.names:
+        builder = builder.add_extension(x509.SubjectAlternativeName(profile.names), critical=not subject)
+    if profile.usages:
+        builder = builder.add_extension(x509.ExtendedKeyUsage(profile.usages), critical=False)
+    if profile.extension is not None:
+        builder = builder.add_extension(profile.extension, critical=False)
     return Issued(builder.sign(signing, None if isinstance(signing, ed25519.Ed25519PrivateKey) else hashes.SHA256()), key)
 
 

@@ -82,7 +82,6 @@ class Server:
         database_url: str,
         *,
         may_become_master: bool = True,
-        refresh: float = 60,
         administrators: Iterable[str] = (),
     ) -> None:
         self.name = name
@@ -118,7 +117,7 @@ certificate = "{self.files[0]}"
 key = "{self.files[1]}"
 ca = "{self.ca}"
 [master]
-refresh_interval = {refresh}
+refresh_interval = 60
 [sealing]
 provider = "file"
 [access]
@@ -189,18 +188,10 @@ file = "{self.audit}"
         return _NamedConnection(self.port, self.name, client_context(ca or self.ca, files), timeout)
 
     def exchange(
-        self,
-        method: str,
-        path: str,
-        body: bytes | None = None,
-        headers: dict[str, str] | None = None,
-        *,
-        files: tuple[Path, Path] | None = None,
-        timeout: float = LIMIT,
-        ca: Path | None = None,
+        self, method: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None, **options: Any
     ) -> tuple[http.client.HTTPResponse, bytes]:
-        """Send one request on a new connection. Returns the answer and its body."""
-        connection = self.connection(files, timeout=timeout, ca=ca)
+        """Send one request on a new `connection` with these options. Returns the answer and its body."""
+        connection = self.connection(**options)
         try:
             connection.request(method, path, body, headers or {})
             response = connection.getresponse()
@@ -280,12 +271,14 @@ class Fleet:
         self.servers: list[Server] = []
         self.backup = b""
 
-    def add(self, *names: str, **options: Any) -> None:
+    def add(self, *names: str, refresh: float | None = None, **options: Any) -> None:
         """Create servers. Those whose names begin with s are plain servers and cannot become the master."""
         for name in names:
             self.servers.append(
                 self.kind(self.root, self.authority, name, self.url, may_become_master=not name.startswith("s"), **options)
             )
+            if refresh is not None:
+                self.servers[-1].configure("master", f"refresh_interval = {refresh}")
 
     def make_ready(self) -> None:
         for server in self.servers:

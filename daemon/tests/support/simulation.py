@@ -53,7 +53,7 @@ from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node, NodeSettings
 from ssod.node.sync import NodeSync
-from ssod.rotation.batch import re_encrypt_batch
+from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository
 from ssod.seal.keys import CREDENTIAL, InMemoryKey
 from ssod.seal.sealed_file import SealedCopy
@@ -317,7 +317,7 @@ class Host(Services):
             info=self.warnings.append,
             warn=self.warnings.append,
         )
-        re_encryptor = partial(self.offload, re_encrypt_batch, RotationRepository(self.database), random)
+        re_encryptor = partial(self.offload, BatchReEncryptor(RotationRepository(self.database), random))
         super().__init__(self.context, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
 

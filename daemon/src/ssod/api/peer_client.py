@@ -105,7 +105,6 @@ class PeerClient:
     async def _request(
         self,
         server: ServerRecord,
-        method: str,
         path: str,
         seconds: float,
         *,
@@ -120,7 +119,7 @@ class PeerClient:
         try:
             response = await pools.request(
                 server,
-                method,
+                "GET" if body is None else "POST",
                 f"https://{server.address}{path}",
                 content=body,
                 headers=headers,
@@ -155,7 +154,6 @@ class PeerClient:
     async def fetch_keyring(self, master: ServerRecord, etag: str | None, wait: float) -> KeyringResponse:
         response = await self._request(
             master,
-            "GET",
             f"/v1/peer/keyring?wait={wait:.0f}",
             wait + RESPONSE_TIMEOUT,
             handshake=HANDSHAKE_TIMEOUT,
@@ -171,7 +169,7 @@ class PeerClient:
 
     async def _post(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
         async with self._request_slots:
-            return (await self._request(server, "POST", path, seconds, body=msgspec.json.encode(body))).content
+            return (await self._request(server, path, seconds, body=msgspec.json.encode(body))).content
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
         started = time.monotonic()

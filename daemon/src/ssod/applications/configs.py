@@ -15,7 +15,7 @@ from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import ApplicationRepository, add_field_hint
-from ssod.common.cache import Cache
+from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.keyring import Keyring
@@ -123,8 +123,7 @@ class ConfigService(Component):
             context.node.clock,
             lambda: context.node.state.database_error is not None,
             _CachedConfig.size,
-            max_entries=CACHE_ENTRIES,
-            max_bytes=CACHE_BYTES,
+            CacheLimits(CACHE_ENTRIES, CACHE_BYTES),
         )
 
     async def list_configs(self, call: Call, application_name: str) -> list[ConfigEntry]:

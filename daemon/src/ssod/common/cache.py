@@ -10,7 +10,7 @@ import asyncio
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable
 from datetime import datetime
-from typing import Generic, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import Clock
@@ -40,10 +40,13 @@ class _Entry(Generic[V]):
         self.exact = is_fresh
 
 
+class CacheLimits(NamedTuple):
+    entries: int
+    bytes: int
+
+
 class Cache(Generic[V]):
-    """Caches values of one kind, such as configurations. Above `max_entries` values or `max_bytes` bytes, it drops the least
-    recently used ones.
-    """
+    """Caches values of one kind, such as configurations. Above its limits, it drops the least recently used ones."""
 
     def __init__(
         self,
@@ -52,9 +55,7 @@ class Cache(Generic[V]):
         clock: Clock,
         is_database_lost: Callable[[], bool],
         size: Callable[[V], int],
-        *,
-        max_entries: int,
-        max_bytes: int,
+        limits: CacheLimits,
     ) -> None:
         """`is_database_lost` returns whether the database is known to be lost. `size` returns the bytes of a value."""
         self._kind = kind
@@ -62,8 +63,7 @@ class Cache(Generic[V]):
         self._clock = clock
         self._is_database_lost = is_database_lost
         self._size = size
-        self._max_entries = max_entries
-        self._max_bytes = max_bytes
+        self._limits = limits
         self._used_bytes = 0
         self._entries: OrderedDict[Key, _Entry[V]] = OrderedDict()
         self._keys_by_name: dict[tuple[str, str], set[Key]] = {}
@@ -131,9 +131,9 @@ class Cache(Generic[V]):
         entry = self._entries[key]
         entry.size += size
         self._used_bytes += size
-        if entry.size > self._max_bytes:
+        if entry.size > self._limits.bytes:
             self._drop(key)  # it does not fit, even if all other values are dropped
-        while self._used_bytes > self._max_bytes or len(self._entries) > self._max_entries:
+        while self._used_bytes > self._limits.bytes or len(self._entries) > self._limits.entries:
             self._drop(next(iter(self._entries)))
 
     def _drop(self, key: Key) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from ssod.common.cache import Cache
+from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.mappings import lookup_principals, supports_mappings
@@ -42,8 +42,7 @@ class CredentialService(Component):
             context.node.clock,
             lambda: context.node.state.database_error is not None,
             lambda sealed: sum(map(len, sealed.envelopes.values())),
-            max_entries=CACHE_ENTRIES,
-            max_bytes=CACHE_BYTES,
+            CacheLimits(CACHE_ENTRIES, CACHE_BYTES),
         )
 
     async def lookup(self, call: Call, application_name: str) -> DecryptedCredentials:

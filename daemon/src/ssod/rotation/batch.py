@@ -31,25 +31,22 @@ def envelope_place(value: ValuePlace) -> Place:
     return place(value.application, value.owner, value.field)
 
 
-def re_encrypt_batch(
-    repository: RotationRepository,
-    random: RandomBytes,
-    keyring: Keyring,
-    server: str,
-    epoch: int,
-    after: ValuePlace | None,
-    limit: int,
-) -> BatchResult:
-    """Re-encrypt up to `limit` values, beginning after the place `after`. `server` is the master of `epoch`. This function blocks.
-    Raises StaleEpoch, VersionConflict.
-    """
-    values = repository.read_outdated(keyring.current.id, after, limit)
-    re_encrypted, damaged = [], []
-    for value in values:
-        place = envelope_place(value.place)
-        try:
-            re_encrypted.append((value, keyring.seal(place, keyring.open(place, value.envelope), random)))
-        except Rejected:
-            damaged.append(value.place)
-    count = repository.replace(server, epoch, keyring.current.id, re_encrypted)
-    return BatchResult(count, values[-1].place if len(values) == limit else None, damaged)
+class BatchReEncryptor:
+    def __init__(self, repository: RotationRepository, random: RandomBytes) -> None:
+        self._repository = repository
+        self._random = random
+
+    def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> BatchResult:
+        """Re-encrypt up to `limit` values, beginning after the place `after`. `server` is the master of `epoch`. Blocks.
+        Raises StaleEpoch, VersionConflict.
+        """
+        values = self._repository.read_outdated(keyring.current.id, after, limit)
+        re_encrypted, damaged = [], []
+        for value in values:
+            place = envelope_place(value.place)
+            try:
+                re_encrypted.append((value, keyring.seal(place, keyring.open(place, value.envelope), self._random)))
+            except Rejected:
+                damaged.append(value.place)
+        count = self._repository.replace(server, epoch, keyring.current.id, re_encrypted)
+        return BatchResult(count, values[-1].place if len(values) == limit else None, damaged)

@@ -80,7 +80,7 @@ class PruneResult(NamedTuple):
 
 class ReEncryptor(Protocol):
     async def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> BatchResult:
-        """Re-encrypt one batch, like `re_encryption.re_encrypt`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
+        """Re-encrypt one batch, like `BatchReEncryptor`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
 
 
 class RotationService(Component):

@@ -17,7 +17,7 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.db.engine import connect
 from ssod.db.environment import Database
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
-from ssod.rotation.batch import re_encrypt_batch
+from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository, ValuePlace
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
@@ -56,10 +56,9 @@ class BatchResponse(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def _handle(repository: RotationRepository, keyring: Keyring, request: BatchRequest) -> BatchResponse:
+    re_encrypt = BatchReEncryptor(repository, os.urandom)
     try:
-        return BatchResponse(
-            *re_encrypt_batch(repository, os.urandom, keyring, request.server, request.epoch, request.after, request.limit)
-        )
+        return BatchResponse(*re_encrypt(keyring, request.server, request.epoch, request.after, request.limit))
     except StaleEpoch as error:
         return BatchResponse(stale=(error.ours, error.database, error.master))
     except VersionConflict as error:

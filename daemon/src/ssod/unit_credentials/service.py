@@ -11,7 +11,7 @@ import re
 from ssod.access.authorizer import NO_ROLE
 from ssod.applications.configs import ConfigService
 from ssod.applications.repository import add_field_hint
-from ssod.common.cache import Cache
+from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.limits import UNIT_CHARACTERS
 from ssod.core.names import check_name
@@ -56,8 +56,7 @@ class UnitCredentialService(Component):
             context.node.clock,
             lambda: context.node.state.database_error is not None,
             lambda _: GRANT_BYTES,
-            max_entries=CACHE_ENTRIES,
-            max_bytes=CACHE_ENTRIES * 2 * GRANT_BYTES,
+            CacheLimits(CACHE_ENTRIES, CACHE_ENTRIES * 2 * GRANT_BYTES),
         )
 
     async def list_grants(self, call: Call, application_name: str) -> list[UnitCredential]:
