@@ -41,7 +41,7 @@ def world(database: Database) -> World:
 def test_removing_a_server_revokes_its_certificates(world: World) -> None:
     """This happens in the same transaction, for all certificates that the server has ever used. The list contains their dates."""
     for shown in (FIRST, RENEWED, FIRST):
-        assert world.certificates.record(shown, NOW)
+        world.certificates.record(shown, NOW)
     assert world.refused() == []
     world.servers.remove("s1", NOW)
     assert world.standing.read().revoked == (Revocation(*FIRST, revoked_at=NOW), Revocation(*RENEWED, revoked_at=NOW))
@@ -70,7 +70,9 @@ def test_renewed_certificate_is_refused_if_its_key_is_revoked(world: World) -> N
 
 
 def test_certificates_are_recorded_only_for_enrolled_servers(world: World) -> None:
-    assert not world.certificates.record(FIRST._replace(name="stranger"), NOW)
+    world.certificates.record(FIRST._replace(name="stranger"), NOW)
+    world.servers.enrol("stranger", "stranger:1", False, NOW)
+    world.servers.remove("stranger", NOW)  # this would revoke a recorded certificate
     world.certificates.revoke(Certificate("job", "c" * 64, "9", LATER), NOW)
     assert world.refused() == [("c", "9")]
 
@@ -119,6 +121,6 @@ def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) 
 def test_certificate_recorded_many_times_at_once_is_stored_once(open_database: Callable[[], Database], world: World) -> None:
     notes = [partial(CertificateRepository(open_database()).record, FIRST, NOW) for _ in range(6)]
     outcomes = at_once(notes)
-    assert outcomes == [True] * 6
+    assert outcomes == [None] * 6
     world.servers.remove("s1", NOW)
     assert world.refused() == [("a", "1")]

@@ -35,26 +35,23 @@ class CertificateRepository:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def record(self, certificate: Certificate, now: datetime) -> bool:
-        """Record the certificate of an enrolled server. If the server is not enrolled, do nothing. Returns whether the certificate
-        is in the database now.
-        """
+    def record(self, certificate: Certificate, now: datetime) -> None:
+        """Record the certificate of an enrolled server. If the server is not enrolled, do nothing."""
         with self._database.read_only_connection() as connection:
             if _is_known(connection, certificate):
-                return True
+                return
         with self._database.transaction() as connection:
             # Lock the server's row. So two requests at the same time do not record the certificate twice, and nothing is recorded
             # while the server is being removed.
             server = select(t.server.c.name).where(t.server.c.name == certificate.name).with_for_update()
             enrolled = connection.execute(server).one_or_none()
             if enrolled is None or _is_known(connection, certificate):
-                return enrolled is not None
+                return
             delete_expired(connection, now)
             # If the key is already revoked, this certificate is revoked too.
             refused = select(func.min(_COLUMNS.revoked_at)).where(_COLUMNS.key == certificate.key)
             revoked_at = connection.execute(refused).scalar_one()
             connection.execute(insert(t.certificate).values(**certificate._asdict(), revoked_at=revoked_at))
-            return True
 
     def revoke(self, certificate: Certificate, now: datetime) -> None:
         """Revoke this certificate, and all others with the same key. Raises LastCertificate if an enrolled server would have no
