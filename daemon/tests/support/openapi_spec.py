@@ -3,24 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from functools import cache
-from inspect import signature
 from typing import Any
 from unittest.mock import MagicMock
 
 from jsonschema import Draft202012Validator
 
 from ssod.api.app import Route
-from ssod.daemon import routes
 from ssod.daemon.openapi import build_openapi
+from ssod.daemon.routes import create_routes
 
 
-def described_routes() -> Iterator[Route]:
+def described_routes() -> list[Route]:
     """Every route, with handlers that are never called."""
-    for name in routes.__all__:
-        kind = getattr(routes, name)
-        yield from kind(*(MagicMock() for _ in signature(kind).parameters)).routes()
+    routes = create_routes(MagicMock(), MagicMock(), MagicMock())
+    return [*routes.api, *routes.openbao]
 
 
 @cache
