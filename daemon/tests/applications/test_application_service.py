@@ -278,7 +278,7 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) 
         async def nothing() -> None:
             with pytest.raises(ApplicationNotFound):
                 await m1.configs.get(ADMIN, "payroll", "in", reveal=False)
-            assert [each.name for each in await m1.applications.list_visible(ADMIN)] == ["app", "payroll"]
+            assert [each.name for each in await m1.applications.list_visible(ADMIN.caller)] == ["app", "payroll"]
             assert (await put(m1, without, dry_run=True))[1].changes == ["the deletion that was begun is completed"]
 
         await twice(lambda use: use.put(ADMIN, without, None, accept_loss=True, dry_run=False), without_password)

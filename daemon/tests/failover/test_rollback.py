@@ -11,6 +11,7 @@ from keys import counting, keyring_of, secret
 from simulation import ADMIN, APP, BEGAN, Host, World
 from timeline import Timeline, drain
 
+from ssod.access.authorizer import NO_ROLE
 from ssod.common.ports import LedgerRequest
 from ssod.core.ha.ledger import PRUNE, LedgerRecord, cancellation_record, sign_records
 from ssod.core.ha.takeover import PromotionPolicy
@@ -499,7 +500,8 @@ def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(ru
     async def story(world: World) -> None:
         _, m2, _ = await Timeline(world).begin("m1", "m2", "s1")
         request = LedgerRequest("", [], wants_secrets=True, call_back=False)
-        assert [m2.membership.ledger_sync.handle_pull(ADMIN, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
+        permit = m2.authority.authorize(ADMIN, NO_ROLE, audit="later")
+        assert [m2.membership.ledger_sync.handle_pull(permit, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
             True,
             False,
             False,

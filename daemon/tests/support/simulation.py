@@ -17,7 +17,7 @@ from keys import counting
 from sqlalchemy import Connection, Engine
 from waiting import LIMIT
 
-from ssod.access.authorizer import Authorizer
+from ssod.access.authorizer import NO_ROLE, Authorizer
 from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.common.change_feed import ChangeFeed
@@ -206,7 +206,8 @@ class Network:
         if asking not in host.node.view.enrolled:
             raise PeerFailed(f"{asking} is not enrolled")
         try:
-            return host.membership.ledger_sync.handle_pull(ADMIN, asking, request)
+            permit = host.authority.authorize(ADMIN, NO_ROLE, audit="later")
+            return host.membership.ledger_sync.handle_pull(permit, asking, request)
         except SsodError as error:
             raise PeerFailed(error.detail) from None
 

@@ -15,7 +15,7 @@ from msgspec.structs import astuple
 
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import AuditRecorder, Call
 from ssod.core.access import RIGHTS, Caller, Grants, Role, effective_roles, require_right
 from ssod.core.ha.ledger import LedgerRevocation
 from ssod.core.names import VALID_NAME
@@ -37,7 +37,7 @@ class Permit:
 
     __slots__ = ("_call", "_log")
 
-    def __init__(self, log: Audit, call: Call) -> None:
+    def __init__(self, log: AuditRecorder, call: Call) -> None:
         self._log = log
         self._call = call
 
@@ -51,7 +51,7 @@ class Authorizer:
     says, so that its administrators cannot be locked out.
     """
 
-    def __init__(self, repository: AccessRepository, offload: BlockingExecutor, configured: Grants, audit: Audit) -> None:
+    def __init__(self, repository: AccessRepository, offload: BlockingExecutor, configured: Grants, audit: AuditRecorder) -> None:
         self._repository = repository
         self._audit = audit
         self._offload = offload

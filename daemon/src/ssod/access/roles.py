@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ssod.access.authorizer import Authorizer
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call
+from ssod.common.ports import Call
 from ssod.core.access import ENVIRONMENT_ROLES, Caller, Grants, Role, check_principal, effective_roles, reject_joined_principals
 from ssod.errors import RoleNotFound, WouldLockOut
 
@@ -31,10 +31,9 @@ class MemberChanges(NamedTuple):
 
 
 class RoleService:
-    def __init__(self, repository: AccessRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor) -> None:
+    def __init__(self, repository: AccessRepository, authority: Authorizer, offload: BlockingExecutor) -> None:
         self._repository = repository
         self._authority = authority
-        self._audit = audit
         self._offload = offload
 
     async def list_roles(self, call: Call) -> list[RoleMembers]:

@@ -9,16 +9,13 @@ from datetime import datetime
 from ssod.access.authorizer import Authorizer
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Call, Clock
+from ssod.common.ports import Call, Clock
 
 
 class SsoSwitch:
-    def __init__(
-        self, repository: AccessRepository, authority: Authorizer, audit: Audit, offload: BlockingExecutor, clock: Clock
-    ) -> None:
+    def __init__(self, repository: AccessRepository, authority: Authorizer, offload: BlockingExecutor, clock: Clock) -> None:
         self._repository = repository
         self._authority = authority
-        self._audit = audit
         self._offload = offload
         self._clock = clock
 

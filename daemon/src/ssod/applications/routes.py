@@ -246,7 +246,7 @@ class ApplicationRoutes(Component):
         return json_response(a.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts)))
 
     async def list_applications(self, request: Request) -> Response:
-        found = await self._applications.list_visible(request.call)
+        found = await self._applications.list_visible(request.call.caller)
         return json_response({"applications": [application_document(each) for each in found]})
 
     async def show_application(self, request: Request) -> Response:

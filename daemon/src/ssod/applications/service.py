@@ -6,7 +6,7 @@ from ssod.applications.batch_delete import START, Cursor
 from ssod.applications.plan import ApplicationSpec, Plan, describe_deletions, incomplete_reasons, plan_change
 from ssod.applications.repository import ApplicationRepository, removed_fields, require_unused
 from ssod.common.ports import Call
-from ssod.core.access import check_principal, reject_joined_principals
+from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import check_name
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue, VersionConflict
@@ -18,10 +18,10 @@ class ApplicationService(Component):
         super().__init__(context)
         self._repository = repository
 
-    async def list_visible(self, call: Call) -> list[Application]:
+    async def list_visible(self, caller: Caller) -> list[Application]:
         await self._authority.reload([])
         applications = await self._offload(self._repository.list_all)
-        return [a for a in applications if self._authority.has_right(call.caller, "read application", a)]
+        return [a for a in applications if self._authority.has_right(caller, "read application", a)]
 
     async def get(self, call: Call, name: str) -> Application:
         application = await self._offload(self._repository.get, name)

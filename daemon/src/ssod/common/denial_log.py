@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections import OrderedDict
 from contextlib import suppress
 
-from ssod.common.ports import Audit, Call, Clock
+from ssod.common.ports import AuditRecorder, Call, Clock
 from ssod.errors import AuditUnavailable, Forbidden
 
 # Each caller can cause this many lines at once, and then one line every PAUSE seconds. That is at most 2 MB a day.
@@ -20,7 +20,7 @@ MAX_CALLERS = 10_000
 
 
 class DenialLog:
-    def __init__(self, audit: Audit, clock: Clock) -> None:
+    def __init__(self, audit: AuditRecorder, clock: Clock) -> None:
         self._audit = audit
         self._clock = clock
         # For each caller, this has two values: the time from which the caller can cause AT_ONCE lines at once again, and the number

@@ -28,9 +28,15 @@ class Call(NamedTuple):
     tracking_id: str
 
 
-class Audit(Protocol):
+class AuditRecorder(Protocol):
+    """Only the authorizer and the log of denials write to the audit log."""
+
     def record(self, call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> None:
         """Write a line. It is in the file before the request continues (system/audit_barrier.py). Raises AuditUnavailable."""
+
+
+class Audit(Protocol):
+    """The state of the audit log."""
 
     @property
     def problem(self) -> AuditProblem | None:

@@ -37,8 +37,7 @@ _PYTHON_TYPES = {"str": str, "int": int, "float": float, "bool": bool, "array": 
 _PATH_SUFFIX = re.compile(r" - at `(?:key in )?(\$[^`]*)`$")
 _TYPE_ERROR = re.compile(r"Expected `([^`]+)`, got `([^`]+)`")
 _LIMIT_ERROR = re.compile(r"Expected `(\w+)`(?: of length)? ([<>]=?) (\S+)")
-_MISSING_FIELD = re.compile(r"Object missing required field `([^`]*)`")
-_UNKNOWN_FIELD = re.compile(r"Object contains unknown field `([^`]*)`")
+_FIELD_ERROR = re.compile(r"Object (contains unknown|missing required) field `([^`]*)`")
 _UNITS = {"str": " characters", "array": " entries", "object": " entries"}
 _RELATIONS = {"<=": "at most", ">=": "at least", "<": "less than", ">": "more than"}
 
@@ -65,10 +64,8 @@ def _explain(error: str, field: str, document: object, struct: type | None) -> s
         return _explain_type(field, document, match[1], match[2])
     if match := _LIMIT_ERROR.match(error):
         return _explain_limit(field, document, match[1], match[2], match[3])
-    if match := _MISSING_FIELD.match(error):
-        return f"{f'{field} has' if field else 'there is'} no {match[1]}, which is required"
-    if match := _UNKNOWN_FIELD.match(error):
-        return f"{match[1]} is not known here{f' ({field})' if field else ''}"
+    if match := _FIELD_ERROR.match(error):
+        return _explain_field(field, match[2], is_missing=match[1] == "missing required")
     if "Invalid enum value" in error:
         values = _allowed_values(struct, field)
         return f"{field or 'the whole'} must be one of the allowed values{f': {values}' if values else ''}"
@@ -89,6 +86,12 @@ def _explain_limit(field: str, document: object, kind: str, relation: str, bound
     field = _add_invalid_keys(field, document, lambda value: _exceeds_limit(value, relation, bound))
     unit = _UNITS.get(kind, "")
     return f"{field or 'the whole'} must {'have' if unit else 'be'} {_RELATIONS[relation]} {bound}{unit}"
+
+
+def _explain_field(parent: str, name: str, *, is_missing: bool) -> str:
+    if is_missing:
+        return f"{f'{parent} has' if parent else 'there is'} no {name}, which is required"
+    return f"{name} is not known here{f' ({parent})' if parent else ''}"
 
 
 def _allowed_values(kind: object, field: str) -> str:

@@ -59,8 +59,8 @@ class Services:
 
         self.re_encryption_counter = ReEncryptionCounter(context, rotation)
         self.metrics = Metrics(context.node, certificate_expires, self.re_encryption_counter)
-        self.roles = RoleService(access, context.authorizer, context.audit, context.executor)
-        self.sso = SsoSwitch(access, context.authorizer, context.audit, context.executor, context.node.clock)
+        self.roles = RoleService(access, context.authorizer, context.executor)
+        self.sso = SsoSwitch(access, context.authorizer, context.executor, context.node.clock)
         self.revocations = RevocationService(context, CertificateRepository(database))
 
         self.encryption = EncryptionService(context, self.metrics.count_values)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
+from ssod.access.authorizer import NO_ROLE
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.ha.staleness import REPORT_INTERVAL
@@ -60,7 +61,6 @@ class AutoTakeover(Component):
         self._eligibility = eligibility
         self._self_check = self_check
         self._repository = repository
-        self._audit = context.audit
         self._info = context.info
         self._warn = context.warn
         self._silence = SilenceTimer()
@@ -208,7 +208,8 @@ class AutoTakeover(Component):
         if takeover is not None:
             self._info(takeover.describe())
             with suppress(AuditUnavailable):  # the takeover itself is already in the audit log
-                self._audit.record(_SYSTEM_CALL, "took over from master", takeover.describe(), self._node.key_id or "")
+                line = ("took over from master", takeover.describe(), self._node.key_id or "")
+                self._authority.authorize(_SYSTEM_CALL, NO_ROLE, audit=line)
                 await audit_barrier.wait_written()
             audit_barrier.clear()
             await self._read_state()

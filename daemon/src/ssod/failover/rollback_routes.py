@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from ssod.access.authorizer import NO_ROLE
 from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
@@ -60,5 +61,6 @@ class RollbackRoutes(Component):
     async def ledger(self, request: Request) -> Response:
         name = await self._enrolled.authenticate(request)
         asked = LedgerRequest(**msgspec.structs.asdict(self._ledger_body(request.body)))
-        ledger, keyring = self._membership.ledger_sync.handle_pull(request.call, name, asked)
+        permit = self._authority.authorize(request.call, NO_ROLE, audit="later")
+        ledger, keyring = self._membership.ledger_sync.handle_pull(permit, name, asked)
         return json_response({"ledger": ledger, "keyring": msgspec.Raw(keyring.to_document()) if keyring is not None else None})

@@ -59,19 +59,17 @@ class TicketService(Component):
         self._authority.require_enabled(application)
         self._require_tickets_allowed(application)
         try:
-            return await self._redeem(call, permit, application, text, sender)
+            return await self._redeem(permit, application, text, sender)
         except TicketRejected as rejection:
             permit.audit("redeem ticket", application.name, outcome=rejection.problem)
             raise
 
-    async def _redeem(
-        self, call: Call, permit: Permit, application: Application, text: str, sender: str | None
-    ) -> DecryptedCredentials:
+    async def _redeem(self, permit: Permit, application: Application, text: str, sender: str | None) -> DecryptedCredentials:
         now = self._node.clock.now().utc
         ticket = self._decrypt(application, text)
         tickets.validate(ticket, now.timestamp(), sender, validated=application.flags.tickets_validated)
         # If the caller may no longer use the application, refuse a ticket that was issued earlier too.
-        self._authority.authorize(call._replace(caller=ticket.holder), "look up own credentials", application, audit="never")
+        self._authority.authorize(Call(ticket.holder, ""), "look up own credentials", application, audit="never")
         self._credentials.require_available(application)
         sealed, cached_at = await self._credentials.find_mapping(application, ticket.holder, ticket.server)
         if application.flags.tickets_single_use and not await self._mark_redeemed(ticket, now):

@@ -10,7 +10,8 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ssod.common.ports import Audit, Call, CertificateRenewed, LedgerRequest, PeerFailed, Peers
+from ssod.access.authorizer import Permit
+from ssod.common.ports import CertificateRenewed, LedgerRequest, PeerFailed, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Mastership
@@ -39,7 +40,6 @@ class LedgerSync:
         store: LedgerStore,
         sealing: KeyringStore,
         peers: Peers,
-        audit: Audit,
         enrolled: Callable[[], Mapping[str, ServerRecord]],
         observe: Callable[[], Awaitable[object]],
         keep: Callable[[Iterable[asyncio.Task[Any]]], None],
@@ -49,7 +49,6 @@ class LedgerSync:
         self._store = store
         self._sealing = sealing
         self._peers = peers
-        self._audit = audit
         self._enrolled = enrolled
         self._observe = observe
         self._keep = keep
@@ -75,7 +74,7 @@ class LedgerSync:
             is_new = await self._sealing.add_secrets(keyring) or is_new
         return is_new
 
-    def handle_pull(self, call: Call, peer: str, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
+    def handle_pull(self, permit: Permit, peer: str, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
         """Answer `pull` of the enrolled server `peer`. Raises AuditUnavailable."""
         node, server = self._node, self._enrolled().get(peer)
         held, theirs = set(node.held_key_ids), set(request.held_key_ids)
@@ -88,7 +87,7 @@ class LedgerSync:
         keyring = node.keyring if server.may_become_master or node.view.rollback.loss_descriptions else None
         if keyring is None or not request.wants_secrets or held <= theirs:
             return node.ledger, None
-        self._audit.record(call, "disclose keyring", peer, keyring.current.id.hex())
+        permit.audit("disclose keyring", peer, keyring.current.id.hex())
         return node.ledger, keyring
 
     async def _pull_in_background(self, server: ServerRecord, *, call_back: bool = True) -> None:

@@ -69,9 +69,7 @@ class NodeSync:
         self.notifier = PeerNotifier(node, peers, self.followers, lambda: self.node.view.enrolled, self.track_tasks)
         self._holding = MasterLease(node, environment, sealing, offload, warn, self.notifier.notify_all)
         self._reports = Heartbeat(node, servers, audit, offload, warn, note_certificate)
-        self.ledger_sync = LedgerSync(
-            node, ledger, sealing, peers, audit, lambda: self.node.view.enrolled, self.sync, self.track_tasks
-        )
+        self.ledger_sync = LedgerSync(node, ledger, sealing, peers, lambda: self.node.view.enrolled, self.sync, self.track_tasks)
         self._following = KeyringFetcher(
             node, peers, sealing, self.ledger_sync, self.sync, self.report, lambda: self.node.view.last_known
         )

@@ -223,7 +223,7 @@ class OpenBaoKvRoutes:
         raise ConfigNotFound(f"{request.path[0]} is no configuration", next_step="read secret/APPLICATION/CONFIGURATION")
 
     async def list_applications(self, request: Request) -> Response:
-        return _keys(request, [f"{each.name}/" for each in await self._applications.list_visible(request.call)])
+        return _keys(request, [f"{each.name}/" for each in await self._applications.list_visible(request.call.caller)])
 
     async def list_configurations(self, request: Request) -> Response:
         return _keys(request, [each.name for each in await self._configurations.list_configs(request.call, request.path[0])])
