@@ -20,7 +20,7 @@ from ssod.api.app import Route
 from ssod.api.listeners import uvicorn_config
 from ssod.api.protocol import PeerProtocol, UnixPeer
 from ssod.api.request_body import MEMORY_WAIT_SECONDS, BodyBudget, BodyReader
-from ssod.api.response import json_response
+from ssod.api.response import Response
 from ssod.api.route_spec import ENROLLED, RouteSpec
 from ssod.applications.routes import get_ciphertexts
 from ssod.core.access import Caller
@@ -139,7 +139,7 @@ class Client(asyncio.Transport):
         super().__init__()
         self.received = b""
         self._is_closing = False
-        route = Route("POST", "/", lambda request: json_response(len(request.body)), BATCH)
+        route = Route("POST", "/", lambda request: Response(b"%d" % len(request.body)), BATCH)
         app = create_app([route], CALLERS, admit=admit)
         self.server = OfAlice(uvicorn_config(app, OfAlice), ServerState(), {})
         self.server.connection_made(self)

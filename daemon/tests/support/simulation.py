@@ -22,17 +22,7 @@ from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import (
-    Call,
-    KeyringResponse,
-    LedgerRequest,
-    NoticeResult,
-    PeerFailed,
-    PeerNotMaster,
-    PeerRefused,
-    PeerStatus,
-    PeerTooOld,
-)
+from ssod.common.ports import Call, KeyringResponse, LedgerRequest, NoticeResult, PeerFailed, PeerNotMaster, PeerRefused, PeerTooOld
 from ssod.core.access import Caller, Grants
 from ssod.core.audit import AuditLine, AuditProblem, Head
 from ssod.core.crypto.keyring import Keyring
@@ -55,6 +45,7 @@ from ssod.node.state import Node, NodeSettings
 from ssod.node.sync import NodeSync
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository
+from ssod.schemas.peers import PeerLook
 from ssod.seal.keys import CREDENTIAL, InMemoryKey
 from ssod.seal.sealed_file import SealedCopy
 
@@ -228,7 +219,7 @@ class Network:
             server.name, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.seal.key_id
         )
 
-    async def get_status(self, server: ServerRecord, *, selftest: bool) -> PeerStatus:
+    async def get_status(self, server: ServerRecord, *, selftest: bool) -> PeerLook:
         if server.name in self.cut:
             raise PeerFailed(f"no answer from {server.name}")
         if server.name in self.old:
@@ -250,7 +241,7 @@ class Line:
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
         return await self._network.notify(server, master, epoch, timeout)
 
-    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerStatus:
+    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         return await self._network.get_status(server, selftest=selftest)
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:

@@ -8,15 +8,18 @@ import re
 from collections.abc import Awaitable, Callable, Container, Coroutine, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any, NamedTuple, cast
+from inspect import isawaitable
+from typing import Any, NamedTuple, TypeVar, cast
 from urllib.parse import parse_qs, unquote
 
+import msgspec
 from httptools import HttpParserInvalidURLError, parse_url
 
+from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerNotCached, CallerResolver
 from ssod.api.protocol import Peer, Send, TlsPeer
 from ssod.api.request_body import Admit, BodyBudget, BodyReader, require_json
-from ssod.api.response import Response, problem_response, response_headers, serialize_response
+from ssod.api.response import Response, encode_json, json_response, problem_response, response_headers, serialize_response
 from ssod.api.response_stream import CHUNK_BYTES, response_budget
 from ssod.api.route_spec import RouteSpec
 from ssod.common.denial_log import DenialLog
@@ -41,6 +44,8 @@ WILDCARD = "{}"
 # How many URLs are cached, and up to which length. Clients request the same ones again and again.
 URL_CACHE_SIZE = 4096
 MAX_CACHED_URL_BYTES = 512
+
+T = TypeVar("T")
 
 _PRECONDITIONS = frozenset({b"if-match", b"if-none-match"})
 # Weak tags lose their W/, because If-None-Match ignores it (RFC 9110, 13.1.2). A tag may contain a comma.
@@ -93,6 +98,10 @@ class Request(NamedTuple):
         values = [value for key, value in self.headers if key == name]
         return b", ".join(values) if values else None
 
+    def decode(self, body_type: type[T]) -> T:
+        """The body as a struct. Raises Malformed."""
+        return body_decoder(body_type)(self.body)
+
     def entity_tags(self) -> Container[str]:
         """The tags in If-None-Match, which name what the caller already has."""
         header = self.header(b"if-none-match")
@@ -112,14 +121,9 @@ async def identify(callers: CallerResolver, peer: Peer) -> Caller:
         return await callers.resolve(peer)
 
 
-Handler = Callable[[Request], Awaitable[Response] | Response]
-
-
-async def retry_after(prerequisite: Callable[[], Awaitable[object]], handler: Handler, request: Request) -> Response:
-    """Wait until `prerequisite` is done, or raise its error. Then handle the request from the beginning."""
-    await prerequisite()
-    outcome = handler(request)
-    return outcome if isinstance(outcome, Response) else await outcome
+# What a handler returns: an answer to send as JSON, None for status 204, or a response with its own status and headers.
+Result = msgspec.Struct | Response | None
+Handler = Callable[[Request], Result | Awaitable[Result]]
 
 
 class FastRoute(NamedTuple):
@@ -295,11 +299,13 @@ class App:
             if body:
                 self.check_content_type(headers)
             call = Call(caller, tracking_id)
-            response = fast_route.route.handler(
-                Request(call, peer, fast_route.path, fast_route.query, headers, body, self._callers)
-            )
-            if not isinstance(response, Response):
-                cast("Coroutine[Any, Any, Response]", response).close()  # the coroutine has not started, so nothing was done
+            result = fast_route.route.handler(Request(call, peer, fast_route.path, fast_route.query, headers, body, self._callers))
+            if isinstance(result, Response):
+                response = result
+            elif isinstance(result, msgspec.Struct):
+                response = Response(encode_json(result))
+            else:
+                cast("Coroutine[Any, Any, Result]", result).close()  # the coroutine has not started, so nothing was done
                 return False
             self._observe(fast_route.url_path, None)
         except CallerNotCached:
@@ -345,11 +351,11 @@ class App:
         try:
             request = Request(Call(caller, tracking_id), scope["peer"], path, query, headers, upload.take(), self._callers)
             outcome = route.handler(request)
-            if isinstance(outcome, Response):
-                return outcome
-            if route.cancel_on_disconnect:
-                return await _cancel_on_disconnect(outcome, upload.receive)
-            return await outcome
+            if isawaitable(outcome):
+                outcome = await (_cancel_on_disconnect(outcome, upload.receive) if route.cancel_on_disconnect else outcome)
+            if isinstance(outcome, msgspec.Struct):
+                return json_response(outcome)
+            return outcome or Response(b"", 204)
         finally:
             self._uploads.release(reserved)
 
@@ -401,7 +407,7 @@ def _refuse_preconditions(headers: list[tuple[bytes, bytes]]) -> None:
         raise PreconditionNotSupported("a change takes no If-Match and no If-None-Match", next_step="give `if_version` in the body")
 
 
-async def _cancel_on_disconnect(outcome: Awaitable[Response], receive: Any) -> Response:
+async def _cancel_on_disconnect(outcome: Awaitable[Result], receive: Any) -> Result:
     """Cancel a handler that only waits, if its client has disconnected."""
     work = asyncio.ensure_future(outcome)
     disconnected = asyncio.ensure_future(receive())

@@ -19,13 +19,14 @@ from ssod.common.ports import (
     PeerFailed,
     PeerNotMaster,
     PeerRefused,
-    PeerStatus,
     PeerTooOld,
 )
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
 from ssod.errors import DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotMaster
+from ssod.schemas.decoding import decode_answer
+from ssod.schemas.peers import PeerLook
 from ssod.system.tls import HANDSHAKE_TIMEOUT, peer_key_hash
 
 # The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
@@ -49,17 +50,6 @@ class NoticeAnswer(msgspec.Struct):
     version: str
     held_key_ids: list[str] = []
     sealed_key_id: str | None = None
-
-
-class PeerStatusAnswer(msgspec.Struct):
-    state: str
-    mastership: str
-    epoch: int
-    key_id: str | None
-    version: str
-    sentence: str
-    proved: bool | None
-    problem: str
 
 
 class LedgerAnswer(msgspec.Struct):
@@ -183,16 +173,15 @@ class PeerClient:
             server.name, True, reply.attached, reply.key_id, reply.epoch, elapsed, detail, reply.held_key_ids, reply.sealed_key_id
         )
 
-    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerStatus:
+    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         """Raises PeerFailed."""
         try:
             answer = await self._post(server, "/v1/peer/look", timeout, {"selftest": selftest})
-            reply = msgspec.json.decode(answer, type=PeerStatusAnswer)
+            return decode_answer(answer, PeerLook)
         except CertificateRenewed:
             raise PeerFailed(f"the certificates of this server were renewed while {server.name} was asked") from None
         except DECODE_ERRORS as error:
             raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
-        return PeerStatus(server.name, True, **msgspec.structs.asdict(reply))
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
         try:

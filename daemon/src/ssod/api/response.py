@@ -17,7 +17,7 @@ _PROBLEM = b"application/problem+json"
 JSON = b"application/json"
 # Answers without a body: 204 and 304.
 _BODILESS = frozenset({HTTPStatus.NO_CONTENT, HTTPStatus.NOT_MODIFIED})
-_encode = msgspec.json.Encoder().encode
+encode_json = msgspec.json.Encoder().encode
 
 
 class Response(NamedTuple):
@@ -27,8 +27,8 @@ class Response(NamedTuple):
     headers: tuple[tuple[bytes, bytes], ...] = ()
 
 
-def json_response(value: object) -> Response:
-    return Response(_encode(value))
+def json_response(value: msgspec.Struct) -> Response:
+    return Response(encode_json(value))
 
 
 def problem_document(error: SsodError, tracking_id: str) -> Problem:
@@ -46,7 +46,7 @@ def problem_document(error: SsodError, tracking_id: str) -> Problem:
 def problem_response(error: SsodError, tracking_id: str) -> Response:
     document = problem_document(error, tracking_id)
     headers = ((b"allow", error.allowed.encode()),) if isinstance(error, MethodNotAllowed) else ()
-    return Response(_encode(document), error.status, _PROBLEM, headers)
+    return Response(encode_json(document), error.status, _PROBLEM, headers)
 
 
 def response_headers(response: Response) -> list[tuple[bytes, bytes]]:

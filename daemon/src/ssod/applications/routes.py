@@ -5,15 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable
 from functools import partial
-from typing import Any
 
 import msgspec
 
-from ssod.api import requests as d
-from ssod.api.app import Request, Route, retry_after
-from ssod.api.bodies import body_decoder
+from ssod.api.app import Request
 from ssod.api.request_body import body_too_large
-from ssod.api.response import Response, json_response
+from ssod.api.requests import ApplicationBody, ConfigBody, DecryptBatchBody, DecryptBody, EncryptBatchBody, EncryptBody
+from ssod.api.response import Response
 from ssod.api.route_spec import (
     ANYBODY,
     APPLICATION_ERRORS,
@@ -23,15 +21,15 @@ from ssod.api.route_spec import (
     WAIT,
     WRITE_ERRORS,
     QueryParameter,
-    RouteSpec,
 )
+from ssod.api.routing import RouteGroup, retry_after, route
 from ssod.applications.ciphertexts import Ciphertexts
 from ssod.applications.configs import ConfigResponse, ConfigService, Configuration
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.service import ApplicationService
 from ssod.core.limits import BODY_BYTES, SEALED_BODY_BYTES, WAIT_SECONDS
-from ssod.db.records import Application
+from ssod.db.records import Application, ConfigEntry
 from ssod.errors import (
     ApplicationIncomplete,
     ApplicationInUse,
@@ -44,15 +42,14 @@ from ssod.errors import (
     VersionConflict,
 )
 from ssod.node.context import Component, Context
-from ssod.schemas import applications as a
-from ssod.schemas.applications import ApplicationDeleted, Config, Configs, ConfigWritten
+from ssod.schemas import applications as schemas
 from ssod.schemas.base import Deleted, format_timestamp
 
 REVEAL = QueryParameter("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
 WITH_DATA = QueryParameter("with_data", bool, "Delete its configurations and mappings with it.")
 
 
-class ApplicationRoutes(Component):
+class ApplicationRoutes(Component, RouteGroup):
     def __init__(
         self, context: Context, encryption: EncryptionService, applications: ApplicationService, configurations: ConfigService
     ) -> None:
@@ -61,290 +58,227 @@ class ApplicationRoutes(Component):
         self._applications = applications
         self._configurations = configurations
         self._feed = context.feed
-        self._encrypt_body = body_decoder(d.EncryptBody)
-        self._decrypt_body = body_decoder(d.DecryptBody)
-        self._encrypt_batch_body = body_decoder(d.EncryptBatchBody)
-        self._decrypt_batch_body = body_decoder(d.DecryptBatchBody)
-        self._application_body = body_decoder(d.ApplicationBody)
-        self._config_body = body_decoder(d.ConfigBody)
-
-    def routes(self) -> list[Route]:
-        return [
-            Route(
-                "POST",
-                "/v1/encrypt",
-                self.encrypt,
-                RouteSpec(
-                    "Encrypt a value", "encrypt", a.Ciphertext, d.EncryptBody, problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS)
-                ),
-                fast=True,
-            ),
-            Route(
-                "POST",
-                "/v1/decrypt",
-                self.decrypt,
-                RouteSpec(
-                    "Decrypt a value",
-                    "decrypt",
-                    a.Plaintext,
-                    d.DecryptBody,
-                    problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
-                    max_body_bytes=SEALED_BODY_BYTES,
-                ),
-                fast=True,
-            ),
-            Route(
-                "POST",
-                "/v1/encrypt-batch",
-                self.encrypt_batch,
-                RouteSpec(
-                    "Encrypt up to 1,000 values",
-                    "encrypt",
-                    a.Ciphertexts,
-                    d.EncryptBatchBody,
-                    problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS),
-                ),
-            ),
-            Route(
-                "POST",
-                "/v1/decrypt-batch",
-                self.decrypt_batch,
-                RouteSpec(
-                    "Decrypt up to 1,000 values: all, or none",
-                    "decrypt",
-                    a.Plaintexts,
-                    d.DecryptBatchBody,
-                    problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
-                    max_body_bytes=SEALED_BODY_BYTES,
-                ),
-            ),
-            Route(
-                "GET",
-                "/v1/applications",
-                self.list_applications,
-                RouteSpec(
-                    "List the applications that the caller may see", ANYBODY, a.Applications, problems=(DatabaseUnavailable,)
-                ),
-            ),
-            Route(
-                "GET",
-                "/v1/applications/{application}",
-                self.show_application,
-                RouteSpec("Show an application", "read application", a.Application, problems=(ApplicationNotFound,)),
-            ),
-            Route(
-                "PUT",
-                "/v1/applications/{application}",
-                self.put_application,
-                RouteSpec(
-                    "Create or change an application",
-                    "change application users",
-                    a.ApplicationWritten,
-                    d.ApplicationBody,
-                    query=(DRY_RUN,),
-                    problems=(VersionConflict, DataLoss, ApplicationIncomplete, InvalidValue),
-                ),
-            ),
-            Route(
-                "DELETE",
-                "/v1/applications/{application}",
-                self.delete_application,
-                RouteSpec(
-                    "Delete an application",
-                    "change application",
-                    ApplicationDeleted,
-                    query=(WITH_DATA, DRY_RUN),
-                    problems=(ApplicationNotFound, ApplicationInUse),
-                ),
-            ),
-            Route(
-                "GET",
-                "/v1/applications/{application}/config",
-                self.list_configs,
-                RouteSpec(
-                    "List the configurations of an application", "list configuration", Configs, problems=(ApplicationNotFound,)
-                ),
-            ),
-            Route(
-                "GET",
-                "/v1/applications/{application}/config/{config}",
-                self.get_config,
-                RouteSpec(
-                    "Read a configuration",
-                    "read configuration",
-                    Config,
-                    query=(REVEAL, WAIT),
-                    problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
-                    conditional=True,
-                ),
-                cancel_on_disconnect=True,
-                fast=True,
-            ),
-            Route(
-                "PUT",
-                "/v1/applications/{application}/config/{config}",
-                self.put_config,
-                RouteSpec(
-                    "Replace a configuration",
-                    "change configuration",
-                    ConfigWritten,
-                    d.ConfigBody,
-                    query=(DRY_RUN,),
-                    problems=(*APPLICATION_ERRORS, *WRITE_ERRORS),
-                    max_body_bytes=SEALED_BODY_BYTES,
-                ),
-            ),
-            Route(
-                "DELETE",
-                "/v1/applications/{application}/config/{config}",
-                self.delete_config,
-                RouteSpec(
-                    "Delete a configuration",
-                    "change configuration",
-                    Deleted,
-                    query=(DRY_RUN,),
-                    problems=(ApplicationNotFound, ConfigNotFound),
-                ),
-            ),
-        ]
 
     # Requests for one value are the most frequent ones. To be fast, their handlers use a coroutine only if they must wait.
 
-    def encrypt(self, request: Request) -> Response | Awaitable[Response]:
-        body = self._encrypt_body(request.body)
+    @route("POST", "/v1/encrypt", "Encrypt a value", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS), fast=True)
+    def encrypt(self, request: Request, body: EncryptBody) -> schemas.Ciphertext | Awaitable[schemas.Ciphertext]:
         application = self._authority.cached_application(body.application)
         if application is None:
-            return retry_after(partial(self._authority.get_application, body.application), self.encrypt, request)
+            return retry_after(partial(self._authority.get_application, body.application), partial(self.encrypt, request, body))
         try:
             (ciphertext,) = self._encryption.encrypt(request.call, application, body.context, (body.plaintext,))
         except MasterLost:
-            return retry_after(self._encryption.keyring_for_encryption, self.encrypt, request)
-        return json_response(a.Ciphertext(ciphertext))
+            return retry_after(self._encryption.keyring_for_encryption, partial(self.encrypt, request, body))
+        return schemas.Ciphertext(ciphertext)
 
-    def decrypt(self, request: Request) -> Response | Awaitable[Response]:
-        body = self._decrypt_body(request.body)
+    @route(
+        "POST",
+        "/v1/decrypt",
+        "Decrypt a value",
+        "decrypt",
+        problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
+        max_body_bytes=SEALED_BODY_BYTES,
+        fast=True,
+    )
+    def decrypt(self, request: Request, body: DecryptBody) -> schemas.Plaintext | Awaitable[schemas.Plaintext]:
         application = self._authority.cached_application(body.application)
         if application is None:
-            return retry_after(partial(self._authority.get_application, body.application), self.decrypt, request)
+            return retry_after(partial(self._authority.get_application, body.application), partial(self.decrypt, request, body))
         (plaintext,) = self._encryption.decrypt(request.call, application, body.context, (body.ciphertext,))
-        return json_response(a.Plaintext(plaintext))
+        return schemas.Plaintext(plaintext)
 
-    async def encrypt_batch(self, request: Request) -> Response:
-        body = self._encrypt_batch_body(request.body)
+    @route("POST", "/v1/encrypt-batch", "Encrypt up to 1,000 values", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS))
+    async def encrypt_batch(self, request: Request, body: EncryptBatchBody) -> schemas.Ciphertexts:
         application = self._authority.cached_application(body.application) or await self._authority.get_application(
             body.application
         )
         if not self._node.is_attached:
             await self._encryption.keyring_for_encryption()
-        return json_response(a.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts)))
+        return schemas.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts))
 
-    async def decrypt_batch(self, request: Request) -> Response:
-        body = self._decrypt_batch_body(request.body)
+    @route(
+        "POST",
+        "/v1/decrypt-batch",
+        "Decrypt up to 1,000 values: all, or none",
+        "decrypt",
+        problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS),
+        max_body_bytes=SEALED_BODY_BYTES,
+    )
+    async def decrypt_batch(self, request: Request, body: DecryptBatchBody) -> schemas.Plaintexts:
         application = self._authority.cached_application(body.application) or await self._authority.get_application(
             body.application
         )
-        return json_response(a.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts)))
+        return schemas.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts))
 
-    async def list_applications(self, request: Request) -> Response:
-        found = await self._applications.list_visible(request.call.caller)
-        return json_response({"applications": [application_document(each) for each in found]})
+    @route("GET", "/v1/applications", "List the applications that the caller may see", ANYBODY, problems=(DatabaseUnavailable,))
+    async def list_applications(self, request: Request) -> schemas.Applications:
+        applications = await self._applications.list_visible(request.call.caller)
+        return schemas.Applications(applications=[_application_answer(each) for each in applications])
 
-    async def show_application(self, request: Request) -> Response:
-        return json_response(application_document(await self._applications.get(request.call, request.path[0])))
+    @route("GET", "/v1/applications/{application}", "Show an application", "read application", problems=(ApplicationNotFound,))
+    async def show_application(self, request: Request) -> schemas.Application:
+        return _application_answer(await self._applications.get(request.call, request.path[0]))
 
-    async def put_application(self, request: Request) -> Response:
-        b = self._application_body(request.body)
-        flags = {name: value for name, value in msgspec.structs.asdict(b.flags).items() if value is not None}
+    @route(
+        "PUT",
+        "/v1/applications/{application}",
+        "Create or change an application",
+        "change application users",
+        query=(DRY_RUN,),
+        problems=(VersionConflict, DataLoss, ApplicationIncomplete, InvalidValue),
+    )
+    async def put_application(self, request: Request, body: ApplicationBody) -> schemas.ApplicationWritten:
+        flags = {name: value for name, value in msgspec.structs.asdict(body.flags).items() if value is not None}
         application, plan = await self._applications.put(
             request.call,
             ApplicationSpec(
                 request.path[0],
-                b.description,
-                b.contact,
-                tuple(b.administrators),
-                tuple(b.users),
-                tuple(b.fields),
-                b.enabled,
-                b.type,
+                body.description,
+                body.contact,
+                tuple(body.administrators),
+                tuple(body.users),
+                tuple(body.fields),
+                body.enabled,
+                body.type,
                 flags,
             ),
-            b.if_version,
-            accept_loss=b.data_loss == "accept",
+            body.if_version,
+            accept_loss=body.data_loss == "accept",
             dry_run=request.flag("dry_run"),
         )
-        return json_response(application_document(application) | {"plan": plan._asdict()})
+        plan_answer = schemas.Plan(changes=plan.changes, destroys=plan.destroys)
+        return schemas.ApplicationWritten(**msgspec.structs.asdict(_application_answer(application)), plan=plan_answer)
 
-    async def delete_application(self, request: Request) -> Response:
+    @route(
+        "DELETE",
+        "/v1/applications/{application}",
+        "Delete an application",
+        "change application",
+        query=(WITH_DATA, DRY_RUN),
+        problems=(ApplicationNotFound, ApplicationInUse),
+    )
+    async def delete_application(self, request: Request) -> schemas.ApplicationDeleted:
         destroys = await self._applications.delete(
             request.call, request.path[0], with_data=request.flag("with_data"), dry_run=request.flag("dry_run")
         )
-        return json_response({"destroys": destroys})
+        return schemas.ApplicationDeleted(destroys=destroys)
 
-    async def list_configs(self, request: Request) -> Response:
+    @route(
+        "GET",
+        "/v1/applications/{application}/config",
+        "List the configurations of an application",
+        "list configuration",
+        problems=(ApplicationNotFound,),
+    )
+    async def list_configs(self, request: Request) -> schemas.Configs:
         entries = await self._configurations.list_configs(request.call, request.path[0])
-        return json_response({"configs": [each._asdict() | {"updated_at": format_timestamp(each.updated_at)} for each in entries]})
+        return schemas.Configs(configs=[_config_line(each) for each in entries])
 
+    @route(
+        "GET",
+        "/v1/applications/{application}/config/{config}",
+        "Read a configuration",
+        "read configuration",
+        answer=schemas.Config,
+        query=(REVEAL, WAIT),
+        problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
+        conditional=True,
+        cancel_on_disconnect=True,
+        fast=True,
+    )
     def get_config(self, request: Request) -> Response | Awaitable[Response]:
         application, name = request.path
-        reveal, known, wait = request.flag("reveal"), request.entity_tags(), request.seconds("wait", WAIT_SECONDS)
-        found = self._configurations.cached_response(request.call, application, name, known, reveal=reveal)
-        if found is None or (found.body is None and wait):
-            return self._get_config(request)
-        return self._config_answer(found)
+        reveal, etags, wait = request.flag("reveal"), request.entity_tags(), request.seconds("wait", WAIT_SECONDS)
+        config = self._configurations.cached_response(request.call, application, name, etags, reveal=reveal)
+        if config is None or (config.body is None and wait):
+            return self._wait_for_config(request)
+        return self._config_response(config)
 
-    async def _get_config(self, request: Request) -> Response:
+    async def _wait_for_config(self, request: Request) -> Response:
         """If the caller already has the newest version, wait for a new one, for as long as the caller asked."""
         application, name = request.path
-        reveal, known = request.flag("reveal"), request.entity_tags()
+        reveal, etags = request.flag("reveal"), request.entity_tags()
         loop = asyncio.get_running_loop()
-        until = loop.time() + request.seconds("wait", WAIT_SECONDS)
+        deadline = loop.time() + request.seconds("wait", WAIT_SECONDS)
         while True:
-            moment = self._feed.generation
-            found = await self._configurations.get_response(request.call, application, name, known, encode_config, reveal=reveal)
-            if found.body is not None or not await self._feed.wait(application, moment, until - loop.time()):
-                return self._config_answer(found)
+            generation = self._feed.generation
+            config = await self._configurations.get_response(request.call, application, name, etags, encode_config, reveal=reveal)
+            if config.body is not None or not await self._feed.wait(application, generation, deadline - loop.time()):
+                return self._config_response(config)
             request = await request.reidentify()
 
     @staticmethod
-    def _config_answer(found: ConfigResponse) -> Response:
-        headers = ((b"etag", found.etag.encode()),)
-        return Response(b"", 304, headers=headers) if found.body is None else Response(found.body, headers=headers)
+    def _config_response(config: ConfigResponse) -> Response:
+        headers = ((b"etag", config.etag.encode()),)
+        return Response(b"", 304, headers=headers) if config.body is None else Response(config.body, headers=headers)
 
-    async def put_config(self, request: Request) -> Response:
+    @route(
+        "PUT",
+        "/v1/applications/{application}/config/{config}",
+        "Replace a configuration",
+        "change configuration",
+        query=(DRY_RUN,),
+        problems=(*APPLICATION_ERRORS, *WRITE_ERRORS),
+        max_body_bytes=SEALED_BODY_BYTES,
+    )
+    async def put_config(self, request: Request, body: ConfigBody) -> schemas.ConfigWritten:
         application, name = request.path
-        body = self._config_body(request.body)
-        given = get_ciphertexts(request, body.ciphertexts, "properties", body.properties) or body.properties
-        if given is None:
+        values = get_ciphertexts(request, body.ciphertexts, "properties", body.properties) or body.properties
+        if values is None:
             raise InvalidValue("the body holds neither properties nor ciphertexts", next_step="give one of them")
         version, changes = await self._configurations.put(
-            request.call, application, name, given, body.if_version, dry_run=request.flag("dry_run")
+            request.call, application, name, values, body.if_version, dry_run=request.flag("dry_run")
         )
-        return json_response({"version": version, "changes": changes._asdict()})
+        field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)
+        return schemas.ConfigWritten(version=version, changes=field_changes)
 
-    async def delete_config(self, request: Request) -> Response:
+    @route(
+        "DELETE",
+        "/v1/applications/{application}/config/{config}",
+        "Delete a configuration",
+        "change configuration",
+        query=(DRY_RUN,),
+        problems=(ApplicationNotFound, ConfigNotFound),
+    )
+    async def delete_config(self, request: Request) -> Deleted:
         application, name = request.path
         version = await self._configurations.delete(request.call, application, name, dry_run=request.flag("dry_run"))
-        return json_response({"version": version})
+        return Deleted(version=version)
 
 
-def application_document(application: Application) -> dict[str, Any]:
-    document = application._asdict()
-    del document["leaving"]
-    return document
+def _application_answer(application: Application) -> schemas.Application:
+    return schemas.Application(
+        name=application.name,
+        description=application.description,
+        contact=application.contact,
+        enabled=application.enabled,
+        administrators=list(application.administrators),
+        users=list(application.users),
+        fields=list(application.fields),
+        version=application.version,
+        type=application.type,
+        flags=application.flags,
+    )
 
 
-def encode_config(found: Configuration) -> bytes:
+def _config_line(entry: ConfigEntry) -> schemas.ConfigLine:
+    updated_at = format_timestamp(entry.updated_at)
+    return schemas.ConfigLine(name=entry.name, version=entry.version, updated_at=updated_at, fields=list(entry.fields))
+
+
+def encode_config(config: Configuration) -> bytes:
     return msgspec.json.encode(
-        {
-            "application": found.record.application,
-            "name": found.record.name,
-            "version": found.record.version,
-            "updated_at": format_timestamp(found.record.updated_at),
-            "key_id": found.key_id,
-            "properties": found.properties,
-            "masked": found.masked,
-            "cached_at": format_timestamp(found.cached_at),
-        }
+        schemas.Config(
+            application=config.record.application,
+            name=config.record.name,
+            version=config.record.version,
+            updated_at=format_timestamp(config.record.updated_at),
+            key_id=config.key_id,
+            properties=config.properties,
+            masked=config.masked,
+            cached_at=format_timestamp(config.cached_at),
+        )
     )
 
 

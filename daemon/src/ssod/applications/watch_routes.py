@@ -4,21 +4,20 @@ from __future__ import annotations
 
 import asyncio
 
-from ssod.api.app import Request, Route
-from ssod.api.response import Response, json_response
-from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter, RouteSpec
-from ssod.common.change_feed import ChangesSince
+from ssod.api.app import Request
+from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter
+from ssod.api.routing import RouteGroup, route
 from ssod.core.access import Caller
 from ssod.core.limits import WAIT_SECONDS
 from ssod.db.changes import Change
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
 from ssod.node.context import Component, Context
-from ssod.schemas import applications as a
+from ssod.schemas import applications as schemas
 from ssod.schemas.applications import ChangeKind
 from ssod.schemas.base import Name
 
 # For each kind of data, the act that reads it. A caller that may do this act is also told about changes of this data.
-_ACTS: dict[ChangeKind, str] = {
+_READ_ACTIONS: dict[ChangeKind, str] = {
     "application": "read application",
     "config": "list configuration",
     "mapping": "list mappings",
@@ -29,33 +28,25 @@ _ACTS: dict[ChangeKind, str] = {
 }
 
 
-class WatchRoutes(Component):
+class WatchRoutes(Component, RouteGroup):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self._feed = context.feed
 
-    def routes(self) -> list[Route]:
-        return [
-            Route(
-                "GET",
-                "/v1/watch",
-                self.watch,
-                RouteSpec(
-                    "List what has changed since a cursor, or wait for a change",
-                    ANYBODY,
-                    a.Watched,
-                    query=(
-                        QueryParameter("application", Name, "Of this application only."),
-                        QueryParameter("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
-                        WAIT,
-                    ),
-                    problems=(Forbidden, ApplicationNotFound, DatabaseUnavailable),
-                ),
-                cancel_on_disconnect=True,
-            )
-        ]
-
-    async def watch(self, request: Request) -> Response:
+    @route(
+        "GET",
+        "/v1/watch",
+        "List what has changed since a cursor, or wait for a change",
+        ANYBODY,
+        query=(
+            QueryParameter("application", Name, "Of this application only."),
+            QueryParameter("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
+            WAIT,
+        ),
+        problems=(Forbidden, ApplicationNotFound, DatabaseUnavailable),
+        cancel_on_disconnect=True,
+    )
+    async def watch(self, request: Request) -> schemas.Watched:
         """Return the changes since the cursor `after`. Without it, return the present cursor."""
         application = request.query.get("application")
         after, wait = request.query.get("after"), request.seconds("wait", WAIT_SECONDS)
@@ -63,29 +54,27 @@ class WatchRoutes(Component):
             found = await self._authority.get_application(application)
             self._authority.authorize(request.call, "list configuration", found, audit="never")
         if after is None:
-            return self._document(ChangesSince(self._feed.cursor, [], lost=False))
+            return schemas.Watched(self._feed.cursor, [], lost=False)
         loop = asyncio.get_running_loop()
-        until = loop.time() + wait
+        deadline = loop.time() + wait
         while True:
-            moment = self._feed.generation
-            heard = self._feed.changes_since(after)
-            shown = [each for each in heard.changes if self._may_hear(request.call.caller, each, application)]
+            generation = self._feed.generation
+            batch = self._feed.changes_since(after)
+            visible = [each for each in batch.changes if self._is_visible(request.call.caller, each, application)]
             # While this server receives no notifications, every cursor is invalid. Then answer only when it receives them again.
             if (
-                shown
-                or (heard.lost and self._feed.is_connected)
-                or not await self._feed.wait(application or "", moment, until - loop.time())
+                visible
+                or (batch.lost and self._feed.is_connected)
+                or not await self._feed.wait(application or "", generation, deadline - loop.time())
             ):
-                return self._document(heard._replace(changes=shown))
+                return schemas.Watched(
+                    batch.cursor, [schemas.Change(each.kind, each.application, each.name) for each in visible], batch.lost
+                )
             request = await request.reidentify()
 
-    def _may_hear(self, caller: Caller, change: Change, application: str | None) -> bool:
+    def _is_visible(self, caller: Caller, change: Change, application: str | None) -> bool:
         if application is not None and change.application not in ("", application):
             return False
-        known = self._authority.cached_application(change.application)
+        cached = self._authority.cached_application(change.application)
         # If an application is gone, only callers that may read all applications are told.
-        return self._authority.has_right(caller, _ACTS[change.kind], known)
-
-    @staticmethod
-    def _document(heard: ChangesSince) -> Response:
-        return json_response({"cursor": heard.cursor, "changes": [each._asdict() for each in heard.changes], "lost": heard.lost})
+        return self._authority.has_right(caller, _READ_ACTIONS[change.kind], cached)

@@ -10,6 +10,8 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant
 from ssod.db.records import ServerRecord
+from ssod.schemas.master import ManagedBy
+from ssod.schemas.peers import PeerLook
 
 # How long a health check waits for the database or for the disk (seconds).
 CHECK_TIMEOUT = 0.8
@@ -69,7 +71,7 @@ class Mandate(Protocol):
     """
 
     @property
-    def managed_by(self) -> str: ...
+    def managed_by(self) -> ManagedBy: ...
 
     def is_granted(self) -> bool:
         """Whether this server has the permission now. This is called often, so it must not block."""
@@ -90,24 +92,6 @@ class NoticeResult(NamedTuple):
     detail: str | None
     held_key_ids: list[str] = []  # noqa: RUF012  never modified
     sealed_key_id: str | None = None
-
-
-class PeerStatus(NamedTuple):
-    """The state of a server. `proved`: whether it could encrypt and decrypt a test value, or None if this was not tested.
-
-    `problem` says why the test failed, or why the server does not answer.
-    """
-
-    name: str
-    answers: bool
-    state: str | None = None
-    mastership: str | None = None
-    epoch: int | None = None
-    key_id: str | None = None
-    version: str | None = None
-    sentence: str = ""
-    proved: bool | None = None
-    problem: str = ""
 
 
 class KeyringResponse(NamedTuple):
@@ -135,7 +119,7 @@ class Peers(Protocol):
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult: ...
 
-    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerStatus:
+    async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         """Ask another server for its state. Raises PeerFailed."""
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:

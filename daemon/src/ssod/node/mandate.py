@@ -6,11 +6,13 @@ from __future__ import annotations
 
 import os
 
+from ssod.schemas.master import ManagedBy
+
 
 class OperatorMandate:
     """Without a cluster, the mandate is always given."""
 
-    managed_by = "operator"
+    managed_by: ManagedBy = "operator"
 
     def is_granted(self) -> bool:
         return True
@@ -24,7 +26,7 @@ class ClusterMandate:
     A reboot removes the file.
     """
 
-    managed_by = "cluster"
+    managed_by: ManagedBy = "cluster"
 
     def __init__(self, path: str) -> None:
         self._path = path

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
@@ -17,6 +18,7 @@ from ssod.api.app import App, AppContext, FastRoute, Handler, Request, Route
 from ssod.api.protocol import Peer, Send
 from ssod.api.request_body import Headers, require_uncompressed
 from ssod.api.response import JSON, Response, problem_document, problem_response
+from ssod.api.routing import RouteGroup
 from ssod.errors import Forbidden, NoSuchPath, NotFound, NotSupported, SsodError
 from ssod.schemas.base import Problem
 
@@ -84,6 +86,13 @@ def _with_header_check(handler: Handler) -> Handler:
         return handler(request)
 
     return handle
+
+
+class OpenBaoRoutes(RouteGroup):
+    """Handlers of the OpenBao API. Its refusals have another form, and the OpenAPI description must show that."""
+
+    def routes(self) -> list[Route]:
+        return [each._replace(description=replace(each.description, openbao=True)) for each in super().routes()]
 
 
 class OpenBaoApp(App):

@@ -9,98 +9,101 @@ from typing import TypeVar
 
 import msgspec
 
-from ssod.api.app import Request, Route, retry_after
+from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
-from ssod.api.response import Response, json_response
-from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRORS, RouteSpec
+from ssod.api.response import Response
+from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, ENCRYPT_ERRORS
+from ssod.api.routing import retry_after, route
 from ssod.applications.encryption import EncryptionService
 from ssod.core.limits import CONTEXT_CHARACTERS, SEALED_BODY_BYTES
 from ssod.errors import InvalidValue, Malformed, MasterLost, NotSupported, Rejected
 from ssod.node.context import Component, Context
-from ssod.openbao import schemas as d
-from ssod.openbao.app import refusal_document
+from ssod.openbao import schemas
+from ssod.openbao.app import OpenBaoRoutes, refusal_document
 
 # Clients expect this text before a ciphertext. Ciphertexts from ssod's own API have no prefix, and are accepted too.
 PREFIX = "vault:v1:"
 
-Given = TypeVar("Given", bound=d.Item)
-Value = TypeVar("Value")
+ItemT = TypeVar("ItemT", bound=schemas.Item)
+ValueT = TypeVar("ValueT")
+# A batch with a refused value has another status, so it needs its own response.
+TransitResult = schemas.Answer[schemas.Transit] | Response
 
-_FIXED = "/v1/transit/{act}/{{key}}"
-_OF_APPLICATION = "/v1/transit/{{application}}/{act}/{{context}}"
+_decode_encrypt_body = body_decoder(schemas.TransitEncryptBody)
+_decode_decrypt_body = body_decoder(schemas.TransitDecryptBody)
 
 
-class OpenBaoTransitRoutes(Component):
+class OpenBaoTransitRoutes(Component, OpenBaoRoutes):
     """`transit/encrypt/APPLICATION:CONTEXT` is for clients that support only the engine `transit`."""
 
     def __init__(self, context: Context, encryption: EncryptionService) -> None:
         super().__init__(context)
         self._encryption = encryption
-        self._encrypt_body = body_decoder(d.TransitEncryptBody)
-        self._decrypt_body = body_decoder(d.TransitDecryptBody)
 
     def routes(self) -> list[Route]:
-        encrypt = RouteSpec(
-            "Encrypt a value, or up to 1,000",
-            "encrypt",
-            d.Answer[d.Transit],
-            d.TransitEncryptBody,
-            problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS, InvalidValue),
-            openbao=True,
-        )
-        decrypt = RouteSpec(
-            "Decrypt a value, or up to 1,000",
-            "decrypt",
-            d.Answer[d.Transit],
-            d.TransitDecryptBody,
-            problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS, InvalidValue),
-            max_body_bytes=SEALED_BODY_BYTES,
-            openbao=True,
-        )
+        routes = super().routes()
         return [
-            Route("POST", path.format(act=act), handler, about, fast=True)
-            for path in (_OF_APPLICATION, _FIXED)
-            for act, handler, about in (("encrypt", self.encrypt, encrypt), ("decrypt", self.decrypt, decrypt))
+            *routes,
+            *(each._replace(path=each.path.replace("/{application}", "").replace("{context}", "{key}")) for each in routes),
         ]
 
     # To be fast, these handlers use a coroutine only if they must wait.
 
-    def encrypt(self, request: Request) -> Response | Awaitable[Response]:
-        name, context = _place(request)
-        body = self._encrypt_body(request.body or b"{}")
+    @route(
+        "POST",
+        "/v1/transit/{application}/encrypt/{context}",
+        "Encrypt a value, or up to 1,000",
+        "encrypt",
+        body=schemas.TransitEncryptBody,
+        problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS, InvalidValue),
+        fast=True,
+    )
+    def encrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
+        name, context = _parse_key(request)
+        body = _decode_encrypt_body(request.body or b"{}")
         application = self._authority.cached_application(name)
         if application is None:
-            return retry_after(partial(self._authority.get_application, name), self.encrypt, request)
+            return retry_after(partial(self._authority.get_application, name), partial(self.encrypt, request))
 
-        def seal(values: Sequence[bytes]) -> list[d.Result]:
+        def encrypt_values(values: Sequence[bytes]) -> list[schemas.Result]:
             sealed = self._encryption.encrypt(request.call, application, context, values)
-            return [d.Result(ciphertext=PREFIX + each, key_version=1) for each in sealed]
+            return [schemas.Result(ciphertext=PREFIX + each, key_version=1) for each in sealed]
 
         try:
             if body.batch_input is not None:
-                return _batch(request, body.batch_input, _plaintext, seal)
-            (result,) = seal([_plaintext(body)])
+                return _process_batch(request, body.batch_input, _read_plaintext, encrypt_values)
+            (result,) = encrypt_values([_read_plaintext(body)])
         except MasterLost:
-            return retry_after(self._encryption.keyring_for_encryption, self.encrypt, request)
-        return _answer(request, d.Transit(ciphertext=result.ciphertext, key_version=1))
+            return retry_after(self._encryption.keyring_for_encryption, partial(self.encrypt, request))
+        return _answer(request, schemas.Transit(ciphertext=result.ciphertext, key_version=1))
 
-    def decrypt(self, request: Request) -> Response | Awaitable[Response]:
-        name, context = _place(request)
-        body = self._decrypt_body(request.body or b"{}")
+    @route(
+        "POST",
+        "/v1/transit/{application}/decrypt/{context}",
+        "Decrypt a value, or up to 1,000",
+        "decrypt",
+        body=schemas.TransitDecryptBody,
+        problems=(*APPLICATION_ERRORS, *DECRYPT_ERRORS, InvalidValue),
+        max_body_bytes=SEALED_BODY_BYTES,
+        fast=True,
+    )
+    def decrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
+        name, context = _parse_key(request)
+        body = _decode_decrypt_body(request.body or b"{}")
         application = self._authority.cached_application(name)
         if application is None:
-            return retry_after(partial(self._authority.get_application, name), self.decrypt, request)
+            return retry_after(partial(self._authority.get_application, name), partial(self.decrypt, request))
 
-        def open_(values: Sequence[str]) -> list[d.Result]:
-            return [d.Result(plaintext=each) for each in self._encryption.decrypt(request.call, application, context, values)]
+        def decrypt_values(values: Sequence[str]) -> list[schemas.Result]:
+            return [schemas.Result(plaintext=each) for each in self._encryption.decrypt(request.call, application, context, values)]
 
         if body.batch_input is not None:
-            return _batch(request, body.batch_input, _ciphertext, open_)
-        (result,) = open_([_ciphertext(body)])
-        return _answer(request, d.Transit(plaintext=result.plaintext))
+            return _process_batch(request, body.batch_input, _read_ciphertext, decrypt_values)
+        (result,) = decrypt_values([_read_ciphertext(body)])
+        return _answer(request, schemas.Transit(plaintext=result.plaintext))
 
 
-def _place(request: Request) -> tuple[str, str]:
+def _parse_key(request: Request) -> tuple[str, str]:
     """The application and the context. If the name of the key has only one part, it is used for both."""
     application, context = request.path if len(request.path) == 2 else request.path[0].partition(":")[::2]
     context = context or application
@@ -109,21 +112,22 @@ def _place(request: Request) -> tuple[str, str]:
     return application, context
 
 
-def refuse_unsupported(item: d.Item) -> None:
+def _check_options(item: schemas.Item) -> None:
     """Raises NotSupported if an option is set that ssod does not have. The caller would rely on its effect."""
-    asked = [name for name in ("context", "associated_data", "nonce") if getattr(item, name)]
+    unsupported = [name for name in ("context", "associated_data", "nonce") if getattr(item, name)]
     if item.key_version not in {None, 0, 1, "", "0", "1"}:
-        asked.append("key_version")
+        unsupported.append("key_version")
     if item.convergent_encryption not in {None, False, "false"}:
-        asked.append("convergent_encryption")
-    if asked:
+        unsupported.append("convergent_encryption")
+    if unsupported:
         raise NotSupported(
-            f"{', '.join(asked)} cannot be given with a value", next_step="the name of the key is what a ciphertext is bound to"
+            f"{', '.join(unsupported)} cannot be given with a value",
+            next_step="the name of the key is what a ciphertext is bound to",
         )
 
 
-def _plaintext(item: d.PlainItem) -> bytes:
-    refuse_unsupported(item)
+def _read_plaintext(item: schemas.PlainItem) -> bytes:
+    _check_options(item)
     if item.plaintext is None:
         raise Malformed("there is no plaintext", next_step="send it as base64")
     try:
@@ -132,30 +136,33 @@ def _plaintext(item: d.PlainItem) -> bytes:
         raise Malformed("plaintext is not base64", next_step="send it with padding") from None
 
 
-def _ciphertext(item: d.SealedItem) -> str:
-    refuse_unsupported(item)
+def _read_ciphertext(item: schemas.SealedItem) -> str:
+    _check_options(item)
     if item.ciphertext is None:
         raise Malformed("there is no ciphertext")
     return item.ciphertext.removeprefix(PREFIX)
 
 
-def _batch(
-    request: Request, items: Sequence[Given], read: Callable[[Given], Value], work: Callable[[Sequence[Value]], list[d.Result]]
-) -> Response:
+def _process_batch(
+    request: Request,
+    items: Sequence[ItemT],
+    read: Callable[[ItemT], ValueT],
+    process: Callable[[Sequence[ValueT]], list[schemas.Result]],
+) -> TransitResult:
     """Each value has a result or an error. If one has an error, the whole answer is a refusal that also contains the other
     results.
     """
-    results: dict[int, d.Result] = {}
-    values: dict[int, Value] = {}
+    results: dict[int, schemas.Result] = {}
+    values: dict[int, ValueT] = {}
     for number, item in enumerate(items):
         try:
             values[number] = read(item)
         except Malformed as refused:
-            results[number] = d.Result(error=refused.detail)
-    results |= _each(values, work)
+            results[number] = schemas.Result(error=refused.detail)
+    results |= _process_bisecting(values, process)
     for number, item in enumerate(items):
         results[number].reference = item.reference or ""
-    data = d.Transit(batch_results=[results[number] for number in range(len(items))])
+    data = schemas.Transit(batch_results=[results[number] for number in range(len(items))])
     failed = sum(each.error is not None for each in results.values())
     if not failed:
         return _answer(request, data)
@@ -163,18 +170,20 @@ def _batch(
     return Response(msgspec.json.encode(msgspec.structs.asdict(refusal) | {"data": data}), HTTPStatus.BAD_REQUEST)
 
 
-def _each(values: dict[int, Value], work: Callable[[Sequence[Value]], list[d.Result]]) -> dict[int, d.Result]:
+def _process_bisecting(
+    values: dict[int, ValueT], process: Callable[[Sequence[ValueT]], list[schemas.Result]]
+) -> dict[int, schemas.Result]:
     """Process all values at once. If that fails, process smaller and smaller parts, so that only the wrong value fails."""
     if not values:
         return {}
     try:
-        return dict(zip(values, work(list(values.values())), strict=True))
+        return dict(zip(values, process(list(values.values())), strict=True))
     except Rejected as refused:
         if len(values) == 1:
-            return dict.fromkeys(values, d.Result(error=refused.detail))
-    half, every = len(values) // 2, list(values.items())
-    return _each(dict(every[:half]), work) | _each(dict(every[half:]), work)
+            return dict.fromkeys(values, schemas.Result(error=refused.detail))
+    half, items = len(values) // 2, list(values.items())
+    return _process_bisecting(dict(items[:half]), process) | _process_bisecting(dict(items[half:]), process)
 
 
-def _answer(request: Request, data: d.Transit) -> Response:
-    return json_response(d.Answer(request_id=request.call.tracking_id, data=data))
+def _answer(request: Request, data: schemas.Transit) -> schemas.Answer[schemas.Transit]:
+    return schemas.Answer(request_id=request.call.tracking_id, data=data)

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import msgspec
 
-from ssod.api import requests as d
-from ssod.api.app import Request, Route
-from ssod.api.bodies import body_decoder
-from ssod.api.response import Response, json_response
-from ssod.api.route_spec import RouteSpec
+from ssod.api.app import Request
+from ssod.api.requests import Empty, PruneBody, RenewBody, SwitchBody
+from ssod.api.routing import RouteGroup, route
 from ssod.errors import (
     DatabaseRolledBack,
     InvalidValue,
@@ -23,131 +21,88 @@ from ssod.errors import (
 )
 from ssod.rotation.repository import ValuePlace
 from ssod.rotation.service import RotationService
-from ssod.schemas import secret as w
+from ssod.schemas import secret as schemas
 from ssod.schemas.base import format_timestamp
-from ssod.secret.routes import backup_document
-from ssod.servers.answers import noticed_documents
+from ssod.secret.routes import backup_answer
+from ssod.servers.answers import notice_answer
 
-AS_MASTER = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
+MASTER_ERRORS = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
 
 
-class RotationRoutes:
+class RotationRoutes(RouteGroup):
     def __init__(self, rotation: RotationService) -> None:
         self._rotation = rotation
-        self._empty_body = body_decoder(d.Empty)
-        self._switch_body = body_decoder(d.SwitchBody)
-        self._renew_body = body_decoder(d.RenewBody)
-        self._prune_body = body_decoder(d.PruneBody)
 
-    def routes(self) -> list[Route]:
-        path = "/v1/secret/rotation"
-        return [
-            Route(
-                "GET",
-                path,
-                self.show,
-                RouteSpec("Show the progress of a rotation, and how many values each key encrypts", "manage secret", w.Rotation),
-            ),
-            Route(
-                "POST",
-                f"{path}/prepare",
-                self.prepare,
-                RouteSpec(
-                    "Generate the next secret, if there is none yet", "manage secret", w.Prepared, d.Empty, problems=AS_MASTER
-                ),
-            ),
-            Route(
-                "POST",
-                f"{path}/switch",
-                self.switch,
-                RouteSpec(
-                    "Make the next secret the current one, if every server has it",
-                    "manage secret",
-                    w.Switched,
-                    d.SwitchBody,
-                    problems=(*AS_MASTER, RotationRefused, ServerNotFound, VersionConflict),
-                ),
-            ),
-            Route(
-                "POST",
-                f"{path}/renew",
-                self.re_encrypt,
-                RouteSpec(
-                    "Re-encrypt a batch of values with the current secret",
-                    "manage secret",
-                    w.RenewedValues,
-                    d.RenewBody,
-                    problems=(*AS_MASTER, VersionConflict, InvalidValue),
-                ),
-            ),
-            Route(
-                "POST",
-                "/v1/secret/prune",
-                self.prune,
-                RouteSpec(
-                    "Remove retired secrets that nothing needs",
-                    "manage secret",
-                    w.Pruned,
-                    d.PruneBody,
-                    problems=(*AS_MASTER, VersionConflict, InvalidValue),
-                ),
-            ),
-        ]
-
-    async def show(self, request: Request) -> Response:
+    @route("GET", "/v1/secret/rotation", "Show the progress of a rotation, and how many values each key encrypts", "manage secret")
+    async def show(self, request: Request) -> schemas.Rotation:
         progress = await self._rotation.progress(request.call)
         environment = progress.environment
-        current, coming = environment.current_key_id, environment.next_key
-        return json_response(
-            {
-                "current_key_id": current.hex() if current else None,
-                "next": coming
-                and {
-                    "key_id": coming.key_id.hex(),
-                    "created_at": format_timestamp(coming.created_at),
-                    "backup": coming.backup and backup_document(coming.backup),
-                },
-                "values": {key.hex(): count for key, count in progress.counts.items()},
-                "left": progress.remaining,
-            }
+        current, next_key = environment.current_key_id, environment.next_key
+        return schemas.Rotation(
+            current_key_id=current.hex() if current else None,
+            next=next_key
+            and schemas.NextKey(
+                key_id=next_key.key_id.hex(),
+                created_at=format_timestamp(next_key.created_at),
+                backup=backup_answer(next_key.backup),
+            ),
+            values={key.hex(): count for key, count in progress.counts.items()},
+            left=progress.remaining,
         )
 
-    async def prepare(self, request: Request) -> Response:
-        self._empty_body(request.body)
+    @route(
+        "POST",
+        "/v1/secret/rotation/prepare",
+        "Generate the next secret, if there is none yet",
+        "manage secret",
+        problems=MASTER_ERRORS,
+    )
+    async def prepare(self, request: Request, _body: Empty) -> schemas.Prepared:
         prepared = await self._rotation.prepare(request.call)
-        return json_response(
-            {"changed": prepared.changed, "current_key_id": prepared.current.hex(), "next_key_id": prepared.next_key_id.hex()}
+        return schemas.Prepared(
+            changed=prepared.changed, current_key_id=prepared.current.hex(), next_key_id=prepared.next_key_id.hex()
         )
 
-    async def switch(self, request: Request) -> Response:
-        body = self._switch_body(request.body)
+    @route(
+        "POST",
+        "/v1/secret/rotation/switch",
+        "Make the next secret the current one, if every server has it",
+        "manage secret",
+        problems=(*MASTER_ERRORS, RotationRefused, ServerNotFound, VersionConflict),
+    )
+    async def switch(self, request: Request, body: SwitchBody) -> schemas.Switched:
         switched = await self._rotation.switch(request.call, body.without, body.timeout, dry_run=body.dry_run)
-        return json_response(
-            {
-                "changed": switched.changed,
-                "current_key_id": switched.current.hex(),
-                "servers": noticed_documents(switched.servers),
-            }
+        return schemas.Switched(
+            changed=switched.changed,
+            current_key_id=switched.current.hex(),
+            servers=[notice_answer(each) for each in switched.servers],
         )
 
-    async def re_encrypt(self, request: Request) -> Response:
-        body = self._renew_body(request.body)
+    @route(
+        "POST",
+        "/v1/secret/rotation/renew",
+        "Re-encrypt a batch of values with the current secret",
+        "manage secret",
+        problems=(*MASTER_ERRORS, VersionConflict, InvalidValue),
+    )
+    async def re_encrypt(self, request: Request, body: RenewBody) -> schemas.RenewedValues:
         after = ValuePlace(**msgspec.structs.asdict(body.after)) if body.after else None
         batch = await self._rotation.re_encrypt(request.call, after, body.limit)
-        return json_response(
-            {
-                "renewed": batch.re_encrypted,
-                "last": batch.last and batch.last._asdict(),
-                "damaged": [place._asdict() for place in batch.damaged],
-            }
+        last = batch.last and schemas.ValuePlace(*batch.last)
+        return schemas.RenewedValues(
+            renewed=batch.re_encrypted, last=last, damaged=[schemas.ValuePlace(*each) for each in batch.damaged]
         )
 
-    async def prune(self, request: Request) -> Response:
-        body = self._prune_body(request.body)
-        found = await self._rotation.prune(request.call, body.days, body.count, dry_run=body.dry_run)
-        return json_response(
-            {
-                "pruned": [key.hex() for key in found.pruned],
-                "kept": [{"key_id": each.key_id.hex(), "reason": each.reason} for each in found.kept],
-            }
+    @route(
+        "POST",
+        "/v1/secret/prune",
+        "Remove retired secrets that nothing needs",
+        "manage secret",
+        problems=(*MASTER_ERRORS, VersionConflict, InvalidValue),
+    )
+    async def prune(self, request: Request, body: PruneBody) -> schemas.Pruned:
+        result = await self._rotation.prune(request.call, body.days, body.count, dry_run=body.dry_run)
+        return schemas.Pruned(
+            pruned=[key.hex() for key in result.pruned],
+            kept=[schemas.KeptKeyId(key_id=each.key_id.hex(), reason=each.reason) for each in result.kept],
         )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Annotated, overload
 
 import msgspec
@@ -55,3 +55,7 @@ def format_timestamp(moment: None) -> None: ...
 def format_timestamp(moment: datetime | None) -> Time | None:
     """RFC 3339, in whole seconds. `moment` must be in UTC."""
     return f"{moment:%Y-%m-%dT%H:%M:%SZ}" if moment else None
+
+
+def format_unix_time(seconds: float) -> Time:
+    return format_timestamp(datetime.fromtimestamp(seconds, UTC))

@@ -8,14 +8,17 @@ from ssod.core.ha.state import Mastership
 from ssod.schemas.base import Answer, Time
 from ssod.schemas.servers import Noticed
 
+ManagedBy = Literal["operator", "cluster"]
+Promotion = Literal["manual", "automatic"]
+
 
 class Master(Answer, frozen=True, kw_only=True):
     this_server: str
     master: str | None = None
     epoch: int
     mastership: Mastership
-    managed_by: Literal["operator", "cluster"] = "operator"
-    promotion: Literal["manual", "automatic"] = "manual"
+    managed_by: ManagedBy = "operator"
+    promotion: Promotion = "manual"
     may_become_master: bool
     sentence: str
 

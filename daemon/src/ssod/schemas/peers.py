@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Attachment, Mastership
-from ssod.schemas.base import Answer, Bytes, KeyId, Time
+from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, KeyId, Time
 
 
 class PeerLook(Answer, frozen=True):
     """What a server reports about itself to another server."""
 
-    state: Attachment
-    mastership: Mastership
+    state: Annotated[Attachment, EXTENSIBLE]
+    mastership: Annotated[Mastership, EXTENSIBLE]
     epoch: int
     key_id: KeyId | None
     version: str
@@ -29,14 +29,14 @@ class Looked(Answer, frozen=True):
 
     name: str
     answers: bool
-    state: Attachment | None
-    mastership: Mastership | None
-    epoch: int | None
-    key_id: KeyId | None
-    version: str | None
-    sentence: str
-    proved: bool | None
-    problem: str
+    state: Attachment | None = None
+    mastership: Mastership | None = None
+    epoch: int | None = None
+    key_id: KeyId | None = None
+    version: str | None = None
+    sentence: str = ""
+    proved: bool | None = None
+    problem: str = ""
 
 
 class Looks(Answer, frozen=True):

@@ -9,6 +9,8 @@ import msgspec
 from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, KeyId, Name, Principal, Time
 from ssod.schemas.servers import Noticed
 
+Protection = Literal["passphrase", "recipients"]
+
 
 class Key(Answer, frozen=True, kw_only=True):
     key_id: KeyId
@@ -22,7 +24,7 @@ class VerifiedBackup(Answer, frozen=True, kw_only=True):
     verified_at: Time
     place: str
     sha256: str
-    protection: Literal["passphrase", "recipients"]
+    protection: Protection
 
 
 class Secret(Answer, frozen=True, kw_only=True):

@@ -6,9 +6,11 @@ from typing import Literal
 
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.schemas.base import Answer, Hash, KeyId, Time
-from ssod.schemas.master import Candidate, Pause
+from ssod.schemas.master import Candidate, ManagedBy, Pause, Promotion
 from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
+
+DatabaseKind = Literal["postgresql", "sqlite"]
 
 
 class Health(Answer, frozen=True, kw_only=True):
@@ -67,8 +69,8 @@ class ThisServer(Answer, frozen=True, kw_only=True):
     epoch: int
     master: str | None = None
     mastership: Mastership
-    managed_by: Literal["operator", "cluster"] = "operator"
-    promotion: Literal["manual", "automatic"] = "manual"
+    managed_by: ManagedBy = "operator"
+    promotion: Promotion = "manual"
     mandate: bool = True
     may_become_master: bool
     unfit: list[str] = []
@@ -82,7 +84,7 @@ class ThisServer(Answer, frozen=True, kw_only=True):
 
 class Database(Answer, frozen=True, kw_only=True):
     reachable: bool
-    kind: Literal["postgresql", "sqlite"]
+    kind: DatabaseKind
     detail: str | None = None
 
 

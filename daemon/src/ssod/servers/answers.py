@@ -3,27 +3,52 @@
 from __future__ import annotations
 
 from datetime import datetime
-from typing import Any
 
 from ssod.common.ports import NoticeResult
 from ssod.db.records import Revocation, ServerRecord
+from ssod.schemas import servers as schemas
 from ssod.schemas.base import format_timestamp
 from ssod.servers.states import ServerStates
 
 
-def server_document(server: ServerRecord, standings: ServerStates, read_at: datetime) -> dict[str, Any]:
+def server_answer(server: ServerRecord, standings: ServerStates, read_at: datetime) -> schemas.Server:
     """`read_at` is when `server` was read from the database."""
     state = standings.status_of(server, read_at).state
-    attached = server.attached and state == "attached"  # the last report of a dead server still says "attached"
-    document = server._asdict() | {"attached": attached, "standing": state, "last_seen": format_timestamp(server.last_seen)}
-    del document["enrolled_at"]
-    return document
+    return schemas.Server(
+        name=server.name,
+        address=server.address,
+        may_become_master=server.may_become_master,
+        attached=server.attached and state == "attached",  # the last report of a dead server still says "attached"
+        standing=state,
+        key_id=server.key_id,
+        sealed_key_id=server.sealed_key_id,
+        epoch=server.epoch,
+        version=server.version,
+        last_seen=format_timestamp(server.last_seen),
+        audit_sequence=server.audit_sequence,
+        audit_head=server.audit_head,
+    )
 
 
-def revocation_document(revocation: Revocation) -> dict[str, Any]:
-    times = {"expires_at": format_timestamp(revocation.expires_at), "revoked_at": format_timestamp(revocation.revoked_at)}
-    return revocation._asdict() | times
+def revocation_answer(revocation: Revocation) -> schemas.Revocation:
+    return schemas.Revocation(
+        name=revocation.name,
+        key=revocation.key,
+        serial=revocation.serial,
+        expires_at=format_timestamp(revocation.expires_at),
+        revoked_at=format_timestamp(revocation.revoked_at),
+    )
 
 
-def noticed_documents(noticed: list[NoticeResult]) -> list[dict[str, Any]]:
-    return [each._asdict() | {"seconds": round(each.seconds, 3)} for each in noticed]
+def notice_answer(result: NoticeResult) -> schemas.Noticed:
+    return schemas.Noticed(
+        name=result.name,
+        reachable=result.reachable,
+        attached=result.attached,
+        key_id=result.key_id,
+        epoch=result.epoch,
+        seconds=round(result.seconds, 3),
+        detail=result.detail,
+        held_key_ids=result.held_key_ids,
+        sealed_key_id=result.sealed_key_id,
+    )

@@ -2,24 +2,22 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
-from typing import Any
-
-from ssod.api.app import Request, Route
-from ssod.api.response import Response, json_response
-from ssod.api.route_spec import ANYBODY, Html, RouteSpec
+from ssod.api.app import Request
+from ssod.api.response import Response
+from ssod.api.route_spec import ANYBODY, Html
+from ssod.api.routing import RouteGroup, route
 from ssod.core.audit import AuditLine
 from ssod.errors import WrongHost
 from ssod.failover.pauses import PauseService
 from ssod.node.context import Component, Context
-from ssod.schemas import page as a
-from ssod.schemas.base import format_timestamp
+from ssod.schemas import page as schemas
+from ssod.schemas.base import format_timestamp, format_unix_time
 from ssod.status.assets import HEADERS, PAGE
 from ssod.status.page import LastKnown, StatusPage
 from ssod.status.routes import StatusRoutes
 
 
-class PageRoutes(Component):
+class PageRoutes(Component, RouteGroup):
     """The status page. Everybody can see it, but only callers who may read the audit log see its last lines there."""
 
     def __init__(self, context: Context, page: StatusPage, status: StatusRoutes, pauses: PauseService) -> None:
@@ -28,57 +26,48 @@ class PageRoutes(Component):
         self._status = status
         self._pauses = pauses
 
-    def routes(self) -> list[Route]:
-        return [
-            Route("GET", "/", self.html, RouteSpec("The status page", ANYBODY, Html, problems=(WrongHost,))),
-            Route(
-                "GET",
-                "/v1/page",
-                self.document,
-                RouteSpec("What the status page shows", ANYBODY, a.Page, problems=(WrongHost,)),
-            ),
-        ]
-
+    @route("GET", "/", "The status page", ANYBODY, answer=Html, problems=(WrongHost,))
     def html(self, _request: Request) -> Response:
         return Response(PAGE, content_type=b"text/html; charset=utf-8", headers=HEADERS)
 
-    async def document(self, request: Request) -> Response:
-        status = await self._status.present_document()
+    @route("GET", "/v1/page", "What the status page shows", ANYBODY, problems=(WrongHost,))
+    async def page_data(self, request: Request) -> schemas.Page:
+        status = await self._status.read_status()
         page, caller = self._page, request.call.caller
-        acts, refusal = page.recent_audit_lines(request.call)
-        fit = (
-            await self._pauses.eligible_names() if page.candidates() else ()
-        )  # browsers ask every two seconds, so query only if needed
+        audit_lines, refusal = page.recent_audit_lines(request.call)
+        # Browsers ask every two seconds, so query the database only if there are candidates.
+        eligible = await self._pauses.eligible_names() if page.candidates() else ()
         # The concerns already name the standbys that are not attached.
         attached = {each.name for each in page.server_states() if each.state == "attached"}
         unfit = [
-            f"{each['name']} could not become the master: {'; '.join(each['reasons'])}"
-            for each in status["standbys"] or []
-            if not each["fit"] and each["name"] in attached
+            f"{each.name} could not become the master: {'; '.join(each.reasons)}"
+            for each in status.standbys or []
+            if not each.fit and each.name in attached
         ]
-        return json_response(
-            {
-                "now": format_timestamp(self._node.clock.now().utc),
-                "level": page.level(status["server"]["unfit"] + unfit),
-                "status": status,
-                "remembered": self._remembered_document(page.last_known()),
-                "standings": [each._asdict() | {"since": format_timestamp(each.since)} for each in page.server_states()],
-                "concerns": page.concerns() + unfit,
-                "next": self._node.health.next_step,
-                "candidates": page.candidates(fit),
-                "reader": {"name": caller.name, "refusal": refusal},
-                "acts": [_act_document(each) for each in acts] if acts is not None else None,
-            }
+        return schemas.Page(
+            now=format_timestamp(self._node.clock.now().utc),
+            level=page.level(status.server.unfit + unfit),
+            status=status,
+            remembered=self._last_known_answer(page.last_known()),
+            standings=[
+                schemas.Standing(each.name, each.position, each.state, each.reason, format_timestamp(each.since))
+                for each in page.server_states()
+            ],
+            concerns=page.concerns() + unfit,
+            next=self._node.health.next_step,
+            candidates=page.candidates(eligible),
+            reader=schemas.Reader(name=caller.name, refusal=refusal),
+            acts=[_audit_line_answer(each) for each in audit_lines] if audit_lines is not None else None,
         )
 
-    def _remembered_document(self, remembered: LastKnown | None) -> dict[str, Any] | None:
-        return remembered and {
-            "at": format_timestamp(remembered.at),
-            "environment": self._status.environment_document(remembered.environment),
-            "servers": self._status.server_documents(),
-        }
+    def _last_known_answer(self, last_known: LastKnown | None) -> schemas.Remembered | None:
+        return last_known and schemas.Remembered(
+            at=format_timestamp(last_known.at),
+            environment=self._status.environment_answer(last_known.environment),
+            servers=self._status.server_answers(),
+        )
 
 
-def _act_document(line: AuditLine) -> dict[str, Any]:
-    at = format_timestamp(datetime.fromtimestamp(line.time / 1e9, UTC))
-    return {"time": at, "caller": line.caller, "act": line.act, "object": line.subject, "outcome": line.outcome}
+def _audit_line_answer(line: AuditLine) -> schemas.Act:
+    at = format_unix_time(line.time / 1e9)
+    return schemas.Act(time=at, caller=line.caller, act=line.act, object=line.subject, outcome=line.outcome)

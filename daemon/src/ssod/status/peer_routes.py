@@ -2,46 +2,28 @@
 
 from __future__ import annotations
 
-from ssod.api import requests as d
-from ssod.api.app import Request, Route
-from ssod.api.bodies import body_decoder
-from ssod.api.response import Response, json_response
-from ssod.api.route_spec import ENROLLED, RouteSpec
+from ssod.api.app import Request
+from ssod.api.requests import LookBody
+from ssod.api.route_spec import ENROLLED
+from ssod.api.routing import RouteGroup, route
 from ssod.node.context import Component, Context
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.schemas import peers as a
+from ssod.schemas import peers as schemas
 from ssod.status.peer_status import PeerStatusCollector
 
 
-class PeerStatusRoutes(Component):
+class PeerStatusRoutes(Component, RouteGroup):
     def __init__(self, context: Context, looks: PeerStatusCollector) -> None:
         super().__init__(context)
         self._looks = looks
         self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
-        self._body = body_decoder(d.LookBody)
 
-    def routes(self) -> list[Route]:
-        return [
-            Route(
-                "POST",
-                "/v1/look",
-                self.all,
-                RouteSpec("Ask every enrolled server for its state", "manage servers", a.Looks, d.LookBody),
-            ),
-            Route(
-                "POST",
-                "/v1/peer/look",
-                self.own,
-                RouteSpec("Show the state of this server to another one", ENROLLED, a.PeerLook, d.LookBody),
-            ),
-        ]
-
-    async def all(self, request: Request) -> Response:
+    @route("POST", "/v1/look", "Ask every enrolled server for its state", "manage servers", body=LookBody)
+    async def list_statuses(self, request: Request) -> schemas.Looks:
         self._authority.authorize(request.call, "manage servers", audit="never")
-        found = await self._looks.collect(request.call, selftest=self._body(request.body).selftest)
-        return json_response({"servers": [each._asdict() for each in found]})
+        return schemas.Looks(await self._looks.collect(request.call, selftest=request.decode(LookBody).selftest))
 
-    async def own(self, request: Request) -> Response:
+    @route("POST", "/v1/peer/look", "Show the state of this server to another one", ENROLLED, body=LookBody)
+    async def local_status(self, request: Request) -> schemas.PeerLook:
         await self._enrolled.authenticate(request)
-        found = (await self._looks.get_local(request.call, selftest=self._body(request.body).selftest))._asdict()
-        return json_response({name: value for name, value in found.items() if name not in {"name", "answers"}})
+        return await self._looks.get_local(request.call, selftest=request.decode(LookBody).selftest)

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import asyncio
 
+import msgspec
+
 from ssod import __version__
 from ssod.applications.encryption import EncryptionService
-from ssod.common.ports import Call, PeerFailed, PeerStatus, PeerTooOld
+from ssod.common.ports import Call, PeerFailed, PeerTooOld
+from ssod.core.ha.state import Attachment
 from ssod.db.records import ServerRecord
 from ssod.errors import SsodError
 from ssod.node.context import Component, Context
+from ssod.schemas.peers import Looked, PeerLook
 
 PEER_TIMEOUT = 5.0
 
@@ -20,7 +24,7 @@ class PeerStatusCollector(Component):
         self._encryption = encryption
         self._peers = context.sync.peers
 
-    async def get_local(self, call: Call, *, selftest: bool) -> PeerStatus:
+    async def get_local(self, call: Call, *, selftest: bool) -> PeerLook:
         proved, problem = None, ""
         if selftest:
             try:
@@ -29,9 +33,7 @@ class PeerStatusCollector(Component):
             except SsodError as error:
                 proved, problem = False, error.detail
         node = self._node
-        return PeerStatus(
-            node.state.server,
-            True,
+        return PeerLook(
             node.attachment,
             node.mastership,
             node.state.epoch,
@@ -42,21 +44,26 @@ class PeerStatusCollector(Component):
             problem,
         )
 
-    async def collect(self, call: Call, *, selftest: bool) -> list[PeerStatus]:
+    async def collect(self, call: Call, *, selftest: bool) -> list[Looked]:
         others = [server for name, server in self._membership.node.view.enrolled.items() if name != self._node.state.server]
         statuses = await asyncio.gather(
-            self.get_local(call, selftest=selftest), *(self._query_peer(server, selftest=selftest) for server in others)
+            self._query_self(call, selftest=selftest), *(self._query_peer(server, selftest=selftest) for server in others)
         )
-        return sorted(statuses)
+        return sorted(statuses, key=lambda status: status.name)
 
-    async def _query_peer(self, server: ServerRecord, *, selftest: bool) -> PeerStatus:
+    async def _query_self(self, call: Call, *, selftest: bool) -> Looked:
+        return Looked(self._node.state.server, True, **msgspec.structs.asdict(await self.get_local(call, selftest=selftest)))
+
+    async def _query_peer(self, server: ServerRecord, *, selftest: bool) -> Looked:
         try:
-            return await self._peers.get_status(server, PEER_TIMEOUT, selftest=selftest)
+            return Looked(
+                server.name, True, **msgspec.structs.asdict(await self._peers.get_status(server, PEER_TIMEOUT, selftest=selftest))
+            )
         except PeerTooOld:
             state = self._node.state
             noticed = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_TIMEOUT)
-            attached = "attached" if noticed.attached else "detached"
+            attached = Attachment.ATTACHED if noticed.attached else Attachment.DETACHED
             reason = noticed.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
-            return PeerStatus(server.name, noticed.reachable, attached, epoch=noticed.epoch, key_id=noticed.key_id, problem=reason)
+            return Looked(server.name, noticed.reachable, attached, epoch=noticed.epoch, key_id=noticed.key_id, problem=reason)
         except PeerFailed as error:
-            return PeerStatus(server.name, False, problem=str(error))
+            return Looked(server.name, False, problem=str(error))
