@@ -21,9 +21,9 @@ from test_ssoctl_mappings import MAPPING
 from test_ssoctl_terminal import at_a_terminal
 
 from ssod.cli.data import mapping_load
-from ssod.cli.formats import mapping_reader
 from ssod.cli.formats.csv_reader import LineError
 from ssod.cli.formats.mapping_reader import Format, read_mappings
+from ssod.cli.formats.yaml_events import JsonAsYaml
 from ssod.core.limits import FIELD_CHARACTERS
 
 CANARY = "canary-c0de-secret"
@@ -140,7 +140,7 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
     """This also works if a chunk of the text ends inside an escape sequence."""
     wanted = [{"principal": "user:a", "external_id": "\U00020bb7 \U0001f40e \\ud83d\\udc0e \\ é\n"}]
     text = io.StringIO(json.dumps(wanted))
-    source = mapping_reader.JsonAsYaml(text)
+    source = JsonAsYaml(text)
     parts = iter(lambda: source.read(size), "")
     assert yaml.safe_load("".join(parts)) == wanted
     assert [mapping for _, mapping in read(json.dumps(wanted), Format.JSON)] == wanted
@@ -151,7 +151,7 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
     [
         ("principal: user:a", 1, "does not begin with a list"),
         ("", 1, "does not begin with a list"),
-        ("- user:a", 1, "a mapping should be"),
+        ("- user:a", 1, "expected a mapping"),
         ("- principal: user:a", 1, "no external_id"),
         (f"- principal: user:a\n  external_id: A\n  credentials: {{password: {CANARY}, password: x}}", 3, "twice"),
         ("- principal: user:a\n  external_id: 17\n", 2, "external_id is not text: put it in quotes"),
@@ -162,8 +162,8 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
             "pin begins with &, .* put it in quotes",
         ),
         ("- principal: user:a\n  external_id: A\n  credentials: {pin: yes}", 3, "pin is not text"),
-        (f"- principal: user:a\n  external_id: A\n  credentials: {{pin: [{CANARY}]}}", 3, "pin is no plain value"),
-        (f"- principal: user:a\n  external_id: A\n  credentials: {CANARY}", 3, "credentials should be"),
+        (f"- principal: user:a\n  external_id: A\n  credentials: {{pin: [{CANARY}]}}", 3, "pin is not a plain value"),
+        (f"- principal: user:a\n  external_id: A\n  credentials: {CANARY}", 3, "expected credentials"),
         ("- principal: user:a\n  external_id: A\n  position: -1", 3, "position is not a number"),
         ("- principal: user:a\n  external_id: A\n  credentials:\n    pin:\n", 4, "pin has no value"),
         (
@@ -176,7 +176,7 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
         ("- principal:\u00a0user:a\n", 1, "NAME: VALUE; it has a NO-BREAK SPACE"),
         ("- principal: user:a\n  external_id: A\n  position: x", 3, "position is not a number"),
         (f"- principal: user:a\n  external_id: A\n  password: {CANARY}", 3, "and nothing else"),
-        ("- &a {principal: user:a, external_id: A}\n- *a\n", 2, "a mapping should be"),
+        ("- &a {principal: user:a, external_id: A}\n- *a\n", 2, "expected a mapping"),
         ("- {principal: user:a, external_id: A}\n--- \n- {}\n", 2, "more than one document"),
         (f'- principal: user:a\n  external_id: "{CANARY}\n', 3, "not YAML"),
         ('- principal: user:a\n  external_id: "CORP\\nina"', 2, r"external_id has a control character.* write \\\\ for"),
@@ -238,12 +238,12 @@ def test_json_with_other_values_than_text_is_refused(value: str, what: str) -> N
         ("principal,external_id,\nuser:a,A,x\n", 2, "column 3 has a value"),
         ("principal,external_id\nuser:a,4.711E+12\n", 2, "shortened"),
         ('principal;external_id;pin\nuser:a;A;"1,23457E+11"\n', 2, "pin is a number .* shortened"),
-        ("principal,external_id,password\nuser:a,A,#NAME?\n", 2, "password was a formula"),
+        ("principal,external_id,password\nuser:a,A,#NAME?\n", 2, "password was read as a formula"),
         ("principal,external_id\nuser:a,4.711e+16\n", 2, "shortened"),
         ("principal,external_id\nuser:a,#####\n", 2, "shortened"),
-        ("principal,external_id,password\nuser:a,A,#¡VALOR!\n", 2, "password was a formula"),
-        ("principal,external_id,password\nuser:a,A,#N/D\n", 2, "password was a formula"),
-        ("principal,external_id,password\nuser:a,A,Err:508\n", 2, "password was a formula"),
+        ("principal,external_id,password\nuser:a,A,#¡VALOR!\n", 2, "password was read as a formula"),
+        ("principal,external_id,password\nuser:a,A,#N/D\n", 2, "password was read as a formula"),
+        ("principal,external_id,password\nuser:a,A,Err:508\n", 2, "password was read as a formula"),
         ("principal;external_id;position\nuser:a;A;1.000\n", 2, "position is not a number"),
         (f"principal,external_id,key\nuser:a,A,-----BEGIN KEY----- {CANARY}\n", 2, "without its line breaks"),
         (f'principal,external_id,pin\nuser:a,A,"=""{CANARY}"""\n', 2, "pin is a formula"),
@@ -321,7 +321,7 @@ def test_load_continues_after_an_interruption(store: Store, ssoctl: Ssoctl, tmp_
     store.fail_at = 2
     finished = ssoctl("mapping", "load", "app", file)
     assert finished.code == 5
-    assert "none was loaded" in finished.err and "lines 2002 to 2501" in finished.err
+    assert "none of the mappings in lines 2002 to 2501 was loaded" in finished.err
     assert "the 2000 mappings before it are loaded; the same command continues after them" in finished.err
     progress = tmp_path / "m.csv.progress"
     assert progress.stat().st_mode & 0o777 == 0o600
@@ -416,7 +416,7 @@ def test_load_warns_about_principals_that_this_host_does_not_know(store: Store, 
     file.write_text("principal,external_id\nuser:root,R\n" + "".join(f"{name},{name}\n" for name in names))
     finished = ssoctl("mapping", "load", "app", file)
     assert finished.code == 0
-    assert f"does not know {', '.join(names[:10])} and 2 others: nobody here" in finished.err
+    assert f"does not know {', '.join(names[:10])} and 2 others: this gives nobody access" in finished.err
 
 
 def test_spaces_around_credentials_are_kept_with_a_warning(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:

@@ -11,7 +11,6 @@ from ssod.cli.common.files import check_output_path, publish, read_input, staged
 from ssod.cli.common.principals import find_unknown
 from ssod.cli.formats.csv_reader import LineError
 from ssod.cli.formats.export_reader import open_seekable
-from ssod.cli.formats.yaml_stream import read_items
 from ssod.core.access import check_principal, normalize_principal
 from ssod.core.text import NotText, decode_file, has_lost_backslash, split_principals
 from ssod.entsso.accounts import normalize_account
@@ -31,6 +30,8 @@ PrincipalsByAccount = Mapping[str, tuple[str, ...] | None]
 
 def read_accounts(path: Path) -> dict[str, tuple[str, ...] | None]:
     """The principals of each account; None if nobody has filled them in. Raises UsageRefused with the line."""
+    from ssod.cli.formats.export_yaml import read_items
+
     accounts: dict[str, tuple[str, ...] | None] = {}
     try:
         with open_seekable(path, "the accounts") as stream, closing(read_items(stream, ())) as entries:
@@ -38,7 +39,7 @@ def read_accounts(path: Path) -> dict[str, tuple[str, ...] | None]:
                 if has_lost_backslash(account, is_line=True):
                     raise LineError(line, "the account has a control character, because it is in double quotes")
                 if accounts.get(normalize_account(account)) is not None:
-                    raise LineError(line, "this account is there twice")
+                    raise LineError(line, "this account is listed twice")
                 accounts[normalize_account(account)] = _parse_principals(line, value)
     except LineError as line_error:
         next_step = "correct that line and run it again"

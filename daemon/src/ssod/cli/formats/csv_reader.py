@@ -116,7 +116,7 @@ def read_rows(text: io.TextIOWrapper, fields: FieldLookup) -> Generator[MappingE
         error_line = header_line + (reader.line_num if reader else 0) + 1 + error.object.count(b"\n", 0, error.start)
         raise LineError(
             error_line,
-            f'it is not text in {error.encoding.upper()}: save the file as "CSV UTF-8", or say --encoding, such as cp1252',
+            f'it is not text in {error.encoding.upper()}: save the file as "CSV UTF-8", or use --encoding, such as cp1252',
         ) from None
 
 
@@ -190,7 +190,7 @@ def _parse_row(header: list[str], row: list[str], line: int) -> dict[str, Any]:
         if name:
             cells[name] = cell
         elif cell.strip():
-            raise LineError(line, f"column {number} has a value here, and no name in the heading")
+            raise LineError(line, f"column {number} has a value, but no name in the heading")
     mapping: dict[str, Any] = {"principal": cells.pop("principal").strip(), "external_id": cells.pop("external_id")}
     position = cells.pop("position", "")
     for name, value in (("external_id", mapping["external_id"]), *cells.items()):
@@ -199,7 +199,7 @@ def _parse_row(header: list[str], row: list[str], line: int) -> dict[str, Any]:
                 line, f"{name} is a number that the spreadsheet has shortened: make the column text, and enter it again"
             )
         if _FORMULA_ERROR.fullmatch(value.strip()):
-            raise LineError(line, f"{name} was a formula to the spreadsheet: make the column text, and enter it again")
+            raise LineError(line, f"{name} was read as a formula by the spreadsheet: make the column text, and enter it again")
         if _TEXT_FORMULA.fullmatch(value.strip()):
             raise LineError(line, f'{name} is a formula (="..."): write only the text between the quotes')
         if damage := find_corruption(value):

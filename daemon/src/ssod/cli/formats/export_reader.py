@@ -22,11 +22,10 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.formats.csv_reader import LineError
-from ssod.cli.formats.yaml_stream import SECTIONS, Item, read_items
+from ssod.cli.formats.export_format import FORMAT, SECTIONS, Entry, Item
 from ssod.core.limits import SEALED_BODY_BYTES
 from ssod.errors import DECODE_ERRORS
 
-FORMAT = "holdfast store 1"
 # The longest line in an export (bytes). This is more than the limit of a request, because an export adds spaces to each entry.
 MAX_LINE_BYTES = SEALED_BODY_BYTES + (2 << 20)
 # A file with more members than this, besides the lists of entries, is not an exported store.
@@ -34,8 +33,6 @@ MAX_EXTRA_KEYS = 10
 # Report progress after this many entries.
 PROGRESS_INTERVAL = 500
 _TOP_LEVEL_LINE = re.compile(rb'(\w+):(?: (\[\]|".*"))?\s*')
-
-Entry = dict[str, Any]
 
 
 class _NotCanonical(Exception):
@@ -95,6 +92,8 @@ class ExportFile:
             try:
                 self._scan(advance)
             except _NotCanonical:
+                from ssod.cli.formats.export_yaml import read_items
+
                 self._parse = read_items
                 self._scan(advance)
         except LineError as error:
@@ -155,12 +154,12 @@ class ExportFile:
         self._stream.seek(self._start)
         if b"<" in self._stream.read(8):
             return UsageError(
-                f"{self._path} is XML and no store; nothing was imported",
-                next_step="take a file of Enterprise Single Sign-On with: ssoctl original import FILE --accounts accounts.yml",
+                f"{self._path} is XML, not an exported store; nothing was imported",
+                next_step="import a file of Enterprise Single Sign-On with: ssoctl original import FILE --accounts accounts.yml",
             )
         return UsageError(
-            f"{where} is no store: {reason}; nothing was imported",
-            next_step="fix it, or take a file that `ssoctl export` wrote",
+            f"{where} is not an exported store: {reason}; nothing was imported",
+            next_step="fix it, or use a file that `ssoctl export` wrote",
         )
 
 

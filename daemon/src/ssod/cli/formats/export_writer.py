@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import chain, groupby
 from typing import Any
 
-from ssod.cli.formats.yaml_stream import SECTIONS
+from ssod.cli.formats.export_format import SECTIONS
 
 _FILE_HEADER = """\
 # A store of Holdfast. Its values are encrypted. Only the environment's master secret decrypts them, and only under the same names.

@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
-from typing import Any, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 import msgspec
 
-from ssod.cli.formats.export_reader import FORMAT, mapping_key
-from ssod.cli.formats.yaml_stream import Item
+from ssod.cli.formats.export_format import FORMAT, Entry, Item
+from ssod.cli.formats.export_reader import mapping_key
 
 # The limits of one request: the number of entries, and their size in bytes. A larger entry is sent alone.
 MAX_ENTRIES, MAX_BYTES = 500, 4 << 20
-
-Entry = dict[str, Any]
 
 
 class EntrySource(Protocol):
