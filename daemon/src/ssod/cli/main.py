@@ -24,36 +24,52 @@ from ssod.cli.fast.nagios import is_health_check, run_as_plugin
 
 EXIT_CODES_HELP = "\n".join(["Exit codes:", *(f"{code.value:>3}  {meaning}" for code, meaning in DESCRIPTIONS.items())])
 
-# Each command with its module in this package, and the name of its function or group there. `ssoctl` loads only the command that
-# it runs, because loading all of them takes longer than most commands.
-COMMANDS = {
-    "status": ("server.status", "status"),
-    "secret": ("secret.secret", "app"),
-    "backup": ("secret.backup", "app"),
-    "master": ("server.master", "app"),
-    "servers": ("server.servers", "app"),
-    "role": ("server.roles", "app"),
-    "sso": ("server.sso", "app"),
-    "application": ("data.applications", "app"),
-    "config": ("data.config", "app"),
-    "mapping": ("data.mappings", "app"),
-    "credentials": ("data.credentials", "credentials_app"),
-    "ticket": ("data.credentials", "ticket_app"),
-    "unit-credential": ("data.units", "app"),
-    "export": ("data.export", "export"),
-    "import": ("data.export", "import_store"),
-    "original": ("entsso.command", "app"),
-    "encrypt": ("data.cipher", "encrypt"),
-    "decrypt": ("data.cipher", "decrypt"),
-    "exec": ("data.execute", "execute"),
-    "selftest": ("server.status", "selftest"),
-    "check-health": ("server.health", "check_health"),
-    "check": ("server.check", "check"),
-    "openapi": ("server.openapi", "openapi"),
-    "audit": ("server.audit", "app"),
-    "sealing": ("server.sealing", "app"),
-    "database": ("secret.database", "app"),
+# The commands as `--help` lists them, the common ones first. Each has its module in this package, and the name of its function or
+# Typer object there. `ssoctl` loads only the command that it runs, because loading all of them takes longer than most commands.
+COMMAND_GROUPS = {
+    "Daily use": {
+        "status": ("server.status", "status"),
+        "config": ("data.config", "app"),
+        "mapping": ("data.mappings", "app"),
+        "application": ("data.applications", "app"),
+        "credentials": ("data.credentials", "credentials_app"),
+        "exec": ("data.execute", "execute"),
+        "encrypt": ("data.cipher", "encrypt"),
+        "decrypt": ("data.cipher", "decrypt"),
+        "ticket": ("data.credentials", "ticket_app"),
+        "unit-credential": ("data.units", "app"),
+    },
+    "The master secret": {
+        "secret": ("secret.secret", "app"),
+        "backup": ("secret.backup", "app"),
+    },
+    "Servers": {
+        "master": ("server.master", "app"),
+        "servers": ("server.servers", "app"),
+        "check-health": ("server.health", "check_health"),
+        "selftest": ("server.status", "selftest"),
+        "check": ("server.check", "check"),
+        "sealing": ("server.sealing", "app"),
+    },
+    "Administration": {
+        "role": ("server.roles", "app"),
+        "audit": ("server.audit", "app"),
+        "sso": ("server.sso", "app"),
+        "database": ("secret.database", "app"),
+        "export": ("data.export", "export"),
+        "import": ("data.export", "import_store"),
+        "original": ("entsso.command", "app"),
+        "openapi": ("server.openapi", "openapi"),
+    },
 }
+COMMANDS = {name: location for group in COMMAND_GROUPS.values() for name, location in group.items()}
+
+
+class _OrderedGroup(TyperGroup):
+    """Lists the commands in the order of COMMANDS. Typer would list those with subcommands last."""
+
+    def list_commands(self, ctx: object) -> list[str]:
+        return [name for name in COMMANDS if name in self.commands]
 
 
 def _show_version(is_requested: bool) -> None:
@@ -71,7 +87,15 @@ def ssoctl(
         bool, typer.Option("--version", callback=_show_version, is_eager=True, help="Show the version and build of ssoctl.")
     ] = False,
 ) -> None:
-    """Holdfast's command-line tool. It talks to the ssod of this host over its unix socket."""
+    """Holdfast's command-line tool. It talks to the ssod of this host over its unix socket.
+
+    Examples:
+      ssoctl status                                  show the state of all servers
+      ssoctl config get billing prod                 show a configuration
+      ssoctl config put billing prod --ask password  change a password
+      ssoctl exec billing prod -- ./report           run a program with its values
+      ssoctl config --help                           explain a command
+    """
     steps: StepLog = context.obj
     context.obj = Session(socket, steps)
 
@@ -80,6 +104,7 @@ def ssoctl(
 def build_cli(*names: str) -> TyperGroup:
     app = typer.Typer(
         name="ssoctl",
+        cls=_OrderedGroup,
         callback=ssoctl,
         no_args_is_help=True,
         pretty_exceptions_enable=False,
@@ -90,10 +115,11 @@ def build_cli(*names: str) -> TyperGroup:
         module_name, attribute = COMMANDS[name]
         module = import_module(f"ssod.cli.{module_name}")
         command = getattr(module, attribute)
+        panel = next(title for title, group in COMMAND_GROUPS.items() if name in group)
         if isinstance(command, typer.Typer):
-            app.add_typer(command, name=name)
+            app.add_typer(command, name=name, rich_help_panel=panel)
         else:
-            app.command(name, cls=module.CommandWithProgram if name == "exec" else None)(command)
+            app.command(name, cls=module.CommandWithProgram if name == "exec" else None, rich_help_panel=panel)(command)
     return cast("TyperGroup", typer.main.get_command(app))
 
 
