@@ -81,7 +81,7 @@ def test_put_reports_data_loss_and_accepts_it_only_with_the_option(fake: FakeSso
     assert refused.code == 1
     assert "  - field password is deleted from 3 configurations\n" in refused.err
     tried = ssoctl("application", "put", "billing", "-", "--dry-run", "--accept-data-loss", stdin=text)
-    assert (tried.code, tried.out.splitlines()[0]) == (0, "application billing, version 7 (only tried)")
+    assert (tried.code, tried.out.splitlines()[0]) == (0, "application billing, version 7 (dry run)")
     assert "  WOULD BE LOST: field password is deleted from 3 configurations\n" in tried.out
     assert [request.body.get("data_loss") for request in fake.requests] == [None, "accept"]
 

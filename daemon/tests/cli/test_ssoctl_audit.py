@@ -108,7 +108,7 @@ def test_verify_warns_if_an_anchor_is_unavailable(fake: FakeSsod, ssoctl: Ssoctl
     fake.answers["GET /v1/audit/head"] = problem(403, "forbidden")
     finished = ssoctl("audit", "verify", "--config", log.config)
     assert finished.code == 0
-    assert "warning: ssod was not asked where its log ends: title of forbidden" in finished.err
+    assert "warning: could not ask ssod where its log ends: title of forbidden" in finished.err
     (log.config.parent / "audit.anchor").unlink()
     fake.answers["GET /v1/status"] = status_document(name="m1") | {"servers": None}
     finished = ssoctl("audit", "verify", "--config", log.config)

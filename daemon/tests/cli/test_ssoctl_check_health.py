@@ -56,7 +56,7 @@ def stranger() -> list[dict[str, Any]]:
         (backed_up() | {"database": {"reachable": False, "kind": "postgresql", "detail": "gone"}}, 1, "cannot be reached: gone"),
         (status_document() | {"environment": {"id": "x", "epoch": 3, "current_key_id": KEY}}, 2, "has no verified backup"),
         (of_environment(servers=silent_standby()), 1, "not heard of: s2; no standby could be promoted"),
-        (of_environment(servers=stranger()), 1, "another key id on s2"),
+        (of_environment(servers=stranger()), 1, "a different key id on s2"),
         (of_environment(standbys=[{"name": "s2", "fit": True}]), 0, "SSO OK"),
         (of_environment(standbys=[{"name": "s2", "fit": False}]), 1, "no standby could be promoted"),
         (of_environment(standbys=[{"name": "s2", "fit": True}], takeovers={"after": 10}), 1, "would take over by itself"),
@@ -110,7 +110,7 @@ def test_check_health_reports_unknown_for_wrong_arguments(ssoctl: Ssoctl, argume
 def test_check_health_reports_unknown_for_an_unexpected_answer(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/status"] = {"of": "another version"}
     finished = ssoctl("check-health")
-    assert (finished.code, finished.out.startswith("SSO UNKNOWN - what listens there gave")) == (3, True)
+    assert (finished.code, finished.out.startswith("SSO UNKNOWN - the server on this socket sent")) == (3, True)
 
 
 def test_check_health_reports_unknown_if_it_crashes(capsys: pytest.CaptureFixture[str]) -> None:

@@ -90,7 +90,7 @@ def test_put_sends_the_expected_version(filled: FakeSsod, ssoctl: Ssoctl, tmp_pa
 
 def test_put_supports_a_dry_run(filled: FakeSsod, ssoctl: Ssoctl) -> None:
     finished = ssoctl("config", "put", "billing", "db", "-", "--dry-run", stdin=b"{}")
-    assert "only tried" in finished.out
+    assert "dry run" in finished.out
     assert filled.asked() == [f"PUT {PATH}?dry_run=true"]
 
 
@@ -349,7 +349,10 @@ def test_put_refuses_a_key_that_lost_its_line_breaks_and_warns_of_spaces(filled:
     refused = ssoctl("config", "put", "billing", "db", "-", stdin=b'{"host": "-----BEGIN PRIVATE KEY----- MIIE"}')
     assert (refused.code, "host has a key or certificate without its line breaks" in refused.err, filled.requests) == (2, True, [])
     for value in ("h1 ", "h\u200b1"):
-        assert "is part of it: host" in ssoctl("config", "put", "billing", "db", "-", stdin=f'{{"host": "{value}"}}'.encode()).err
+        assert (
+            "an invisible character: host"
+            in ssoctl("config", "put", "billing", "db", "-", stdin=f'{{"host": "{value}"}}'.encode()).err
+        )
 
 
 def test_account_with_a_single_backslash_is_refused_before_it_is_sent(filled: FakeSsod, ssoctl: Ssoctl) -> None:

@@ -127,7 +127,7 @@ def test_copy_refuses_a_missing_dump_and_an_sqlite_target(ssoctl: Ssoctl, tmp_pa
     missing = ssoctl("database", "copy", tmp_path / "absent", "--database", "postgresql+psycopg://ssod@/sso")
     assert (missing.code, "there is no file" in missing.err) == (2, True)
     sqlite = ssoctl("database", "copy", tmp_path / "absent", "--database", f"sqlite:///{tmp_path}/new")
-    assert (sqlite.code, "name a new one of PostgreSQL" in sqlite.err) == (2, True)
+    assert (sqlite.code, "name a new PostgreSQL database" in sqlite.err) == (2, True)
 
 
 def test_copy_refuses_a_file_that_is_not_sqlite(ssoctl: Ssoctl, tmp_path: Path) -> None:

@@ -130,7 +130,7 @@ def test_private_files_work_without_root(tmp_path: Path) -> None:
         (["billing", "prod", "--"], {}, "no program was named"),
         (["billing", "prod", "--", "no-such-program"], {}, "no program no-such-program"),
         (["billing", "prod", "--files", "--prefix", "A_", "--", "true"], {}, "--prefix is for variables"),
-        (["billing", "prod", "--files", "--variable", "A-B", "--", "true"], {}, "no name of a variable"),
+        (["billing", "prod", "--files", "--variable", "A-B", "--", "true"], {}, "not a valid variable name"),
     ],
 )
 def test_exec_refuses_invalid_arguments_before_it_requests_values(
@@ -146,15 +146,15 @@ def test_exec_refuses_invalid_arguments_before_it_requests_values(
 @pytest.mark.parametrize(
     ("properties", "variables", "reason"),
     [
-        ({"password": "x"}, {"PASSWORD": "mine"}, "PASSWORD is set already"),
-        ({"path": "/evil"}, {}, "PATH is set already"),
-        ({"ld_preload": "/evil.so"}, {}, "LD_PRELOAD would be obeyed"),
-        ({"pythonpath": "/evil"}, {}, "PYTHONPATH would be obeyed"),
-        ({"env": "/evil.sh"}, {}, "ENV would be obeyed"),
-        ({"node_options": "--require=/evil"}, {}, "NODE_OPTIONS would be obeyed"),
-        ({"2nd": "x"}, {}, "2ND is no name of a variable"),
+        ({"password": "x"}, {"PASSWORD": "mine"}, "PASSWORD is already set"),
+        ({"path": "/evil"}, {}, "PATH is already set"),
+        ({"ld_preload": "/evil.so"}, {}, "LD_PRELOAD would control a shell"),
+        ({"pythonpath": "/evil"}, {}, "PYTHONPATH would control a shell"),
+        ({"env": "/evil.sh"}, {}, "ENV would control a shell"),
+        ({"node_options": "--require=/evil"}, {}, "NODE_OPTIONS would control a shell"),
+        ({"2nd": "x"}, {}, "2ND is not a valid variable name"),
         ({"a-b": "x", "a_b": "y"}, {}, "two fields would both be variable A_B"),
-        ({"a": "x\0y"}, {}, "holds a NUL"),
+        ({"a": "x\0y"}, {}, "contains a NUL"),
     ],
 )
 def test_exec_refuses_unsafe_or_invalid_variables(

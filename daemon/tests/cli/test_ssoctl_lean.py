@@ -138,7 +138,7 @@ def test_brief_commands_report_an_unknown_result_after_an_invalid_answer(
 ) -> None:
     fake.answers[f"POST /v1/master/{words[1]}"] = answer
     code, out, err = _alone(ssoctl, *words)
-    assert (code, out) == (6, "") and "whether it was done says `ssoctl master status`" in err
+    assert (code, out) == (6, "") and "`ssoctl master status` shows whether the change was made" in err
 
 
 def _alone(ssoctl: Ssoctl, *words: str) -> tuple[int, str, str]:

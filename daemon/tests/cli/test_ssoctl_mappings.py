@@ -114,7 +114,7 @@ def test_put_creates_a_mapping_only_with_an_external_id(filled: FakeSsod, ssoctl
 
 
 def test_put_supports_a_dry_run(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    assert "only tried" in ssoctl("mapping", "put", "billing", "user:alice", "--dry-run").out
+    assert "dry run" in ssoctl("mapping", "put", "billing", "user:alice", "--dry-run").out
     assert filled.asked()[-1] == f"PUT {PATH}?dry_run=true"
 
 
@@ -132,7 +132,7 @@ def test_ask_requires_a_terminal(filled: FakeSsod, ssoctl: Ssoctl) -> None:
 
 def test_put_refuses_ask_together_with_credentials(filled: FakeSsod, ssoctl: Ssoctl) -> None:
     finished = ssoctl("mapping", "put", "billing", "own", "--ask", "--credentials", "-", stdin=b"{}")
-    assert (finished.code, "--ask and --credentials are" in finished.err, filled.requests) == (2, True, [])
+    assert (finished.code, "--ask and --credentials cannot" in finished.err, filled.requests) == (2, True, [])
 
 
 def test_put_own_does_not_read_the_mapping_first(filled: FakeSsod, ssoctl: Ssoctl) -> None:

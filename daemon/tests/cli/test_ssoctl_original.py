@@ -83,7 +83,7 @@ def test_an_account_in_double_quotes_is_refused(ssoctl: Ssoctl, store: Path, acc
 
 def test_an_account_that_is_nobody_and_somebody_is_refused(ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
     accounts.write_text("'D\\Crew': nobody\n'd\\crew': group:root\n")
-    assert "accounts.yml:2: this account is there twice" in ssoctl("original", "accounts", store, "--output", accounts).err
+    assert "accounts.yml:2: this account is listed twice" in ssoctl("original", "accounts", store, "--output", accounts).err
 
 
 @pytest.mark.parametrize("lines", ["'D\\Crew':group:root\n", "'D\\Crew': group:root\n'D\\Pilots':nobody\n", "- group:root\n"])

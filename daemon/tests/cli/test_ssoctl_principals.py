@@ -19,4 +19,4 @@ def test_application_accepts_an_unknown_group_with_a_warning(fake: FakeSsod, sso
     for arguments in (["put", "billing", "-"], ["enable", "billing"]):
         finished = ssoctl("application", *arguments, stdin=json.dumps({"users": users}).encode())
         assert finished.code == 0
-        assert f"this host does not know {UNKNOWN}: nobody here" in finished.err
+        assert f"this host does not know {UNKNOWN}: this gives nobody access" in finished.err

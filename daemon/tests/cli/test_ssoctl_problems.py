@@ -62,7 +62,7 @@ def test_ssoctl_exits_with_code_6_for_an_unexpected_answer(fake: FakeSsod, ssoct
     fake.answers["GET /v1/servers"] = reply
     finished = ssoctl("servers", "list")
     assert finished.code == 6
-    assert "one version" in finished.err
+    assert "the same version" in finished.err
 
 
 def test_detail_is_omitted_if_it_repeats_the_title(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -89,7 +89,7 @@ def test_lost_answer_to_a_change_reports_a_possible_change(fake: FakeSsod, ssoct
     finished = ssoctl("master", "activate")
     assert finished.code == 6
     assert "perhaps done: this server was made the master" in finished.err
-    assert "look with: ssoctl master status" in finished.err
+    assert "check with: ssoctl master status" in finished.err
 
 
 def test_ssoctl_exits_with_code_6_if_nothing_listens_on_the_socket(ssoctl: Ssoctl) -> None:

@@ -61,7 +61,7 @@ def test_remove_refuses_a_member_from_the_configuration_file(fake: FakeSsod, sso
     fake.answers["GET /v1/roles"] = ROLES
     finished = ssoctl("role", "remove", "sso_administrator", "group:sso-admins")
     assert finished.code == 2
-    assert "group:sso-admins has the role by the file of this server" in finished.err
+    assert "group:sso-admins has the role through this server's configuration file" in finished.err
     assert ssoctl("role", "add", "root", "user:a").code == 2
     assert fake.asked() == ["GET /v1/roles", "GET /v1/roles"]
 

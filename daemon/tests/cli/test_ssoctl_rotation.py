@@ -125,8 +125,8 @@ def test_rotation_reports_values_that_cannot_be_decrypted(master: Master, ssoctl
     master.damaged = [PLACE]
     finished = ssoctl(*arguments)
     assert finished.code == 1
-    assert "config a/in, field x does not open" in finished.err
-    assert "1 values are under a retired secret still" in finished.err
+    assert "config a/in, field x cannot be decrypted" in finished.err
+    assert "1 values are still encrypted with a retired secret" in finished.err
     assert master.left == 1
 
 

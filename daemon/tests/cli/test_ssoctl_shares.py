@@ -85,8 +85,8 @@ def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, 
 @pytest.mark.parametrize(
     ("arguments", "says"),
     [
-        (["--threshold", "2", "--holder", "alice"], "is no holder"),
-        (["--threshold", "2", "--holder", "alice=age1nonsense", "--holder", "bob=age1"], "is no age recipient"),
+        (["--threshold", "2", "--holder", "alice"], "is not a valid holder"),
+        (["--threshold", "2", "--holder", "alice=age1nonsense", "--holder", "bob=age1"], "is not an age recipient"),
         (["--threshold", "2", "--holder", "../alice=age1"], "cannot be the name of a file"),
     ],
 )

@@ -149,7 +149,7 @@ def test_ssoctl_refuses_arguments_that_are_not_utf8(fake: FakeSsod, ssoctl: Ssoc
     wrong = os.fsdecode(b"M\xfcller")
     for command in (["application", "show", wrong], ["encrypt", "app", wrong], ["mapping", "list", "app", "--external-id", wrong]):
         finished = ssoctl(*command)
-        assert (finished.code, "is not text in UTF-8" in finished.err) == (2, True), finished.err
+        assert (finished.code, "is not valid UTF-8" in finished.err) == (2, True), finished.err
     assert fake.requests == []
 
 
@@ -188,7 +188,7 @@ def test_status_shows_sealing_problems_and_when_the_cache_expires(fake: FakeSsod
     sealing = {"key": "pkcs11", "sealed_under": "sealing-key", "problem": "the token 'hsm' is not there", "cache": cache}
     fake.answers["GET /v1/status"] = status_document(sealing=sealing)
     shown = " ".join(ssoctl("status").out.split())
-    assert "sealed with pkcs11, and the copy is under sealing-key still" in shown
+    assert "sealed with pkcs11, but the copy is still sealed with sealing-key" in shown
     assert "confirmed by the master at 2026-11-23T10:00:00Z, usable for 28800 s" in shown
     assert "; IN USE without the master until 2026-11-23T18:00:00Z" in shown
     assert "SEALING the token 'hsm' is not there" in shown

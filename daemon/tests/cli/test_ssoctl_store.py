@@ -195,10 +195,13 @@ def test_import_reports_its_progress_if_interrupted(importing: FakeSsod, ssoctl:
         ("format: holdfast store 1\nconfigs: {}", "configs is not a list of entries"),
         ("format: holdfast store 1\nmappings: [hf1.CANARY]", "mappings is not a list of entries"),
         ("!!python/object/apply:os.system ['CANARY']", "it is not YAML"),
-        ("format: holdfast store 1\nmappings:\n- external_id: &k7 CANARY", ":3 is no store: a value begins with &"),
-        ("format: holdfast store 1\nmappings: [{external_id: CANARY, external_id: b}]", "a name is there twice"),
+        ("format: holdfast store 1\nmappings:\n- external_id: &k7 CANARY", ":3 is not an exported store: a value begins with &"),
+        ("format: holdfast store 1\nmappings: [{external_id: CANARY, external_id: b}]", "a name appears twice"),
         ("format: holdfast store 1\nroles: [{role: 2026-12-24}]", "put a date in quotes"),
-        ("format: holdfast store 1\nmappings:\n- external_id: CANARY #7\n", ":3 is no store: external_id ends before a #"),
+        (
+            "format: holdfast store 1\nmappings:\n- external_id: CANARY #7\n",
+            ":3 is not an exported store: external_id ends before a #",
+        ),
         ("format: holdfast store 1\nmappings:\n- external_id: “CANARY”", "external_id is in curly quotes"),
         ('format: holdfast store 1\nmappings:\n- external_id: "CANARY\\bob"', "external_id has a control character"),
     ],
@@ -225,12 +228,12 @@ REPEATED += "".join(f"- members: &{after} [{f'*{name}, ' * 10}]\n" for name, aft
     [
         (
             "format: holdfast store 1\nroles: [{role: r, members: " + "[" * 100_000,
-            ":2 is no store: it is nested more than 16 levels",
+            ":2 is not an exported store: it is nested more than 16 levels",
         ),
         ("format: holdfast store 1\nroles: " + "[" * 100_000 + "]" * 100_000, "it is nested more than 16 levels deep"),
         ("[" * 100_000, "it does not say `format"),
-        (REPEATED, "aliases (*) repeat, this entry has more than 24 MiB"),
-        ("format: holdfast store 1\nroles: [&a [*a]]", "an alias (*) repeats what does not stand before it"),
+        (REPEATED, "aliases (*) expanded, this entry has more than 24 MiB"),
+        ("format: holdfast store 1\nroles: [&a [*a]]", "an alias (*) refers to an unknown anchor"),
         ("format: holdfast store 1\nroles: [{role: " + "x" * (25 << 20), "an entry of more than 24 MiB"),
         ("\0" * 1000, "it is not YAML"),
     ],
@@ -245,7 +248,7 @@ def test_import_refuses_files_that_would_fill_the_memory(
     finished = ssoctl("import", file)
     assert finished.code == 2
     assert words in finished.err
-    assert "next: fix it, or take a file that `ssoctl export` wrote" in finished.err
+    assert "next: fix it, or use a file that `ssoctl export` wrote" in finished.err
     assert fake.asked() == []
 
 

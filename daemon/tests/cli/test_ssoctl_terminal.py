@@ -116,7 +116,7 @@ def test_ctrl_c_during_a_change_reports_a_possible_change(fake: FakeSsod, ssoctl
         _, err = process.communicate(timeout=LIMIT)
         answer.set()
     assert process.returncode == 130
-    assert "perhaps done: this server was made the master; look with: ssoctl master status" in err
+    assert "perhaps done: this server was made the master; check with: ssoctl master status" in err
     assert "Traceback" not in err
 
 

@@ -151,7 +151,7 @@ def test_ambiguous_entry_is_refused_without_revealing_its_value(entry: str) -> N
 
 
 def test_wrong_password_is_refused() -> None:
-    with pytest.raises(InvalidFile, match="the password does not open it"):
+    with pytest.raises(InvalidFile, match="the password does not decrypt it"):
         only(encrypted(EXPORT.format(""), "another"))
 
 
@@ -293,8 +293,8 @@ def test_an_export_of_another_snap_in_does_not_know_what_is_masked() -> None:
     [
         (b"", "empty"),
         (b"PK\x03\x04", "workbook"),
-        (b"some words", "no file of Enterprise Single Sign-On"),
-        (b"<BindingInfo><a>&lt;AffiliateApplicationName/&gt;</a></BindingInfo>", "no file of Enterprise Single Sign-On"),
+        (b"some words", "not a file with data from Enterprise"),
+        (b"<BindingInfo><a>&lt;AffiliateApplicationName/&gt;</a></BindingInfo>", "not a file with data from Enterprise"),
         (b"<sso><SourceMA/><ENTSSOMA><Application/></ENTSSOMA></sso>", "no application, mapping or globalInfo"),
         (APPLICATION.format('<flags enableApp="maybe"/>').encode(), "Quay: enableapp is neither yes nor no"),
         (APPLICATION.format('<field ordinal="x"/>').encode(), "ordinal"),
@@ -331,7 +331,7 @@ def test_export_of_a_running_server_keeps_every_configuration() -> None:
     btdf["{56D74464-67EA-464d-A9D4-3EBBA4090010}"]["AppConfig"] = "<settings>"
     with pytest.raises(InvalidFile, match="Mail: line 1"):
         parsed(json.dumps(exported))
-    with pytest.raises(InvalidFile, match="not as export_entsso"):
+    with pytest.raises(InvalidFile, match="not in the format of export_entsso"):
         parsed('{"format": "holdfast original 2"}')
 
 

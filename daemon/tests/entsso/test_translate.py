@@ -191,7 +191,7 @@ def test_each_label_gets_a_unique_name() -> None:
 def test_names_that_differ_only_in_case_are_reported_with_a_solution() -> None:
     both = Application("Quay"), Application("QUAY")
     assert prepared(*both).problems == [
-        "QUAY and Quay are one application in the original, and would be two here: add --name QUAY=Quay"
+        "QUAY and Quay are one application in Enterprise Single Sign-On, but would be two here: add --name QUAY=Quay"
     ]
     together = prepared(*both, renamed={"QUAY": "Quay"})
     assert (list(together.applications), together.problems) == (["Quay"], [])
@@ -255,7 +255,7 @@ def test_mapping_finds_its_account_and_application_in_any_case() -> None:
     """A mapping that represents a configuration belongs to no person, and is only mentioned."""
     found = people(UserMapping("d\\MIRA", "QUAY", "0042"), UserMapping("$ConfigStore$\\{1}", "Quay", "{1}"))
     assert found.mappings == [("Quay", "user:mira", "0042", 0)]
-    assert found.notes == ["Quay: 1 of the mappings is a configuration and no person"]
+    assert found.notes == ["Quay: 1 of the mappings is a configuration, not a person's mapping"]
 
 
 def test_every_setting_of_the_system_is_a_role_or_a_note() -> None:
@@ -281,7 +281,7 @@ def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_late
 @pytest.mark.parametrize(
     ("mappings", "why"),
     [
-        ([("D\\Mira", "Quay", "a"), ("D\\Mira", "Quay", "b")], "user:mira has two accounts outside"),
+        ([("D\\Mira", "Quay", "a"), ("D\\Mira", "Quay", "b")], "user:mira has two external accounts"),
         ([("D\\Crew", "Quay", "a")], "maps user:NAME and certificate:NAME"),
         ([("D\\Pilots", "Quay", "a")], "more than one principal"),
         ([("D\\Mira", "Quay", "")], "no externalUserId"),

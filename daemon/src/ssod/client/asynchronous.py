@@ -67,7 +67,7 @@ class _Session:
         except asyncio.IncompleteReadError as error:
             if not error.partial:
                 raise _ConnectionClosed from None
-            raise Unreachable("the connection to ssod was lost within an answer", perhaps_done=True) from None
+            raise Unreachable("the connection to ssod was lost during an answer", perhaps_done=True) from None
         except OSError as error:  # this includes TimeoutError
             raise unreachable(error, time_limit, perhaps_done=True) from None
         except (ValueError, asyncio.LimitOverrunError):
@@ -112,7 +112,7 @@ class AsyncClient:
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         if (address is None) != (tls is None):
-            raise ValueError("address and tls go together: ssod speaks TLS alone over the network")
+            raise ValueError("address and tls must be given together: ssod accepts only TLS over the network")
         self.socket = socket
         self.address = address
         self.tls = tls

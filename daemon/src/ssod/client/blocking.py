@@ -34,10 +34,7 @@ class _Connection(http.client.HTTPConnection):
 
     def connect(self) -> None:
         client = self._client
-        if client.address is None:
-            sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        else:
-            sock = socket.create_connection(client.address, self.timeout)
+        sock = socket.socket(socket.AF_UNIX) if client.address is None else socket.create_connection(client.address, self.timeout)
         try:
             sock.settimeout(self.timeout)
             if client.address is None:
@@ -122,7 +119,7 @@ class Client:
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         if (address is None) != (tls is None):
-            raise ValueError("address and tls go together: ssod speaks TLS alone over the network")
+            raise ValueError("address and tls must be given together: ssod accepts only TLS over the network")
         self.socket = socket
         self.address = address
         self.tls = tls

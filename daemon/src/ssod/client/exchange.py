@@ -43,7 +43,10 @@ class Request(Generic[T]):
         try:
             return self._read(json.loads(response.body))
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
-            raise NotUnderstood(f"an answer with HTTP status {response.status} of another shape") from None
+            raise NotUnderstood(f"an unexpected answer with HTTP status {response.status}") from None
+
+
+Question = Request  # its name in earlier releases
 
 
 def _path(*segments: str) -> str:

@@ -25,7 +25,7 @@ def read(root: Element, environment: str | None) -> ParsedFile:
         if _NAMES_LABEL in labels and _SETTINGS_LABEL in labels:
             break
     else:
-        raise InvalidFile('it has no rows "Environment Name:" and "Settings:"', "take the SettingsFileGenerator.xml of BTDF")
+        raise InvalidFile('it has no rows "Environment Name:" and "Settings:"', "use the SettingsFileGenerator.xml of BTDF")
     files = rows[labels.index(_FILES_LABEL)] if _FILES_LABEL in labels else {}
     column = _find_column(rows[labels.index(_NAMES_LABEL)], files, environment)
     settings = rows[labels.index(_SETTINGS_LABEL) + 1 :]
@@ -50,7 +50,7 @@ def _find_column(names: Row, files: Row, environment: str | None) -> int:
         reason = f"it has no environment {environment}" if environment else "it has the settings of several environments"
         if counts[wanted] > 1:
             reason = f"it has {counts[wanted]} environments named {environment}"
-        raise InvalidFile(reason, f"say which one with --environment: {', '.join(labels_by_column.values()) or 'there is none'}")
+        raise InvalidFile(reason, f"choose one with --environment: {', '.join(labels_by_column.values()) or 'there is none'}")
     return columns[0]
 
 
@@ -77,5 +77,5 @@ def _parse_number(text: str | None, default: int) -> int:
     if text is None:
         return default
     if not (text.isascii() and text.isdecimal() and len(text) < 6 and int(text) <= _MAX_COLUMNS):
-        raise InvalidFile("the place of a cell is not a number", "save the file again with the spreadsheet program")
+        raise InvalidFile("the index of a cell is not a number", "save the file again with the spreadsheet program")
     return int(text)

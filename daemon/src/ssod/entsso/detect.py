@@ -52,6 +52,6 @@ def decrypt_export(content: bytes, password: Callable[[], str]) -> bytes | None:
 
 def _unknown_format_error() -> InvalidFile:
     return InvalidFile(
-        "it is no file of Enterprise Single Sign-On that has anything of its store",
-        "take XML of ssomanage, an export of the snap-in, or settings of BTDF",
+        "it is not a file with data from Enterprise Single Sign-On",
+        "use XML of ssomanage, an export of the snap-in, or settings of BTDF",
     )

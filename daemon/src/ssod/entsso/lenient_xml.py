@@ -119,16 +119,16 @@ def _parse_strict(text: str, line_offset: int) -> Element:
         parser.feed(text)
         root: Element = parser.close()
     except DefusedXmlException:
-        raise InvalidFile("it has a DTD or entities, which no file of the original has", "remove them") from None
+        raise InvalidFile("it has a DTD or entities, which files of Enterprise Single Sign-On never have", "remove them") from None
     except ParseError as error:
         line, column = error.position
         # Write a message of our own, because the parser's message can quote a part of a value.
         raise InvalidXml(
             f"line {line + line_offset}, column {column + 1}: it is not XML ({messages.get(error.code, 'not well-formed')})",
-            "correct that place; in XML, & is written &amp; and < is written &lt;",
+            "correct it; in XML, & is written &amp; and < is written &lt;",
         ) from None
     except ValueError:  # half of a surrogate pair, which only a damaged file has
-        raise InvalidFile("it has characters that no XML has", "export it again") from None
+        raise InvalidFile("it has characters that XML does not allow", "export it again") from None
     return root
 
 

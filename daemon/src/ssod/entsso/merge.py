@@ -178,7 +178,7 @@ def _check_case_conflicts(merged: MergedFiles, existing: Iterable[str]) -> None:
         other = spellings.setdefault(name.casefold(), name)
         if other != name and name not in exact:
             merged.problems.append(
-                f"{name} and {other} are one application in the original, and would be two here: add --name {name}={other}"
+                f"{name} and {other} are one application in Enterprise Single Sign-On, but would be two here: add --name {name}={other}"
             )
     for folded, name in spellings.items():
         merged.target_names.setdefault(folded, name)

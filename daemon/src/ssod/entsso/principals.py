@@ -23,9 +23,9 @@ _SYSTEM_NOTES = {
     "tickettimeout": "ticketTimeout: each application has its own here; those in this import that allow tickets get this one",
     "secretserver": "secretServer: site.yml and promote_master.yml say which server is the master",
     "credcachetimeout": "credCacheTimeout: servers notice each change within seconds, so nothing times out",
-    "auditdeletedapps": "auditDeletedApps: the audit log keeps every act",
-    "auditdeletedmappings": "auditDeletedMappings: the audit log keeps every act",
-    "auditcredentiallookups": "auditCredentialLookups: the audit log keeps every act",
+    "auditdeletedapps": "auditDeletedApps: the audit log keeps every action",
+    "auditdeletedmappings": "auditDeletedMappings: the audit log keeps every action",
+    "auditcredentiallookups": "auditCredentialLookups: the audit log keeps every action",
 }
 
 
@@ -120,11 +120,11 @@ class _MappingTranslator:
             else:
                 self._add(name, mapping.account, mapping.external_id)
         self._result.notes += [
-            f"{name}: {count} of the mappings {'is a configuration' if count == 1 else 'are configurations'} and no person"
+            f"{name}: {count} of the mappings {'is a configuration' if count == 1 else 'are configurations'}, not a person's mapping"
             for name, count in configurations.items()
         ]
         self._result.problems += [
-            f"{name} has {count} of the mappings, and is in no file and not here: name its file, "
+            f"{name} has {count} of the mappings, but is neither in the files nor in Holdfast: name its file, "
             f"or add --without {quote_name(name)}"
             for name, count in missing.items()
         ]
@@ -138,7 +138,7 @@ class _MappingTranslator:
         if not principals:
             return
         principal, kind = principals[0], self._types.get(name, "")
-        problem = "it is more than one principal here" if len(principals) > 1 else mapping_problem(kind, (), principal, ())
+        problem = "it maps to more than one principal" if len(principals) > 1 else mapping_problem(kind, (), principal, ())
         if not external_id:
             problem = "it has no externalUserId"
         if len(external_id) > ACCOUNT_CHARACTERS:
@@ -150,9 +150,9 @@ class _MappingTranslator:
         self._accounts.setdefault((name, principal), external_id)
         owner = self._owners.setdefault((name, external_id), principal) if kind == "individual" else principal
         if before not in {None, external_id}:
-            problems.append(f"{subject}: {principal} has two accounts outside: remove one of the mappings")
+            problems.append(f"{subject}: {principal} has two external accounts: remove one of the mappings")
         elif owner != principal:
-            problems.append(f"{subject}: its account outside is also that of {owner}: remove one of the mappings")
+            problems.append(f"{subject}: its external account also belongs to {owner}: remove one of the mappings")
         elif before is None:
             self._result.mappings.append(MappingSpec(name, principal, external_id, self._position(name, kind, principal)))
 

@@ -42,7 +42,7 @@ def read(text: str) -> ParsedFile:
         export = msgspec.json.decode(text, type=_Export)
     except DECODE_ERRORS:
         # Drop the original error, because it may quote the content.
-        raise InvalidFile("it is not as export_entsso.ps1 writes it", "run the script of this version again") from None
+        raise InvalidFile("it is not in the format of export_entsso.ps1", "run the script of this version again") from None
     return ParsedFile(KIND, tuple(map(_parse_application, export.applications)))
 
 

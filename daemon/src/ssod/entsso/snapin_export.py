@@ -29,7 +29,7 @@ _NAMESPACE = re.compile(r'<add\s[^<]*"\s+xmlns(:[^\s=]+)?="', re.IGNORECASE)
 class WrongPassword(InvalidFile):
     def __init__(self) -> None:
         super().__init__(
-            "the password does not open it",
+            "the password does not decrypt it",
             "give the password that it was exported with. Import exports with different passwords one after the other",
         )
 

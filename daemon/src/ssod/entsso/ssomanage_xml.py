@@ -38,7 +38,7 @@ def read(documents: list[Element]) -> ParsedFile:
     if not any(tag_name(child) in _CONTENT_TAGS for document in documents for child in document):
         raise InvalidFile(
             "its sso element has no application, mapping or globalInfo",
-            "take the XML that ssomanage was given. ENTSSO.xml of a management agent has nothing of the store",
+            "use the XML file that was passed to ssomanage. ENTSSO.xml of a management agent contains no data from the store",
         )
     applications, mappings = [], []
     system: dict[str, str] = {}

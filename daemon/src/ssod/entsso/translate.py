@@ -169,9 +169,9 @@ def _validate(name: str, application: Application, settings: list[Setting]) -> l
         if is_placeholder(each)
     ]
     if len(settings) > FIELDS:
-        problems.append(f"{name} has {len(settings)} fields, and an application has {FIELDS} at most: divide the file")
+        problems.append(f"{name} has {len(settings)} fields, and an application has {FIELDS} at most: split the file")
     return problems + [
-        f"{name}: {what} has {len(text):,} characters, and {limit:,} is the most: shorten it in the file"
+        f"{name}: {what} has {len(text):,} characters, and {limit:,} is the limit: shorten it in the file"
         for what, text, limit in _length_limits(application, settings)
         if text and len(text) > limit
     ]
@@ -248,5 +248,5 @@ def _translate_flags(application: Application, ticket_minutes: int | None, notes
     if lifetime is not None:
         flags["ticket_timeout"] = min(lifetime * 60, TICKET_SECONDS)
         if lifetime * 60 > TICKET_SECONDS:
-            notes.append(f"tickets are valid for a day, and not for {lifetime} minutes: that is the most here")
+            notes.append(f"tickets are valid for a day, not for {lifetime} minutes: a day is the limit here")
     return flags

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 TASKS = pathlib.Path(__file__).resolve().parents[4] / "roles/server/tasks/import_original.yml"
-NEW = "accounts.yml: 2 new accounts, 2 in all\nnext: write into it who each of them is here"
+NEW = "accounts.yml: 2 new accounts, 2 in all\nnext: fill in the principal for each account"
 
 
 @pytest.mark.parametrize(("check", "listed", "told"), [(True, NEW, True), (True, "accounts.yml: 0 new accounts, 2 in all", False), (False, NEW, False)])

@@ -104,7 +104,7 @@ class Client:
         try:
             return Response(raw, decode_answer(raw, response_type))
         except DECODE_ERRORS as error:
-            raise _unexpected_response_error(f"a document of another shape ({error})", step) from None
+            raise _unexpected_response_error(f"an unexpected document ({error})", step) from None
 
     def _connect(self, connection: UnixConnection) -> None:
         try:
@@ -117,7 +117,7 @@ class Client:
         except PermissionError:
             raise NotAllowed(
                 f"your user may not open ssod's socket {self._path}",
-                next_step="ask an SSO administrator for membership in a group that may",
+                next_step="ask an SSO administrator to add you to a group that has access",
             ) from None
         except OSError as error:
             if not isinstance(error, TimeoutError) and error.errno is None:
@@ -153,7 +153,7 @@ class Client:
         except (OSError, http.client.HTTPException) as error:
             raise _no_response_error(f"the connection to ssod on {self._path} was lost ({type(error).__name__})", step) from None
         if len(raw) > MAX_RESPONSE_BYTES:
-            raise _unexpected_response_error("an answer without an end", step)
+            raise _unexpected_response_error("an answer that is too large", step)
         return response.status, raw
 
 
@@ -174,19 +174,19 @@ def parse_problem(status: int, raw: bytes) -> CliError:
 
 def _encoding_error() -> UsageError:
     """The error for bytes on the command line that are not UTF-8. Python turns them into lone surrogates, which JSON refuses."""
-    return UsageError("a name or a value is not text in UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8")
+    return UsageError("a name or a value is not valid UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8")
 
 
 def _no_response_error(description: str, step: Step | None) -> Unreachable:
     """The error for a missing answer. ssod may have made the change, so the error names the command that shows whether it did."""
     if step is None:
         return Unreachable(description, next_step="see `systemctl status ssod`, then try again")
-    return Unreachable(f"{description}; perhaps done: {step.description}", next_step=f"look with: {step.check_command}")
+    return Unreachable(f"{description}; perhaps done: {step.description}", next_step=f"check with: {step.check_command}")
 
 
 def _unexpected_response_error(description: str, step: Step | None) -> UnexpectedResponse:
-    done = f"; perhaps done: {step.description}, look with: {step.check_command}" if step else ""
+    done = f"; perhaps done: {step.description}, check with: {step.check_command}" if step else ""
     return UnexpectedResponse(
-        f"what listens there gave {description}, which this ssoctl does not understand{done}",
-        next_step="see that ssoctl and ssod are of one version: /opt/ssod/current",
+        f"the server on this socket sent {description}, which this ssoctl does not understand{done}",
+        next_step="check that ssoctl and ssod have the same version: /opt/ssod/current",
     )

@@ -79,7 +79,7 @@ def staged_file(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
         _write(path, data)
         yield path
     except OSError as error:
-        raise UsageError(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is as it was") from None
+        raise UsageError(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is unchanged") from None
     finally:
         path.unlink(missing_ok=True)
 

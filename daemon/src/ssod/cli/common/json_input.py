@@ -19,7 +19,7 @@ class _DuplicateKey(ValueError):
 
 
 def read_json_object(path: Path, description: str) -> dict[str, object]:
-    """Raises UsageRefused if the input is not exactly one JSON object, or if it has a member twice."""
+    """Raises UsageRefused if the input is not exactly one JSON object, or if it has a duplicate key."""
     data = read_input(path, description)
     try:
         document = json.loads(decode_file(data), object_pairs_hook=_reject_duplicates)
@@ -34,7 +34,7 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
         ) from None
     except _DuplicateKey as error:
         raise UsageError(
-            f"{description} in {path} has a member twice: {error}", next_step="nothing was changed; leave one of them"
+            f"{description} in {path} has a duplicate key: {error}", next_step="nothing was changed; keep only one of them"
         ) from None
     except (ValueError, RecursionError):  # not UTF-8, half of a character, a number with thousands of digits, or nested too deeply
         raise UsageError(
@@ -50,9 +50,9 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
     if damaged := [
         f"{name} {damage}" for name, value in document.items() if isinstance(value, str) and (damage := find_corruption(value))
     ]:
-        raise UsageError(f"{description} in {path} is not as it was written; nothing was changed", conditions=damaged)
+        raise UsageError(f"{description} in {path} seems to be corrupted; nothing was changed", conditions=damaged)
     if spaced := [name for name, value in document.items() if isinstance(value, str) and has_paste_error(value)]:
-        warn(f"{path}: a space or curly quotes around the value, or an invisible character, is part of it: {', '.join(spaced)}")
+        warn(f"{path}: these values include surrounding spaces, curly quotes or an invisible character: {', '.join(spaced)}")
     return document
 
 

@@ -55,7 +55,7 @@ class BulkPrincipalCheck:
 def _warn(unknown: list[str]) -> None:
     others = f" and {len(unknown) - MAX_LISTED} others" if len(unknown) > MAX_LISTED else ""
     names = ", ".join(unknown[:MAX_LISTED]) + others
-    warn(f"this host does not know {names}: nobody here gets anything by that; look with `getent group` or `getent passwd`")
+    warn(f"this host does not know {names}: this gives nobody access here; check with `getent group` or `getent passwd`")
 
 
 def find_unknown(principals: Collection[str]) -> list[str]:

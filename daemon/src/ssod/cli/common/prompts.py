@@ -28,7 +28,7 @@ def confirm(action: str, *, yes: bool) -> None:
         return
     if not is_interactive():
         raise UsageError(
-            f"not done without being sure: {action}",
+            f"confirmation is required to {action}",
             next_step="standard input is not a terminal, so nobody can be asked: add --yes",
         )
     print(f"This will {escape_line(action)}. Go on? [y/N] ", end="", file=sys.stderr, flush=True)
@@ -78,9 +78,11 @@ def prompt_value(prompt: str, next_step: str) -> str:
         termios.tcsetattr(terminal, termios.TCSAFLUSH, saved_mode)
         _write_to_tty("\n")
     if not line.endswith(b"\n"):
-        raise UsageError("the terminal was closed before an answer came; nothing was done")
+        raise UsageError("the terminal was closed before you answered; nothing was done")
     if rest.strip() or len(line) > MAX_LINE_BYTES:
-        raise UsageError(f"a terminal takes one line of less than {MAX_LINE_BYTES} bytes; nothing was changed", next_step=next_step)
+        raise UsageError(
+            f"a terminal accepts only one line of less than {MAX_LINE_BYTES} bytes; nothing was changed", next_step=next_step
+        )
     try:
         return line[:-1].decode()
     except UnicodeDecodeError:
@@ -116,4 +118,4 @@ def _getpass(prompt: str) -> str:
     try:
         return getpass(prompt)
     except EOFError:
-        raise UsageError("the terminal was closed before an answer came; nothing was done") from None
+        raise UsageError("the terminal was closed before you answered; nothing was done") from None

@@ -38,7 +38,7 @@ class StepLog:
         """The lines to print after an interruption."""
         lines = [f"done: {step.description}" for step in self.done]
         if self.running:
-            lines.append(f"under way, so perhaps done: {self.running.description}; look with: {self.running.check_command}")
+            lines.append(f"in progress, so perhaps done: {self.running.description}; check with: {self.running.check_command}")
         elif lines:
             lines.append("not done: the rest")
         else:

@@ -120,7 +120,7 @@ def _sealing_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
         return []
     under = sealing.sealed_under
     rows: list[tuple[str, str | None]] = [
-        ("sealed with", sealing.key + (f", and the copy is under {under} still" if under not in {None, sealing.key} else ""))
+        ("sealed with", sealing.key + (f", but the copy is still sealed with {under}" if under not in {None, sealing.key} else ""))
     ]
     if sealing.cache is not None:
         cache = sealing.cache
@@ -337,7 +337,7 @@ def _format_flag(value: bool | int) -> str:
 
 def roles_table(roles: Iterable[Role]) -> Table:
     return build_table(
-        ["role", "members", "by the file of this server"],
+        ["role", "members", "in this server's configuration"],
         [[role.role, ", ".join(role.members), ", ".join(role.configured)] for role in roles],
     )
 

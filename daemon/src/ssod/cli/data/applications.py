@@ -19,7 +19,7 @@ from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import application_table, applications_table
 from ssod.schemas.applications import Application, ApplicationDeleted, Applications, ApplicationWritten
 
-app = typer.Typer(no_args_is_help=True, help="The applications, their users and their fields.")
+app = typer.Typer(no_args_is_help=True, help="Manage applications, their users and their fields.")
 
 ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 
@@ -82,7 +82,7 @@ def _request_body(document: dict[str, object], name: str) -> dict[str, object]:
     body = dict(document)
     if body.pop("name", name) != name:
         raise UsageError(
-            f"the JSON describes another application than {name}; nothing was changed",
+            f"the JSON describes an application other than {name}; nothing was changed",
             next_step="remove its `name`, or name that application in the command",
         )
     if "version" in body:
@@ -105,7 +105,7 @@ def _put(client: Client, name: str, body: dict[str, object], *, dry_run: bool, a
     if not plan.changes:
         echo(f"application {application.name}, version {application.version}: nothing to change")
         return
-    echo(f"application {application.name}, version {application.version}{' (only tried)' if dry_run else ''}")
+    echo(f"application {application.name}, version {application.version}{' (dry run)' if dry_run else ''}")
     for line in plan.changes:
         echo(f"  {line}")
     for line in plan.destroys:
@@ -143,7 +143,7 @@ def users(
     """Change who may use an application. Its own administrators may do this too."""
     client = get_session(context).client
     if not add and not remove:
-        raise UsageError("nothing to change", next_step="give --add or --remove a principal")
+        raise UsageError("nothing to change", next_step="use --add or --remove with a principal")
     current = client.get(api_path("applications", name), Application).document.users
     absent = sorted(exclude_principals(set(remove or []), current))
     if absent:

@@ -26,7 +26,10 @@ InputFile = Annotated[
 
 
 def encrypt(context: typer.Context, application: ApplicationName, place: EncryptionContext, file: InputFile = STDIN) -> None:
-    """Encrypt one value: all bytes of standard input, including the last line end."""
+    """Encrypt one value from standard input.
+
+    The value is all bytes of the input, including the last line end.
+    """
     plaintext = read_input(file, "the value")
     body = {"application": application, "context": place, "plaintext": base64.b64encode(plaintext).decode()}
     print(get_session(context).client.query(api_path("encrypt"), body, Ciphertext).document.ciphertext)
@@ -37,6 +40,8 @@ def decrypt(context: typer.Context, application: ApplicationName, place: Encrypt
     try:
         ciphertext = decode_file(read_input(file, "the ciphertext")).strip()
     except NotText:
-        raise UsageError("that is no ciphertext of ssod's", next_step="it is one line of ASCII that begins with hf1.") from None
+        raise UsageError(
+            "the input is not a ciphertext from ssod", next_step="a ciphertext is one line of ASCII that begins with hf1."
+        ) from None
     body = {"application": application, "context": place, "ciphertext": ciphertext}
     print_bytes(get_session(context).client.query(api_path("decrypt"), body, Plaintext).document.plaintext)

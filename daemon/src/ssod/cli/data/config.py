@@ -25,7 +25,7 @@ from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Application, Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted
 
-app = typer.Typer(no_args_is_help=True, help="The configurations of an application.")
+app = typer.Typer(no_args_is_help=True, help="Read and change the configurations of an application.")
 
 ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 ConfigName = Annotated[str, typer.Argument(metavar="NAME")]
@@ -236,7 +236,7 @@ def _require_strings(document: dict[str, object]) -> dict[str, str]:
     if others:
         raise UsageError(
             f"these properties are not text, and nothing was changed: {', '.join(others)}",
-            next_step='put numbers and the rest in quotes: {"port": "5432"}',
+            next_step='put numbers and other values in quotes: {"port": "5432"}',
         )
     return texts
 
@@ -265,6 +265,6 @@ def _print_result(application: str, name: str, written: ConfigWritten, *, dry_ru
     if not lines:
         echo(f"{application}/{name}, version {written.version}: nothing to change")
         return
-    echo(f"{application}/{name}, version {written.version}{' (only tried)' if dry_run else ''}")
+    echo(f"{application}/{name}, version {written.version}{' (dry run)' if dry_run else ''}")
     for line in lines:
         echo(line)

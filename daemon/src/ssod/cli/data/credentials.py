@@ -17,8 +17,8 @@ from ssod.cli.common.session import AsJson, get_session
 from ssod.cli.common.tables import credentials_table
 from ssod.schemas.mappings import Credentials, Ticket
 
-credentials_app = typer.Typer(no_args_is_help=True, help="Your own credentials.")
-ticket_app = typer.Typer(no_args_is_help=True, help="Tickets, with which a program can act for you.")
+credentials_app = typer.Typer(no_args_is_help=True, help="Show your own credentials.")
+ticket_app = typer.Typer(no_args_is_help=True, help="Issue and redeem tickets that let a program act for you.")
 
 ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 FieldOption = Annotated[str | None, typer.Option("--field", metavar="FIELD", help="Print only this value, without a line end.")]
@@ -71,7 +71,9 @@ def _print_credentials(response: Response[Credentials], field: str | None, *, as
         warn(f"the SSO database cannot be reached; this was read at {document.cached_at} and may have changed since")
     if field is not None:
         if field not in document.credentials:
-            raise UsageError(f"{document.application}/{document.principal} has no {field}", next_step="see which there are")
+            raise UsageError(
+                f"{document.application}/{document.principal} has no {field}", next_step="leave out --field to list the fields"
+            )
         print_bytes(document.credentials[field].encode())
     elif as_json:
         print_document(response.raw)

@@ -56,13 +56,16 @@ def execute(
         str, typer.Option("--variable", metavar="NAME", help="With --files, the variable that contains the directory of the files.")
     ] = "CREDENTIALS_DIRECTORY",
 ) -> None:
-    """Run a program with the values of a configuration, including masked ones. ssod audits this as a disclosure."""
+    """Run a program with the values of a configuration.
+
+    The program also gets the masked values. ssod audits this as a disclosure.
+    """
     program: list[str] = context.meta[PROGRAM_KEY]
     if not program:
         raise UsageError("no program was named", next_step="ssoctl exec APP [NAME] -- PROGRAM [ARGUMENT]...")
     executable = shutil.which(program[0])
     if executable is None:
-        raise UsageError(f"there is no program {program[0]} that you may run; no value was asked for")
+        raise UsageError(f"there is no program {program[0]} that you may run; no value was requested")
     # Check everything that needs no values before the values are disclosed.
     if files:
         if prefix:
@@ -101,19 +104,19 @@ def _to_variables(values: Mapping[str, str], prefix: str) -> dict[str, str]:
     variables: dict[str, str] = {}
     for field, value in values.items():
         variable = prefix + re.sub(r"[^A-Z0-9_]", "_", field.upper())
-        _check_variable(variable, f"field {field}", "put something before all of their names, such as --prefix DB_; or use --files")
+        _check_variable(variable, f"field {field}", "add a prefix to their names, such as --prefix DB_; or use --files")
         if variable in variables:
             raise UsageError(f"two fields would both be variable {variable}", next_step="use --files")
         if "\0" in value:
-            raise UsageError(f"field {field} holds a NUL character, which no variable can", next_step="use --files")
+            raise UsageError(f"field {field} contains a NUL character, which is not allowed in a variable", next_step="use --files")
         variables[variable] = value
     return variables
 
 
 def _check_variable(variable: str, source: str, next_step: str) -> None:
     if not _VARIABLE_NAME.fullmatch(variable):
-        raise UsageError(f"{source}: {variable} is no name of a variable", next_step=next_step)
+        raise UsageError(f"{source}: {variable} is not a valid variable name", next_step=next_step)
     if _UNSAFE_VARIABLES.fullmatch(variable):
-        raise UsageError(f"{source}: {variable} would be obeyed by a shell, an interpreter or the linker", next_step=next_step)
+        raise UsageError(f"{source}: {variable} would control a shell, an interpreter or the linker", next_step=next_step)
     if variable in os.environ:
-        raise UsageError(f"{source}: variable {variable} is set already", next_step=next_step)
+        raise UsageError(f"{source}: variable {variable} is already set", next_step=next_step)

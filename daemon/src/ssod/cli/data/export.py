@@ -33,7 +33,10 @@ def export(
         ),
     ] = None,
 ) -> None:
-    """Export the whole store as YAML: applications, roles, configurations and mappings, with ciphertexts instead of values."""
+    """Export the whole store as YAML, with encrypted values.
+
+    The file has the applications, roles, configurations and mappings.
+    """
     pages = _fetch_pages(get_session(context).client)
     if output is None:
         sys.stdout.buffer.writelines(line.encode() for line in render_export(pages))
@@ -64,7 +67,10 @@ def import_store(
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
-    """Import an exported store. Existing entries are left alone if they are equal; if one is different, the import is refused."""
+    """Import a file that `export` has written.
+
+    Existing entries are left alone if they are equal. If one is different, the import is refused.
+    """
     session = get_session(context)
     with open_seekable(file) as stream:
         with progress_bar(stream_size(stream), "entries read", quiet=as_json) as advance:
@@ -82,7 +88,7 @@ def import_store(
             verb = "would be added" if dry_run else "added"
             echo(f"{name.replace('_', ' ')}: {count} {verb}, {importer.unchanged[name]} there already")
     if not importer.done:
-        echo("there is nothing in it")
+        echo("the file has no entries")
 
 
 class Importer:

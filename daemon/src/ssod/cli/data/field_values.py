@@ -55,7 +55,9 @@ def _validate(field: str, value: str) -> str:
     if len(value) > FIELD_CHARACTERS:
         raise _value_error(field, f"it has {len(value):,} characters", f"a value can have {FIELD_CHARACTERS:,} at most")
     if has_paste_error(value):
-        warn(f"the value of {field} has a space or line end around it, curly quotes, or an invisible character; that is part of it")
+        warn(
+            f"the value of {field} has a space or line end around it, curly quotes, or an invisible character; it is stored as it is"
+        )
     return value
 
 

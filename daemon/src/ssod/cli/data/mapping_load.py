@@ -115,7 +115,7 @@ def load(
         warn(
             f"{file}:{loader.suspicious_line}: a credential has a space or line end around it, curly quotes, "
             "or an invisible character;"
-            " that is a part of it, and there may be more"
+            " it is stored as it is, and there may be more"
         )
     document = loader.total
     if as_json:
@@ -150,10 +150,10 @@ def _detect_format(file: Path) -> Format:
     if suffix == ".xml":
         raise UsageError(
             f"{file} is XML; nothing was changed",
-            next_step="take a file of Enterprise Single Sign-On with: ssoctl original import FILE --accounts accounts.yml",
+            next_step="import a file of Enterprise Single Sign-On with: ssoctl original import FILE --accounts accounts.yml",
         )
     if suffix not in FORMAT_BY_SUFFIX:
-        raise UsageError(f"the name of {file} does not say what is in it", next_step="add --format yaml, json or csv")
+        raise UsageError(f"the name of {file} does not show its format", next_step="add --format yaml, json or csv")
     return FORMAT_BY_SUFFIX[suffix]
 
 
@@ -161,7 +161,7 @@ def _check_encoding(encoding: str | None) -> None:
     try:
         "".encode(encoding or "utf-8")
     except LookupError:
-        raise UsageError(f"--encoding {encoding} is not known", next_step="say cp1252, or cp1250 in Central Europe") from None
+        raise UsageError(f"--encoding {encoding} is not known", next_step="use cp1252, or cp1250 in Central Europe") from None
 
 
 @contextmanager
@@ -212,9 +212,9 @@ class _MappingLoader:
                 self._checkpoint_file = None
             return 0
         except (OSError, *DECODE_ERRORS):
-            raise self._checkpoint_error("is not readable as what this command writes") from None
+            raise self._checkpoint_error("is not a valid progress file") from None
         if (self._checkpoint.format, self._checkpoint.application) != (CHECKPOINT_FORMAT, self._application):
-            raise self._checkpoint_error("is of another application")
+            raise self._checkpoint_error("belongs to another application")
         return self._checkpoint.loaded
 
     def _checkpoint_error(self, reason: str) -> UsageError:
@@ -246,11 +246,11 @@ class _MappingLoader:
             if number <= self.skipped:
                 self._hash_entry(entry)
                 if number == self.skipped and self._digest.hexdigest() != self._checkpoint.sha256:
-                    raise self._checkpoint_error(f"is of other mappings than the first {self.skipped} of this file")
+                    raise self._checkpoint_error(f"does not match the first {self.skipped} mappings of this file")
                 continue
             yield entry
         if number < self.skipped:
-            raise self._checkpoint_error(f"is of {self.skipped} mappings, and this file has {number}")
+            raise self._checkpoint_error(f"records {self.skipped} mappings, but this file has only {number}")
 
     def _hash_entry(self, entry: MappingEntry) -> None:
         self._digest.update(msgspec.json.encode(entry.mapping))
@@ -310,7 +310,7 @@ class _MappingLoader:
             located.append(f"{self._file}:{batch[int(index[1])].line}: this mapping")
         first, last = batch[0].line, batch[-1].line
         return ProblemError(
-            f"of the mappings in lines {first} to {last} none was loaded: {problem.message}",
+            f"none of the mappings in lines {first} to {last} was loaded: {problem.message}",
             name=problem.name,
             status=problem.status,
             next_step=problem.next_step,

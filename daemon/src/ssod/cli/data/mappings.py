@@ -23,7 +23,7 @@ from ssod.schemas.applications import Application
 from ssod.schemas.base import Deleted
 from ssod.schemas.mappings import Mapping, Mappings, MappingWritten
 
-app = typer.Typer(no_args_is_help=True, help="Credential mappings: which external account belongs to which user.")
+app = typer.Typer(no_args_is_help=True, help="Map users to their external accounts and credentials.")
 
 # Used instead of a principal: the user who runs ssoctl.
 OWN = "own"
@@ -101,7 +101,7 @@ def put(
     """Create or change a mapping. When it gets its first credentials, it is enabled."""
     client = get_session(context).client
     if ask and credentials is not None:
-        raise UsageError("--ask and --credentials are two ways to say the same", next_step="give one of them")
+        raise UsageError("--ask and --credentials cannot be used together", next_step="give one of them")
     body: dict[str, object] = {}
     if external_id is not None:
         body["external_id"] = external_id
@@ -254,7 +254,7 @@ def _print_result(application: str, written: MappingWritten, *, dry_run: bool) -
     if not lines:
         echo(f"{name}: nothing to change")
         return
-    echo(f"{name}{' (only tried)' if dry_run else ''}: {'enabled' if written.enabled else 'disabled'}")
+    echo(f"{name}{' (dry run)' if dry_run else ''}: {'enabled' if written.enabled else 'disabled'}")
     for line in lines:
         echo(line)
 
@@ -265,7 +265,7 @@ def _require_strings(document: dict[str, object]) -> dict[str, str]:
     if others:
         raise UsageError(
             f"these credentials are not text, and nothing was changed: {', '.join(others)}",
-            next_step='put numbers and the rest in quotes: {"pin": "0815"}',
+            next_step='put numbers and other values in quotes: {"pin": "0815"}',
         )
     return texts
 
@@ -275,6 +275,6 @@ def _prompt_credentials(client: Client, application: str) -> dict[str, str]:
         raise UsageError("standard input is not a terminal, so nobody can be asked", next_step="give --credentials FILE")
     fields = client.get(api_path("applications", application), Application).document.fields
     answers = {
-        field.name: prompt_value(f"{field.label or field.name} (nothing: not set): ", "give --credentials FILE") for field in fields
+        field.name: prompt_value(f"{field.label or field.name} (empty: not set): ", "give --credentials FILE") for field in fields
     }
     return {name: value for name, value in answers.items() if value}

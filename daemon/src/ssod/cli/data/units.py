@@ -14,7 +14,7 @@ from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import unit_credentials_table
 from ssod.schemas.applications import UnitCredential, UnitCredentials, UnitCredentialWritten
 
-app = typer.Typer(no_args_is_help=True, help="The values that systemd units load with LoadCredential=.")
+app = typer.Typer(no_args_is_help=True, help="Give values to systemd units, through LoadCredential=.")
 
 ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 Unit = Annotated[

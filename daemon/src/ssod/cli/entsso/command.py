@@ -72,11 +72,6 @@ Encoding = Annotated[
 ]
 
 
-@app.callback()
-def original() -> None:
-    """Import from Microsoft's Enterprise Single Sign-On."""
-
-
 @app.command()
 def key(
     context: typer.Context,
@@ -90,9 +85,7 @@ def key(
 
     check_output_path(output)
     if output.exists() or output.is_symlink():
-        raise UsageError(
-            f"{output} exists, and nothing was changed", next_step="name a file that does not: a key is never replaced"
-        )
+        raise UsageError(f"{output} exists, and nothing was changed", next_step="name a new file: a key is never replaced")
     identity = pyrage.x25519.Identity.generate()
     step = Step(f"key {output} was made", f"ls -l {output}")
     with get_session(context).steps.track(step), staged_file(output, f"# {identity.to_public()}\n{identity}\n".encode()) as new:
@@ -143,7 +136,7 @@ def accounts(
     new, total = add_missing_accounts(output, ((account, use) for account, use in uses if not is_placeholder(account)))
     echo(f"{output}: {new} new account{'' if new == 1 else 's'}, {total} in all")
     if new:
-        echo("next: write into it who each of them is here")
+        echo("next: fill in the principal for each account")
 
 
 @app.command("import")
@@ -207,9 +200,9 @@ def import_files(
     if problems:
         more = [f"and {len(problems) - MAX_LISTED} more"] if len(problems) > MAX_LISTED else []
         raise UsageError(
-            "nothing was imported, because something is missing or has no counterpart here",
+            "nothing was imported, because something is missing or not supported",
             conditions=[*problems[:MAX_LISTED], *more],
-            next_step=reader.add_decrypt_hint("settle each of these, and run it again"),
+            next_step=reader.add_decrypt_hint("fix each of these, and run it again"),
         )
     written: list[Path] = []
     if not dry_run:

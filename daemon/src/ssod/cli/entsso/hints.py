@@ -44,7 +44,7 @@ HINTS = {
     "generatesecret": "`ssoctl secret generate`, then `ssoctl secret backup --output FILE`; to replace one: `ssoctl secret rotate`",
     "backupsecret": "`ssoctl secret backup --output FILE`",
     "restoresecret": "`ssoctl secret restore FILE`",
-    "auditlevel": "`ssoctl audit show`: every act is recorded, and there are no levels",
+    "auditlevel": "`ssoctl audit show`: every action is recorded, and there are no levels",
     "setssl": "nothing: servers always use TLS. For the database, see sslmode in the URL in ssod.toml",
     "setdb": "the variables of the playbook site.yml, which say where the SSO database is",
     "createdb": "the playbook site.yml",

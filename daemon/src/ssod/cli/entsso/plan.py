@@ -82,7 +82,7 @@ class Planner:
         self.plan.fields[desired.name] = [each.name for each in desired.fields]
         report = self._plan_new(desired) if before is None else self._plan_existing(desired, before)
         if desired.configs and before and before.type != desired.type and not self._replace:
-            report.append(f"its values are left out, because an application of the type {before.type} keeps none")
+            report.append(f"its values are left out, because an application of the type {before.type} has no configurations")
         else:
             for name, values in desired.configs.items():
                 report += self._plan_config(before, desired, name, dict(values))

@@ -89,7 +89,7 @@ class ExportReader:
             raise UsageError(
                 f"{len(failures)} of the files cannot be read; nothing was changed",
                 conditions=[": ".join(filter(None, each)) for each in failures],
-                next_step="settle each of these, or leave the file out, and run it again",
+                next_step="fix each of these, or leave the file out, and run it again",
             )
         return parsed
 
@@ -130,10 +130,12 @@ class ExportReader:
             plain = bytes(pyrage.decrypt(content, [pyrage.x25519.Identity.from_str(identity)]))
         except pyrage.IdentityError:
             raise InvalidFile(
-                f"{self._identity_file} is no age identity", "name the file that `ssoctl original key` made"
+                f"{self._identity_file} is not an age identity", "name the file that `ssoctl original key` made"
             ) from None
         except pyrage.DecryptError:
-            raise InvalidFile(f"{self._identity_file} does not open it", "export it again, for the recipient of this key") from None
+            raise InvalidFile(
+                f"{self._identity_file} does not decrypt it", "export it again, for the recipient of this key"
+            ) from None
         self._encrypted.append(path)
         return plain
 

@@ -20,8 +20,8 @@ from ssod.cli.common.session import Session
 from ssod.cli.common.steps import Step
 from ssod.cli.data.export import Importer
 from ssod.cli.entsso.plan import ConfigPlan, Document, Plan
+from ssod.cli.formats.export_format import Item
 from ssod.cli.formats.import_batches import split_batches
-from ssod.cli.formats.yaml_stream import Item
 from ssod.core.limits import BATCH
 from ssod.entsso.principals import MappingSpec
 from ssod.schemas.access import RoleWritten

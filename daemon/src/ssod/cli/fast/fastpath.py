@@ -79,7 +79,7 @@ def _get(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
 
 def _post(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
     head = f"POST {path} {_COMMON_HEADERS}Content-Type: application/json\r\nContent-Length: 2\r\n\r\n"
-    next_step = "see `systemctl status ssod`; whether it was done says `ssoctl master status`"
+    next_step = "see `systemctl status ssod`; `ssoctl master status` shows whether the change was made"
     return FastCommand(f"{head}{{}}".encode(), render, CHANGE_TIMEOUT, next_step)
 
 
@@ -118,7 +118,7 @@ def run(path: str, command: FastCommand) -> ExitCode:
         print(f"\nssoctl: interrupted\n  next: {command.next_step}", file=sys.stderr)
         return ExitCode.INTERRUPTED
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
-        print(f"ssoctl: ssod cannot be asked on {path}: {str(error) or type(error).__name__}", file=sys.stderr)
+        print(f"ssoctl: ssod cannot be reached on {path}: {str(error) or type(error).__name__}", file=sys.stderr)
         print(f"  next: {command.next_step}", file=sys.stderr)
         return ExitCode.UNREACHABLE
     if status != 200:

@@ -19,7 +19,7 @@ from ssod.cli.secret.backup_file import describe_backup
 from ssod.cli.secret.backup_keys import IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_keys
 from ssod.schemas.secret import BackupCompared
 
-app = typer.Typer(no_args_is_help=True, help="Check backups, and create shares of an identity that opens them.")
+app = typer.Typer(no_args_is_help=True, help="Check a backup, or split the key for backups into shares.")
 
 
 @app.command()
@@ -88,7 +88,7 @@ def shares(
     if as_json:
         print_document(created.raw)
         return
-    echo(f"{output} holds {len(holders)} shares, tried: each {threshold} of them open what is encrypted for")
+    echo(f"{output} holds {len(holders)} tested shares; any {threshold} of them decrypt backups for this recipient:")
     echo(f"  {created.recipient}")
     echo(
         "next: give each holder their file, then delete it here; back up with `ssoctl secret backup --recipient` and this recipient"
@@ -98,5 +98,5 @@ def shares(
 def _parse_holder(text: str) -> tuple[str, str]:
     name, separator, recipient = text.partition("=")
     if not separator:
-        raise UsageError(f"{text} is no holder", next_step="write --holder NAME=age1...")
+        raise UsageError(f"{text} is not a valid holder", next_step="write --holder NAME=age1...")
     return name, recipient

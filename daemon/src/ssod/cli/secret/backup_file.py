@@ -94,4 +94,4 @@ def _read_published(output: Path) -> bytes:
     try:
         return read_back(output)
     except OSError as error:
-        raise UsageError(f"cannot read {output} back: {error.strerror}", next_step="look at the disk") from None
+        raise UsageError(f"cannot read {output} back: {error.strerror}", next_step="check the disk") from None

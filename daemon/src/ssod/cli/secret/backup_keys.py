@@ -74,9 +74,9 @@ def read_protection(passphrase_file: Path | None, recipients: Sequence[str], rem
     if recipients:
         if any(recipient.upper().startswith(IDENTITY_PREFIX) for recipient in recipients):
             raise UsageError(
-                "a --recipient is an identity, the secret half; nothing was done",
+                "a --recipient is an identity, which is a private key; nothing was done",
                 conditions=["it was readable in the arguments of this command: do not use that identity any more"],
-                next_step="give its public half, which begins with age1 (`age-keygen -y FILE` prints it)",
+                next_step="give its public key, which begins with age1 (`age-keygen -y FILE` prints it)",
             )
         return BackupProtection({"recipients": list(recipients), **extra}, {})
     passphrase = _read_passphrases(passphrase_file)[0] if _is_given(passphrase_file) else prompt_new_passphrase()
@@ -120,7 +120,7 @@ def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
     try:
         passphrase = parse_line(content, f"the passphrase file {file}")
         if passphrase != passphrase.strip():
-            warn(f"the passphrase in {file} has a space before or after it, which is a part of it")
+            warn(f"the passphrase in {file} has a space before or after it, which is part of the passphrase")
         if not include_legacy and (hint := unusual_character_hint(passphrase)):
             warn(f"the passphrase in {file} may be hard to type again{hint}")
         return [passphrase, *legacy]
@@ -163,7 +163,9 @@ def _read_share(file: Path) -> str:
     try:
         return decode_file(content)
     except NotText:
-        raise UsageError(f"{file} is no share", next_step="name what `age -d` prints of the holder's file") from None
+        raise UsageError(
+            f"{file} is not a share", next_step="name a file with the output of `age -d` for the holder's file"
+        ) from None
 
 
 def _warn_if_readable(file: Path) -> None:

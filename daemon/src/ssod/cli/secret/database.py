@@ -21,9 +21,7 @@ from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
 if TYPE_CHECKING:
     from ssod.config import DatabaseConfig
 
-app = typer.Typer(
-    no_args_is_help=True, help="The SSO database: its schema, copies of it, its recovery from a copy, and its repair."
-)
+app = typer.Typer(no_args_is_help=True, help="Migrate, copy, recover and repair the SSO database.")
 app.command("dump")(dump)
 app.command("recover")(recover)
 app.command("repair")(repair)
@@ -54,11 +52,11 @@ def migrate(
     restored = database is not None
     if only_check:
         changed = _migrate(target_config, only_check=True, stopped=stopped, restored=restored)
-        echo(f"the schema {'would be changed' if changed else 'is one for this version and would stay unchanged'}")
+        echo(f"the schema {'would be changed' if changed else 'fits this version and would stay unchanged'}")
         return
     with get_session(context).steps.track(Step("the schema was changed", "ssoctl database migrate --check")):
         changed = _migrate(target_config, only_check=False, stopped=stopped, restored=restored)
-    echo(f"the schema {'was changed' if changed else 'is one for this version already: unchanged'}")
+    echo(f"the schema {'was changed' if changed else 'already fits this version: unchanged'}")
 
 
 @app.command()
@@ -71,7 +69,7 @@ def copy(
 ) -> None:
     """Copy a dump of SQLite into a new PostgreSQL database, in one transaction."""
     if database.startswith(SQLITE_PREFIX):
-        raise UsageError("--database is an SQLite database", next_step="name a new one of PostgreSQL")
+        raise UsageError("--database is an SQLite database", next_step="name a new PostgreSQL database")
     target = check_copy_url(database)
     if not file.is_file():
         raise UsageError(f"there is no file {file}", next_step="make one with `ssoctl database dump`")
@@ -116,7 +114,7 @@ def _translate_errors() -> Iterator[None]:
     except OperationalError as error:
         raise TemporaryError(
             f"the SSO database cannot be used: {describe_error(error)}; nothing was changed",
-            next_step=f"{find_advice(error) or 'see that it runs and that this user may reach it'}, then run this again",
+            next_step=f"{find_advice(error) or 'check that it is running and that this user has access'}, then run this again",
         ) from None
     except DBAPIError as error:
         raise CliError(
@@ -132,5 +130,5 @@ def _translate_errors() -> Iterator[None]:
         # The messages of these errors can contain the URL. Their type and the setting are enough to find the problem.
         raise UsageError(
             f"database.url cannot be used ({type(error).__name__})",
-            next_step="docs/reference/configuration.md says how they are written; nothing was changed",
+            next_step="docs/reference/configuration.md describes its format; nothing was changed",
         ) from None

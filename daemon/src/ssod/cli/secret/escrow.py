@@ -52,7 +52,7 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
 
     check_output_path(directory)
     if directory.exists() or directory.is_symlink():
-        raise UsageError(f"{directory} exists", next_step="name a directory that does not: shares are never replaced")
+        raise UsageError(f"{directory} exists", next_step="name a new directory: shares are never replaced")
     recipients = {name: _parse_recipient(name, text) for name, text in holders}
     if len(recipients) != len(holders):
         raise UsageError("a holder is named twice", next_step="name each once")
@@ -79,7 +79,7 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
         fsync_path(directory.parent)
     except OSError as error:
         raise UsageError(
-            f"cannot make {directory}: {error.strerror}", next_step="nothing is left of it; try another place"
+            f"cannot make {directory}: {error.strerror}", next_step="nothing was left behind; try another directory"
         ) from None
     finally:
         shutil.rmtree(draft, ignore_errors=True)
@@ -95,8 +95,8 @@ def _parse_recipient(name: str, text: str) -> object:
         return pyrage.x25519.Recipient.from_str(text)
     except pyrage.RecipientError:
         raise UsageError(
-            f"what {name} is to be encrypted for is no age recipient",
-            next_step="it begins with age1: the holder runs `age-keygen -o KEY`, and tells you what it prints",
+            f"the key of {name} is not an age recipient",
+            next_step="it begins with age1: the holder runs `age-keygen -o KEY`, and sends you its output",
         ) from None
 
 
@@ -115,4 +115,4 @@ def _verify_shares(files: Sequence[Path], threshold: int, test_identity: object,
             return
     except (pyrage.DecryptError, SharesRefused):
         pass  # the error is reported below
-    raise UsageError("the shares that were read back do not make the identity", next_step="check the disk, and make them again")
+    raise UsageError("the shares on the disk do not combine to the identity", next_step="check the disk, and make them again")

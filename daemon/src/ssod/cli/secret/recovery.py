@@ -130,7 +130,7 @@ def recover(
         return
     result = msgspec.json.decode(raw, type=_RecoveryResult)
     echo(f"the copy is ready for other servers: epoch {result.epoch}, no master, no server")
-    echo(f"  removed: {', '.join(result.removed_servers) or 'no server'}; mappings with another name: {result.moved_mappings}")
+    echo(f"  removed: {', '.join(result.removed_servers) or 'no server'}; renamed mappings: {result.moved_mappings}")
 
 
 def dump(
@@ -143,7 +143,7 @@ def dump(
     """Copy an SQLite database in a consistent state, while it is being used. For PostgreSQL, use its own pg_dump."""
     url = load_config(config).database.url
     if not url.startswith(SQLITE_PREFIX):
-        raise UsageError("the SSO database is a PostgreSQL", next_step="pg_dump --format=custom on its host makes a dump of it")
+        raise UsageError("the SSO database is in PostgreSQL", next_step="run pg_dump --format=custom on its host")
     check_output_path(output)
     new = temporary_path(output)
     try:
@@ -152,7 +152,7 @@ def dump(
         fsync_path(new)
         publish(new, output)
     except OSError as error:
-        raise UsageError(f"cannot write {output}: {error.strerror}", next_step="look at the disk") from None
+        raise UsageError(f"cannot write {output}: {error.strerror}", next_step="check the disk") from None
     finally:
         new.unlink(missing_ok=True)
     echo(f"{output} is a copy of the SSO database")
@@ -190,7 +190,7 @@ def check_copy_url(url: str) -> str:
         )
     if scheme not in ("sqlite", "postgresql+psycopg"):
         raise UsageError(
-            "--database is no URL of a database",
+            "--database is not a database URL",
             next_step=f"write {SQLITE_PREFIX}/FILE or postgresql+psycopg://USER@/NAME?host=...",
         )
     if scheme == "sqlite" and not Path(url.removeprefix(SQLITE_PREFIX)).is_file():
@@ -202,7 +202,7 @@ def _read_renames(file: Path) -> dict[str, str]:
     document = read_json_object(file, "the new names")
     renamed = {before: after for before, after in document.items() if isinstance(after, str)}
     if len(renamed) != len(document):
-        raise UsageError(f"{file} gives a principal no name", next_step='write {"group:OLD": "group:NEW", ...}')
+        raise UsageError(f"{file} has a new name that is not text", next_step='write {"group:OLD": "group:NEW", ...}')
     return renamed
 
 
@@ -226,7 +226,9 @@ def _run_worker(
         check=False,
     )
     if process.returncode != 0:
-        raise CliError(f"the process that opens the backup ended with status {process.returncode}", next_step="its words are above")
+        raise CliError(
+            f"the process that opens the backup ended with status {process.returncode}", next_step="see its messages above"
+        )
     response = msgspec.json.decode(process.stdout, type=_WorkerResponse)
     if response.refusal is not None:
         refusal = response.refusal

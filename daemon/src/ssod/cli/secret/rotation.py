@@ -119,11 +119,11 @@ def _re_encrypt_all(session: Session, rate: int) -> None:
             if remaining <= len(damaged):
                 break
     for place in damaged:
-        warn(f"{place.kind} {place.application}/{place.owner}, field {place.field} does not open, and was not changed")
+        warn(f"{place.kind} {place.application}/{place.owner}, field {place.field} cannot be decrypted, and was not changed")
     if remaining:
         raise Refused(
-            f"{remaining} values are under a retired secret still, which stays in the keyring",
-            conditions=[f"{len(damaged)} of them do not open: they are damaged"] if damaged else [],
+            f"{remaining} values are still encrypted with a retired secret, which stays in the keyring",
+            conditions=[f"{len(damaged)} of them are damaged and cannot be decrypted"] if damaged else [],
             next_step="write the damaged values again, then repeat this command" if damaged else "run this again",
         )
     echo(f"5/5 {count} values were re-encrypted in {time.monotonic() - started:.1f} s; none is under a retired secret")

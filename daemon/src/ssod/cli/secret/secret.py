@@ -30,7 +30,7 @@ from ssod.cli.secret.backup_keys import (
 )
 from ssod.schemas.secret import Restored, Secret
 
-app = typer.Typer(no_args_is_help=True, help="The master secret: generate it, back it up, restore it, rotate it, show its key ids.")
+app = typer.Typer(no_args_is_help=True, help="Generate, back up, restore and rotate the master secret.")
 app.command("rotate")(rotation.rotate)
 app.command("rotation")(rotation.show_rotation)
 app.command("prune")(rotation.prune)
@@ -125,5 +125,5 @@ def restore(
     if restored.changed:
         echo(f"the keyring {'would be' if dry_run else 'is'} restored: current key id {restored.current_key_id}")
     else:
-        echo(f"this server holds all of it already: current key id {restored.current_key_id}")
+        echo(f"this server already has all of these secrets: current key id {restored.current_key_id}")
     echo(f"  key ids:  {', '.join(restored.key_ids)}")

@@ -22,7 +22,7 @@ from ssod.core.audit import AuditLine, ChainVerifier, Head, parse_line
 from ssod.errors import DECODE_ERRORS
 from ssod.schemas.status import AuditHead, Status
 
-app = typer.Typer(no_args_is_help=True, help="The audit log: show who did what, and check whether the log was changed.")
+app = typer.Typer(no_args_is_help=True, help="Show the audit log, and check it for tampering.")
 
 # Print at most this many findings, and only count the others: a file that was replaced has a finding for each of its lines.
 MAX_FINDINGS = 100
@@ -107,7 +107,7 @@ def show(
         str, typer.Option("--caller", metavar="PATTERN", help="Show only these callers, such as user:alice or 'certificate:*'.")
     ] = "*",
     act: Annotated[
-        str, typer.Option("--act", metavar="PATTERN", help="Show only these acts, such as decrypt or 'change *'.")
+        str, typer.Option("--act", metavar="PATTERN", help="Show only these actions, such as decrypt or 'change *'.")
     ] = "*",
     subject: Annotated[
         str, typer.Option("--subject", metavar="PATTERN", help="Show only these subjects, such as 'billing/*'.")
@@ -120,7 +120,7 @@ def show(
     for location, raw in _read_lines(_find_log_files(files, config)):
         entry = parse_line(raw.removesuffix(b"\n"))
         if entry is None:
-            warn(f"{location}: this is no line of ssod's")
+            warn(f"{location}: this line was not written by ssod")
             continue
         line = entry.line
         filters = ((line.caller, caller), (line.act, act), (line.subject, subject))
@@ -170,7 +170,7 @@ def _parse_anchor(text: str) -> Head:
     try:
         return msgspec.convert((int(sequence), chain), Head)
     except (ValueError, msgspec.ValidationError):
-        raise UsageError(f"{text!r} is no anchor", next_step="write NUMBER:CHAIN, the chain with its 64 digits") from None
+        raise UsageError(f"{text!r} is not a valid anchor", next_step="write NUMBER:CHAIN, where CHAIN has 64 digits") from None
 
 
 def _local_anchors(client: Client, config: Path) -> dict[str, Head]:
@@ -181,7 +181,7 @@ def _local_anchors(client: Client, config: Path) -> dict[str, Head]:
         head = client.get(api_path("audit", "head"), AuditHead).document
         anchors["ssod"] = Head(head.sequence, head.head)
     except CliError as error:
-        warn(f"ssod was not asked where its log ends: {error.message}")
+        warn(f"could not ask ssod where its log ends: {error.message}")
     anchors |= _database_anchors(client, settings.server.name)
     try:
         path = Path(settings.server.state_directory) / ANCHOR_FILE
@@ -195,10 +195,10 @@ def _database_anchors(client: Client, name: str) -> dict[str, Head]:
     try:
         servers = client.get(api_path("status"), Status).document.servers
     except CliError as error:
-        warn(f"the SSO database was not asked where the log ends: {error.message}")
+        warn(f"could not ask the SSO database where the log ends: {error.message}")
         return {}
     if servers is None:
-        warn("the SSO database was not asked where the log ends: it cannot be reached")
+        warn("could not ask the SSO database where the log ends: it cannot be reached")
         return {}
     for server in servers:
         if server.name == name and server.audit_sequence is not None and server.audit_head is not None:
@@ -214,5 +214,5 @@ def _parse_time(text: str, now: datetime) -> datetime:
             return now - ago
         timestamp = datetime.fromisoformat(text)
     except (ValueError, OverflowError):  # OverflowError: a time before the year 1
-        raise UsageError(f"{text!r} is no time", next_step="write 2026-11-23, 2026-11-23T10:00, or 12h") from None
+        raise UsageError(f"{text!r} is not a valid time", next_step="write 2026-11-23, 2026-11-23T10:00, or 12h") from None
     return timestamp if timestamp.tzinfo else timestamp.replace(tzinfo=UTC)

@@ -23,7 +23,7 @@ def read_certificate(file: Path) -> tuple[str, dict[str, str]]:
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
         name = names.get_values_for_type(x509.DNSName)[0]
     except (ValueError, x509.ExtensionNotFound, IndexError) as error:
-        raise UsageError(f"{file} is no certificate with a DNS name: {error}") from None
+        raise UsageError(f"{file} is not a certificate with a DNS name: {error}") from None
     return public_key_hash(certificate), {
         "name": name,
         "serial": serial_hex(certificate),

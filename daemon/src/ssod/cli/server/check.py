@@ -20,7 +20,10 @@ DEFAULT_CONFIGURATION = Path("/etc/ssod/ssod.toml")
 def check(
     file: Annotated[Path, typer.Argument(metavar="[FILE]", readable=False, help="The configuration file.")] = DEFAULT_CONFIGURATION,
 ) -> None:
-    """Check a configuration file. Lists its problems, but no secret. Exit code 0 or 2."""
+    """Check a configuration file of ssod.
+
+    Lists its problems, but no secret. Exit code 0 or 2.
+    """
     from ssod.config import find_warnings
 
     config = load_config(file)
@@ -42,7 +45,7 @@ def load_config(file: Path) -> Config:
         raise UsageError(
             f"{file} is refused",
             conditions=refusal.conditions,
-            next_step="docs/reference/configuration.md has every key; nothing was changed",
+            next_step="docs/reference/configuration.md describes every key; nothing was changed",
         ) from None
     except OSError as error:
         raise UsageError(f"cannot read {file}: {error.strerror}", next_step="name a file that you may read") from None

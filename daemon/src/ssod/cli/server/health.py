@@ -41,8 +41,11 @@ def check_health(
         typer.Option("--certificate-days", metavar="DAYS", min=0, help="Warn if the certificate expires within this many days."),
     ] = 21,
 ) -> None:
-    """Report in one line the health of this server, and of the others as far as this server sees them. The exit code is 0 for OK, 1
-    for WARNING, 2 for CRITICAL, and 3 for UNKNOWN.
+    """Report the health in one line, for Nagios or Icinga.
+
+    It covers this server, and the others as far as this server sees them.
+
+    Exit code 0: OK; 1: WARNING; 2: CRITICAL; 3: UNKNOWN.
     """
     try:
         status = get_session(context).client.get(api_path("status"), Status).document
@@ -108,7 +111,7 @@ def _peer_problems(status: Status, key_id: str | None, now: datetime) -> list[st
         texts.append(f"not heard of: {_format_names(silent)}")
     other_key = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
     if other_key:
-        texts.append(f"another key id on {_format_names(other_key)}")
+        texts.append(f"a different key id on {_format_names(other_key)}")
     standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
     if status.standbys is not None:
         is_promotable = any(each.fit for each in status.standbys)

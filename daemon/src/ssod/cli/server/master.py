@@ -16,9 +16,7 @@ from ssod.cli.fast import fastpath
 from ssod.cli.server import takeovers
 from ssod.schemas.master import Activated, Deactivated, Master
 
-app = typer.Typer(
-    no_args_is_help=True, help="The master: show which server it is, make this server the master, or end its mastership."
-)
+app = typer.Typer(no_args_is_help=True, help="Show or change which server is the master.")
 
 app.command()(takeovers.candidates)
 app.command()(takeovers.pause)

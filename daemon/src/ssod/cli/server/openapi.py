@@ -11,5 +11,5 @@ from ssod.cli.common.session import get_session
 
 
 def openapi(context: typer.Context) -> None:
-    """Print the OpenAPI 3.1 description of ssod's API, as JSON."""
+    """Print the OpenAPI 3.1 description of the API, as JSON."""
     print_document(get_session(context).client.get(api_path("openapi.json"), msgspec.Raw).raw)

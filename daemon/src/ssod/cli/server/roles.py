@@ -15,7 +15,7 @@ from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import roles_table
 from ssod.schemas.access import Role, Roles, RoleWritten
 
-app = typer.Typer(no_args_is_help=True, help="The members of the environment-wide roles: administrators and auditors.")
+app = typer.Typer(no_args_is_help=True, help="Choose the administrators and auditors.")
 
 CHECK_COMMAND = "ssoctl role list"
 RoleName = Annotated[str, typer.Argument(metavar="ROLE", help="sso_administrator, sso_affiliate_administrator or sso_auditor.")]
@@ -72,7 +72,7 @@ def remove(
         raise UsageError(
             f"not among the members of {role}, and nothing was changed: {', '.join(absent)}",
             conditions=[
-                f"{each} has the role by the file of this server"
+                f"{each} has the role through this server's configuration file"
                 for each in absent
                 if not exclude_principals([each], current.configured)
             ],

@@ -22,7 +22,7 @@ from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 
-app = typer.Typer(no_args_is_help=True, help="The key that seals this host's copy of the keyring.")
+app = typer.Typer(no_args_is_help=True, help="Create the key that seals this host's keyring.")
 
 # systemd binds a credential to its name. The unit contains LoadCredentialEncrypted=NAME:/etc/ssod/NAME.cred.
 KEY_NAME = re.compile(r"sealing-key(-[a-z0-9+]+)*")
@@ -44,11 +44,6 @@ OutputFile = Annotated[
     Path, typer.Option("--output", metavar="NAME.cred", readable=False, help="The new file. systemd binds its content to NAME.")
 ]
 KeySourceOption = Annotated[KeySource, typer.Option("--with-key", help="The key with which systemd-creds encrypts it.")]
-
-
-@app.callback()
-def sealing() -> None:
-    """The key that seals this host's copy of the keyring."""
 
 
 @app.command()
@@ -103,11 +98,11 @@ def pin(
 
 def _find_systemd_creds() -> str:
     if os.geteuid() != 0:
-        raise NotAllowed("only root can have systemd-creds encrypt for this host", next_step="run it with sudo")
+        raise NotAllowed("only root can encrypt for this host with systemd-creds", next_step="run it with sudo")
     program = shutil.which(PROGRAM)
     if program is None:
         raise UsageError(
-            f"{PROGRAM} is not on this host; nothing was changed",
+            f"{PROGRAM} is not installed; nothing was changed",
             next_step='install systemd 250 or newer; without systemd, as in a container, set [sealing] provider = "file"',
         )
     return program
@@ -126,7 +121,7 @@ def _encrypt(program: str, name: str, with_key: KeySource, content: bytes, file:
         raise UsageError(
             f"{PROGRAM} could not encrypt with the key {with_key} (exit code {process.returncode}); nothing was changed",
             conditions=process.stderr.decode(errors="replace").splitlines(),
-            next_step=f"see that `{PROGRAM} setup` works on this host; for a TPM2, that `{PROGRAM} has-tpm2` finds one",
+            next_step=f"check that `{PROGRAM} setup` works on this host; for a TPM2, that `{PROGRAM} has-tpm2` finds one",
         )
 
 

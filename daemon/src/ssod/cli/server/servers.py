@@ -18,7 +18,7 @@ from ssod.schemas.base import Nothing
 from ssod.schemas.servers import Revocations, Server, ServerRemoved, Servers
 from ssod.schemas.status import Status
 
-app = typer.Typer(no_args_is_help=True, help="The enrolled servers. Only they get the keyring.")
+app = typer.Typer(no_args_is_help=True, help="Enrol and remove servers, and revoke certificates.")
 
 CHECK_COMMAND = "ssoctl servers list"
 ServerName = Annotated[str, typer.Argument(metavar="NAME", help="The server's name, as in its certificate.")]

@@ -11,9 +11,7 @@ from ssod.cli.common.session import AsJson, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.schemas.access import Sso
 
-app = typer.Typer(
-    no_args_is_help=True, help="Enable or disable SSO as a whole. While it is disabled, no server gives out any value."
-)
+app = typer.Typer(no_args_is_help=True, help="Disable or enable access to all values, on every server.")
 
 PATH = api_path("sso")
 CHECK_COMMAND = "ssoctl sso show"

@@ -16,7 +16,10 @@ from ssod.schemas.status import SelfTest, Status
 
 
 def status(context: typer.Context, as_json: AsJson = False) -> None:
-    """Show the state of this server and its environment. Exit code 0: attached; 5: not attached; 6: ssod cannot be reached."""
+    """Show the state of this server and its environment.
+
+    Exit code 0: attached; 5: not attached; 6: ssod cannot be reached.
+    """
     response = get_session(context).client.get(api_path("status"), Status)
     if as_json:
         print_document(response.raw)
@@ -47,11 +50,11 @@ def _print_status(status: Status) -> None:
 
 
 def selftest(context: typer.Context, as_json: AsJson = False) -> None:
-    """Let ssod encrypt and decrypt a test value with its present keyring."""
+    """Let ssod encrypt and decrypt a test value."""
     response = get_session(context).client.query(api_path("selftest"), {}, SelfTest)
     if as_json:
         print_document(response.raw)
     if not response.document.ok:
-        raise CliError("ssod's self-test failed: what it encrypted did not decrypt to the same", next_step="see `ssoctl status`")
+        raise CliError("ssod's self-test failed: a test value did not decrypt to its original", next_step="see `ssoctl status`")
     if not as_json:
         echo(f"ok: key id {response.document.key_id}, {response.document.micros:.0f} microseconds")

@@ -84,5 +84,5 @@ def _parse_seconds(text: str) -> float:
     except OverflowError:
         length = None
     if not length:
-        raise UsageError(f"{text!r} is no time for which to pause", next_step="write 30m, 2h or 1d")
+        raise UsageError(f"{text!r} is not a valid duration", next_step="write 30m, 2h or 1d")
     return length.total_seconds()
