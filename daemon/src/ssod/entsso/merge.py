@@ -12,6 +12,7 @@ from ssod.entsso.model import Application, ParsedFile, Setting, UserMapping
 from ssod.entsso.names import quote_name, sanitize_name
 
 T = TypeVar("T")
+NamedApplication = tuple[str, Application]
 
 
 @dataclass(frozen=True)
@@ -46,21 +47,22 @@ def merge_files(files: Iterable[tuple[str, ParsedFile]], options: ImportOptions,
     """Combine the applications of all files, and choose their names in Holdfast. `files` has a name for each file. An application
     that has no name of its own gets the name of its file. `existing` are the applications that exist in Holdfast.
     """
-    files = list(files)
     merged = MergedFiles()
-    given = [(each.name or name, each) for name, found in files for each in found.applications]
-    options = _resolve_option_names(options, {name for name, _ in given})
-    left = [(name, each) for name, each in given if name not in options.excluded]
-    mapped = {each.application.casefold() for _, found in files for each in found.mappings} if options.excluded else set()
-    unknown = {each for each in options.excluded - {name for name, _ in given} if each.casefold() not in mapped}
-    merged.problems += [f"--without {name}: no file has this application" for name in sorted(unknown)]
+    applications: list[NamedApplication] = []
+    for file_name, file in files:
+        applications += [(each.name or file_name, each) for each in file.applications]
+        merged.mappings += file.mappings
+        merged.system |= file.system
+    names = {name for name, _ in applications}
+    options = _resolve_option_names(options, names)
+    mapped = {each.application.casefold() for each in merged.mappings} if options.excluded else set()
+    unknown = sorted(name for name in options.excluded - names if name.casefold() not in mapped)
+    merged.problems += [f"--without {name}: no file has this application" for name in unknown]
     merged.target_names = dict.fromkeys(name.casefold() for name in options.excluded)
-    for name, application in _assign_names(left, options, merged):
-        _add_application(merged, name, application)
+    applications = [(name, each) for name, each in applications if name not in options.excluded]
+    merged.problems += _check_name_options(applications, options)
+    _add_applications(merged, applications, options)
     _check_case_conflicts(merged, existing)
-    for _, found in files:
-        merged.mappings += found.mappings
-        merged.system |= found.system
     return merged
 
 
@@ -75,45 +77,56 @@ def _resolve_option_names(options: ImportOptions, names: set[str]) -> ImportOpti
     return replace(options, renamed=renamed, excluded=frozenset(map(in_file, options.excluded)))
 
 
-def _assign_names(
-    given: list[tuple[str, Application]], options: ImportOptions, merged: MergedFiles
-) -> Iterator[tuple[str, Application]]:
-    unused = set(options.renamed)
-    spellings: dict[str, str] = {}
-    unnamed = [number for number, (old, _) in enumerate(given) if not old]
-    if len(unnamed) > 1:
-        merged.problems.append(
-            f"{len(unnamed)} of the files are settings of BTDF, which do not name their application: "
+def _name_option_targets(applications: list[NamedApplication]) -> list[int]:
+    """The indexes of the applications that `--name APP` can mean: those without a name, or else those that were named after their
+    file, or else all.
+    """
+    unnamed = [index for index, (name, _) in enumerate(applications) if not name]
+    return unnamed or [index for index, (_, each) in enumerate(applications) if not each.name] or list(range(len(applications)))
+
+
+def _check_name_options(applications: list[NamedApplication], options: ImportOptions) -> Iterator[str]:
+    names = [name for name, _ in applications]
+    if names.count("") > 1:
+        yield (
+            f"{names.count('')} of the files are settings of BTDF, which do not name their application: "
             "import each of them by itself, with --name APP"
         )
-    elif unnamed and not options.name:
-        merged.problems.append("settings of BTDF do not name their application: add --name APP")
-    # `--name APP` is for the application that has no name yet. If all have a name, it is for the application that was named after
-    # its file. If no application was named after its file, the files must have only one application.
-    meant = unnamed or [number for number, (_, each) in enumerate(given) if not each.name] or list(range(len(given)))
-    if options.name and len({given[number][0] for number in meant}) != 1:
-        merged.problems.append(f"--name {options.name}: there is more than one application: write --name OLD=NEW")
-    for number, (old, application) in enumerate(given):
-        new = options.renamed.get(old, options.name if options.name and number in meant else old)
-        unused.discard(old)
-        if not new or (not old and len(unnamed) > 1):
-            continue
-        if is_placeholder(new):
-            merged.problems.append(f"{new} is a placeholder: add --name {quote_name(new)}=APP")
+    elif "" in names and not options.name:
+        yield "settings of BTDF do not name their application: add --name APP"
+    if options.name and len({names[index] for index in _name_option_targets(applications)}) != 1:
+        yield f"--name {options.name}: there is more than one application: write --name OLD=NEW"
+    yield from (f"--name {old}=...: no file has this application" for old in sorted(options.renamed.keys() - set(names)))
+
+
+def _add_applications(merged: MergedFiles, applications: list[NamedApplication], options: ImportOptions) -> None:
+    targets = set(_name_option_targets(applications)) if options.name else set()
+    has_several_unnamed = sum(not name for name, _ in applications) > 1
+    spellings: dict[str, str] = {}
+    for index, (old, application) in enumerate(applications):
+        new = options.renamed.get(old, options.name if index in targets else old)
+        if not new or (not old and has_several_unnamed):
             continue
         name = sanitize_name(new)
-        if not name:
-            merged.problems.append(f"{new} cannot be a name here: add --name {quote_name(new)}=APP")
-            continue
-        if (other := spellings.setdefault(name, new)) != new:
-            to_rename = new if name != new else other
-            merged.problems.append(f"{other} and {new} would both be {name} here: add --name {quote_name(to_rename)}=APP")
+        if problem := _find_name_problem(new, name, spellings.get(name, new)):
+            merged.problems.append(problem)
             continue
         if name != new:
             merged.notes.append(f"{new} is named {name} here, because a name has letters, digits and . _ - only")
-        merged.target_names[old.casefold()] = name
-        yield name, application
-    merged.problems += [f"--name {old}=...: no file has this application" for old in sorted(unused)]
+        spellings[name], merged.target_names[old.casefold()] = new, name
+        _add_application(merged, name, application)
+
+
+def _find_name_problem(spelling: str, name: str, first_spelling: str) -> str | None:
+    """`name` is `spelling` in the form that Holdfast allows. `first_spelling` is that of the first application with this name."""
+    if is_placeholder(spelling):
+        return f"{spelling} is a placeholder: add --name {quote_name(spelling)}=APP"
+    if not name:
+        return f"{spelling} cannot be a name here: add --name {quote_name(spelling)}=APP"
+    if spelling != first_spelling:
+        to_rename = spelling if name != spelling else first_spelling
+        return f"{first_spelling} and {spelling} would both be {name} here: add --name {quote_name(to_rename)}=APP"
+    return None
 
 
 def _add_application(merged: MergedFiles, name: str, application: Application) -> None:

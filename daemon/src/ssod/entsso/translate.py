@@ -28,6 +28,7 @@ _UNSUPPORTED_FLAGS = {
     ("restrictmappingcreate", True): "restrictMappingCreate: users may always create their own mapping here",
     ("showfilteronly", True): "showFilterOnly: there are no password filters here",
 }
+_RENAMED_FLAGS = {"allowtickets": "tickets_allowed", "validatetickets": "tickets_validated"}
 _FLAG_BY_TYPE = {"config_store": "configstoreapp", "group": "groupapp"}
 # Names of placeholder fields. In ENTSSO, the first field must not be masked, so tools add a placeholder as the first field.
 _DUMMY_LABELS = {"dummy", "unused", "(unused)"}
@@ -106,64 +107,79 @@ def translate_application(
     ticket_minutes: int | None,
     existing: ExistingApplication | None = None,
 ) -> tuple[ApplicationSpec, list[str]]:
-    """Return the application, and the problems that prevent its import. `ticket_minutes` is how long tickets are valid in
-    ENTSSO.
-    """
+    """Return the application, and the problems that prevent its import. `ticket_minutes` is ENTSSO's lifetime of tickets."""
     kind = application_type(application, existing)
     if is_host_initiated(application):
         refusal = f"{name} gives external users a Windows log-on, which Holdfast does not do: add --without {name}"
         return ApplicationSpec(name, kind, ()), [refusal]
     settings = _select_settings(application, kind)
     names = unique_names(each.label for each in settings)
-    problems = _validate(name, application, settings)
-    users = resolve_accounts(application.users, resolve)
-    administrators = resolve_accounts(effective_administrators(application), resolve)
-    notes = [text for (flag, value), text in _UNSUPPORTED_FLAGS.items() if application.flags.get(flag) is value]
-    notes += [f"{flag} is not known, and is left out" for flag in sorted(set(application.flags) - KNOWN_FLAGS)]
-    notes += [f"{each.label} is not synchronised with other passwords" for each in settings if each.synchronized]
-    notes += [f"field {each.label} is named {names[each.label]} here" for each in settings if names[each.label] != each.label]
-    configs: dict[str, dict[str, str]] = {}
-    if kind == "config_store":
-        values = {names[each.label]: each.value for each in settings if each.value is not None}
-        configs = {DEFAULT_CONFIG: values} if values else {}
-        named = unique_names(application.configurations)
-        for identifier, given in application.configurations.items():
-            config = configs.setdefault(named[identifier] if sanitize_name(identifier) else DEFAULT_CONFIG, {})
-            for label, value in given.items():
-                if config.setdefault(names[label], value) != value:
-                    problems.append(f"{name}: {label} has two different values: remove one of them")
-    elif _has_values(application):
-        notes.append("its values are left out: credentials belong to a person, so give them with `ssoctl mapping put`")
-    may_use = existing.users if existing and users is None else users
-    may_manage = existing.administrators if existing and administrators is None else administrators
-    if may_use is None and may_manage is None:
-        notes.append(f"its file names no users: ssoctl application users {name} --add PRINCIPAL, then application enable {name}")
+    configs, conflicts = _translate_configs(application, settings, names) if kind == "config_store" else ({}, [])
+    ticket_minutes = application.flags.get("apptickettimeout", ticket_minutes if application.flags.get("allowtickets") else None)
     enabled = application.flags.get("enableapp")
-    if enabled and not may_use and not (kind == "config_store" and may_manage):
-        enabled = None
-        notes.append("it stays disabled until somebody may use it")
-    return ApplicationSpec(
+    empty_fields = [names[each.label] for each in settings if each.value is None]
+    spec = ApplicationSpec(
         name=name,
         type=kind,
         fields=tuple(Field(names[each.label], each.label, _is_masked(each, names[each.label], unmasked)) for each in settings),
         description=application.description,
         contact=application.contact,
-        users=users,
-        administrators=administrators,
+        users=resolve_accounts(application.users, resolve),
+        administrators=resolve_accounts(effective_administrators(application), resolve),
         enabled=None if enabled is None else bool(enabled),
-        flags=_translate_flags(application, ticket_minutes, notes),
+        flags=_translate_flags(application, ticket_minutes),
         configs=configs,
-        empty_fields=tuple(
-            names[each.label] for each in settings if configs and each.value is None and not application.configurations
-        ),
-        notes=tuple(notes),
-    ), problems
+        empty_fields=tuple(empty_fields) if configs and not application.configurations else (),
+        notes=tuple(_describe_differences(application, kind, settings, names, ticket_minutes)),
+    )
+    problems = [f"{name}: {label} has two different values: remove one of them" for label in conflicts]
+    return _keep_disabled_without_users(spec, existing), _validate(name, application, settings) + problems
+
+
+def _translate_configs(
+    application: Application, settings: list[Setting], names: Mapping[str, str]
+) -> tuple[dict[str, dict[str, str]], list[str]]:
+    """The configurations of a configuration store, and the labels that have two different values in one of them."""
+    values = {names[each.label]: each.value for each in settings if each.value is not None}
+    configs = {DEFAULT_CONFIG: values} if values else {}
+    config_names, conflicts = unique_names(application.configurations), []
+    for identifier, properties in application.configurations.items():
+        config = configs.setdefault(config_names[identifier] if sanitize_name(identifier) else DEFAULT_CONFIG, {})
+        for label, value in properties.items():
+            if config.setdefault(names[label], value) != value:
+                conflicts.append(label)
+    return configs, conflicts
+
+
+def _describe_differences(
+    application: Application, kind: str, settings: list[Setting], names: Mapping[str, str], ticket_minutes: int | None
+) -> Iterator[str]:
+    """A note for everything that Holdfast leaves out or does differently."""
+    yield from (note for (flag, value), note in _UNSUPPORTED_FLAGS.items() if application.flags.get(flag) is value)
+    yield from (f"{flag} is not known, and is left out" for flag in sorted(set(application.flags) - KNOWN_FLAGS))
+    yield from (f"{each.label} is not synchronised with other passwords" for each in settings if each.synchronized)
+    yield from (f"field {each.label} is named {names[each.label]} here" for each in settings if names[each.label] != each.label)
+    if kind != "config_store" and _has_values(application):
+        yield "its values are left out: credentials belong to a person, so give them with `ssoctl mapping put`"
+    if ticket_minutes and ticket_minutes * 60 > TICKET_SECONDS:
+        yield f"tickets are valid for a day, not for {ticket_minutes} minutes: a day is the limit here"
+
+
+def _keep_disabled_without_users(spec: ApplicationSpec, existing: ExistingApplication | None) -> ApplicationSpec:
+    """ssod refuses to enable an application that nobody may use."""
+    users = existing.users if existing and spec.users is None else spec.users
+    administrators = existing.administrators if existing and spec.administrators is None else spec.administrators
+    if users is None and administrators is None:
+        commands = f"ssoctl application users {spec.name} --add PRINCIPAL, then application enable {spec.name}"
+        spec = replace(spec, notes=(*spec.notes, f"its file names no users: {commands}"))
+    if spec.enabled and not users and not (spec.type == "config_store" and administrators):
+        spec = replace(spec, enabled=None, notes=(*spec.notes, "it stays disabled until somebody may use it"))
+    return spec
 
 
 def _validate(name: str, application: Application, settings: list[Setting]) -> list[str]:
-    problems = []
     accounts = (*(application.users or ()), *(effective_administrators(application) or ()))
-    problems += [
+    problems = [
         f"{name}: {each} is a placeholder: write the real account into the file, or add --without {name}"
         for each in accounts
         if is_placeholder(each)
@@ -235,18 +251,10 @@ def resolve_accounts(accounts: Iterable[str] | None, resolve: AccountResolver) -
     return tuple(found)
 
 
-def _translate_flags(application: Application, ticket_minutes: int | None, notes: list[str]) -> dict[str, bool | int]:
-    given = application.flags
-    flags: dict[str, bool | int] = {}
-    if "allowtickets" in given:
-        flags["tickets_allowed"] = given["allowtickets"]
-    if "validatetickets" in given:
-        flags["tickets_validated"] = given["validatetickets"]
-    if "disablecredcache" in given:
-        flags["credential_cache"] = not given["disablecredcache"]
-    lifetime = given.get("apptickettimeout", ticket_minutes if given.get("allowtickets") else None)
-    if lifetime is not None:
-        flags["ticket_timeout"] = min(lifetime * 60, TICKET_SECONDS)
-        if lifetime * 60 > TICKET_SECONDS:
-            notes.append(f"tickets are valid for a day, not for {lifetime} minutes: a day is the limit here")
+def _translate_flags(application: Application, ticket_minutes: int | None) -> dict[str, bool | int]:
+    flags = {new: application.flags[old] for old, new in _RENAMED_FLAGS.items() if old in application.flags}
+    if "disablecredcache" in application.flags:
+        flags["credential_cache"] = not application.flags["disablecredcache"]
+    if ticket_minutes is not None:
+        flags["ticket_timeout"] = min(ticket_minutes * 60, TICKET_SECONDS)
     return flags

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import sys
+from collections.abc import Iterable
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
@@ -35,6 +36,12 @@ def escape_json(document: bytes) -> str:
 
 def _escape_unprintable(text: str) -> str:
     return "".join(character if character.isprintable() else json.dumps(character)[1:-1] for character in text)
+
+
+def abbreviate(names: Iterable[str], limit: int = 12) -> str:
+    """The first names, and how many more there are."""
+    names = list(names)
+    return ", ".join(names[:limit]) + (f" and {len(names) - limit} more" if len(names) > limit else "")
 
 
 def echo(line: str) -> None:
@@ -80,6 +87,11 @@ def print_table(*parts: RenderableType) -> None:
 
 def warn(line: str) -> None:
     print(f"ssoctl: warning: {escape_line(line)}", file=sys.stderr)
+
+
+def warn_if_cached(cached_at: str | None) -> None:
+    if cached_at:
+        warn(f"the SSO database cannot be reached; this was read at {cached_at} and may have changed since")
 
 
 def print_error(error: CliError) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from datetime import UTC, datetime
 from enum import IntEnum
 from typing import Annotated, NamedTuple
@@ -10,13 +11,13 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError, UnexpectedResponse, Unreachable
-from ssod.cli.common.output import echo
+from ssod.cli.common.output import abbreviate, echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.tables import has_no_takeover_candidate, is_silent, stale_reports_warning
 from ssod.cli.fast.nagios import sanitize_output
-from ssod.schemas.status import Status
+from ssod.schemas.status import Environment, Status, ThisServer
 
-# How many servers one finding names at most.
+# How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
 MAX_NAMES = 10
 
 
@@ -62,74 +63,74 @@ def check_health(
     raise typer.Exit(worst)
 
 
-def find_problems(status: Status, certificate_days: int, now: datetime) -> list[Finding]:
-    """All problems."""
-    server, environment = status.server, status.environment
-    problems: list[Finding] = []
-
-    def note(health: Health, text: str) -> None:
-        problems.append(Finding(health, text))
-
-    if not server.can_encrypt or not server.can_decrypt or server.state != "attached":
-        note(Health.CRITICAL if not (server.can_encrypt and server.can_decrypt) else Health.WARNING, server.sentence)
-    elif server.audit_problem and (server.mastership == "active" or server.audit_problem not in server.unfit):
-        note(Health.WARNING, server.audit_problem)
-    if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
-        note(Health.CRITICAL, status.rollback.sentence)
-    left = server.certificate.days_left
-    if server.certificate.revoked:
-        note(Health.CRITICAL, "this server's certificate is revoked: it was removed")
-    elif left < certificate_days:
-        authority = server.certificate.expiring_authority
-        which = f"the CA {authority} of its certificate" if authority else "its certificate"
-        playbook = "rotate_ca.yml" if authority else "renew_certificates.yml"
-        note(Health.CRITICAL if left < 0 else Health.WARNING, f"{which} has {left} days left: run {playbook}")
+def find_problems(status: Status, certificate_days: int, now: datetime) -> Iterator[Finding]:
+    yield from _server_problems(status)
+    yield from _certificate_problems(status.server, certificate_days)
     if not status.database.reachable:
-        note(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
-    if environment is None:
-        return problems
+        yield Finding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
+    if status.environment is None:
+        return
+    yield from _environment_problems(status, status.environment)
+    if status.server.mastership == "active":
+        stale = stale_reports_warning(status, now)
+        texts = [stale] if stale else _peer_problems(status, status.environment.current_key_id, now)
+        yield from (Finding(Health.WARNING, text) for text in texts)
+
+
+def _server_problems(status: Status) -> Iterator[Finding]:
+    server = status.server
+    if not server.can_encrypt or not server.can_decrypt:
+        yield Finding(Health.CRITICAL, server.sentence)
+    elif server.state != "attached":
+        yield Finding(Health.WARNING, server.sentence)
+    elif server.audit_problem and (server.mastership == "active" or server.audit_problem not in server.unfit):
+        yield Finding(Health.WARNING, server.audit_problem)
+    if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
+        yield Finding(Health.CRITICAL, status.rollback.sentence)
+
+
+def _certificate_problems(server: ThisServer, warning_days: int) -> Iterator[Finding]:
+    days_left, authority = server.certificate.days_left, server.certificate.expiring_authority
+    if server.certificate.revoked:
+        yield Finding(Health.CRITICAL, "this server's certificate is revoked: it was removed")
+    elif days_left < warning_days:
+        subject = f"the CA {authority} of its certificate" if authority else "its certificate"
+        playbook = "rotate_ca.yml" if authority else "renew_certificates.yml"
+        yield Finding(Health.CRITICAL if days_left < 0 else Health.WARNING, f"{subject} has {days_left} days left: run {playbook}")
+
+
+def _environment_problems(status: Status, environment: Environment) -> Iterator[Finding]:
+    server = status.server
     if environment.current_key_id and environment.backup_verified_at is None:
-        note(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
+        yield Finding(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
     if server.unfit and server.mastership != "active":
-        note(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")
+        yield Finding(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")
     if environment.disabled_at is not None:
-        note(Health.WARNING, f"SSO is disabled everywhere since {environment.disabled_at}: nobody is given a value")
+        yield Finding(Health.WARNING, f"SSO is disabled everywhere since {environment.disabled_at}: nobody is given a value")
     if server.state == "attached" and any(each.standing == "lost" for each in status.servers or []):
-        note(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
-    if server.mastership == "active":
-        outdated = stale_reports_warning(status, now)
-        texts = [outdated] if outdated else _peer_problems(status, environment.current_key_id, now)
-        problems.extend(Finding(Health.WARNING, text) for text in texts)
-    return problems
+        yield Finding(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
 
 
-def _peer_problems(status: Status, key_id: str | None, now: datetime) -> list[str]:
+def _peer_problems(status: Status, key_id: str | None, now: datetime) -> Iterator[str]:
     """The problems that the master sees on other servers. Each server reports its own problems, unless it is down."""
-    texts, servers = [], status.servers or []
+    servers = status.servers or []
     silent = [each.name for each in servers if is_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch]
     if silent:
-        texts.append(f"not heard of: {_format_names(silent)}")
+        yield f"not heard of: {abbreviate(sorted(silent), MAX_NAMES)}"
     other_key = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
     if other_key:
-        texts.append(f"a different key id on {_format_names(other_key)}")
+        yield f"a different key id on {abbreviate(sorted(other_key), MAX_NAMES)}"
     standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
     if status.standbys is not None:
         is_promotable = any(each.fit for each in status.standbys)
     else:  # an older ssod does not judge its standbys
         is_promotable = any(each.name not in silent and each.sealed_key_id == key_id for each in standbys)
     if standbys and not is_promotable:
-        texts.append("no standby could be promoted: `ssoctl master candidates` says why")
+        yield "no standby could be promoted: `ssoctl master candidates` says why"
     elif status.takeovers is not None and status.takeovers.prevented:
-        texts.extend(status.takeovers.prevented)
+        yield from status.takeovers.prevented
     elif status.takeovers is not None and has_no_takeover_candidate(status):
-        texts.append("no standby would take over by itself: `ssoctl master candidates` says why")
-    return texts
-
-
-def _format_names(servers: list[str]) -> str:
-    """Name only a few servers, so that the line is not cut off: NRPE accepts 1,024 bytes, including performance data."""
-    first, more = sorted(servers)[:MAX_NAMES], len(servers) - MAX_NAMES
-    return ", ".join(first) + (f" and {more} more" if more > 0 else "")
+        yield "no standby would take over by itself: `ssoctl master candidates` says why"
 
 
 def performance_data(status: Status, certificate_days: int) -> str:
