@@ -416,7 +416,7 @@ def test_load_warns_about_principals_that_this_host_does_not_know(store: Store, 
     file.write_text("principal,external_id\nuser:root,R\n" + "".join(f"{name},{name}\n" for name in names))
     finished = ssoctl("mapping", "load", "app", file)
     assert finished.code == 0
-    assert f"does not know {', '.join(names[:10])} and 2 others: this gives nobody access" in finished.err
+    assert f"does not know {', '.join(names[:10])} and 2 more: this gives nobody access" in finished.err
 
 
 def test_spaces_around_credentials_are_kept_with_a_warning(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:

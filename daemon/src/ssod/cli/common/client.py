@@ -29,6 +29,7 @@ CHANGE_TIMEOUT = 180.0
 MAX_RESPONSE_BYTES = 256 * 1024 * 1024
 
 T = TypeVar("T")
+Body = Mapping[str, object] | None
 
 
 @dataclass(frozen=True)
@@ -72,24 +73,27 @@ class Client:
         """Send a GET. Raises ProblemAnswer, Unreachable or NotAllowed."""
         return self._request("GET", path, None, response_type, timeout=READ_TIMEOUT)
 
-    def query(self, path: str, body: Mapping[str, object] | None, response_type: type[T], *, method: str = "POST") -> Response[T]:
-        """Send a request that changes nothing, such as a decryption or a dry run."""
-        return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT)
+    def query(self, path: str, body: Body, response_type: type[T]) -> Response[T]:
+        """Send a POST that changes nothing, such as a decryption."""
+        return self._request("POST", path, body, response_type, timeout=CHANGE_TIMEOUT)
 
-    def change(self, method: str, path: str, body: Mapping[str, object] | None, response_type: type[T], step: Step) -> Response[T]:
-        """Send a request that changes something. The journal records it as `act`."""
+    def preview(self, method: str, path: str, body: Body, response_type: type[T]) -> Response[T]:
+        """Ask what a change would do. Only for routes that have the parameter `dry_run`."""
+        return self._request(
+            method, f"{path}{'&' if '?' in path else '?'}dry_run=true", body, response_type, timeout=CHANGE_TIMEOUT
+        )
+
+    def change(
+        self, method: str, path: str, body: Body, response_type: type[T], step: Step, *, dry_run: bool = False
+    ) -> Response[T]:
+        """Send a request that changes something, and record it as `step`. With `dry_run`, this is a `preview`."""
+        if dry_run:
+            return self.preview(method, path, body, response_type)
         with self._steps.track(step):
             return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT, step=step)
 
     def _request(
-        self,
-        method: str,
-        path: str,
-        body: Mapping[str, object] | None,
-        response_type: type[T],
-        *,
-        timeout: float,
-        step: Step | None = None,
+        self, method: str, path: str, body: Body, response_type: type[T], *, timeout: float, step: Step | None = None
     ) -> Response[T]:
         connection = UnixConnection(self._path, timeout)
         try:
@@ -127,14 +131,7 @@ class Client:
                 next_step="see `systemctl status ssod`",
             ) from None
 
-    def _send(
-        self,
-        connection: UnixConnection,
-        method: str,
-        path: str,
-        body: Mapping[str, object] | None,
-        step: Step | None,
-    ) -> tuple[int, bytes]:
+    def _send(self, connection: UnixConnection, method: str, path: str, body: Body, step: Step | None) -> tuple[int, bytes]:
         try:
             payload = None if body is None else msgspec.json.encode(body)
         except UnicodeEncodeError:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import IO
 
 from ssod.cli.common.errors import UsageError
+from ssod.cli.common.output import warn
 from ssod.core.limits import SEALED_BODY_BYTES, format_size
 from ssod.core.text import NotText, decode_file, single_line
 
@@ -28,12 +29,16 @@ def read_input(path: Path, description: str, limit: int = SEALED_BODY_BYTES) -> 
             size = stream_size(file) or 0
             content = b"" if size > limit else file.read(limit + 1)
     except OSError as error:
-        raise UsageError(f"cannot read {description} {path}: {error.strerror}", next_step="name a file that you may read") from None
+        raise read_error(f"{description} {path}", error) from None
     if max(size, len(content)) > limit:
         raise UsageError(
             f"{description} {path} has more than {format_size(limit)}, which is the limit", next_step="nothing was sent"
         )
     return content
+
+
+def read_error(subject: object, error: OSError) -> UsageError:
+    return UsageError(f"cannot read {subject}: {error.strerror}", next_step="name a file that you may read")
 
 
 def stream_size(stream: IO[bytes]) -> int | None:
@@ -57,10 +62,10 @@ def parse_line(content: bytes, description: str) -> str:
         raise UsageError(f"{description} cannot be used: {error}", next_step="write it with: printf '%s\\n' ...") from None
 
 
-def is_readable_by_others(path: Path) -> bool:
-    """Whether other users can read a regular file. Always false for a pipe such as `<(pass show backup)`."""
-    status = path.stat()
-    return stat.S_ISREG(status.st_mode) and bool(status.st_mode & (stat.S_IRGRP | stat.S_IROTH))
+def warn_if_readable(path: Path) -> None:
+    """Warn if other users can read a regular file with secrets. A pipe such as `<(pass show backup)` causes no warning."""
+    if path != STDIN and path.is_file() and path.stat().st_mode & (stat.S_IRGRP | stat.S_IROTH):
+        warn(f"{path} contains secrets, and can be read by others on this host: chmod 600 {path}")
 
 
 def check_output_path(path: Path) -> None:
@@ -69,6 +74,12 @@ def check_output_path(path: Path) -> None:
         raise UsageError(f"{path} is a directory", next_step="name a file")
     if not os.access(path.parent, os.W_OK | os.X_OK):
         raise UsageError(f"cannot write into {path.parent}", next_step="name a directory that exists and that you may write to")
+
+
+def write_file(target: Path, data: bytes | Iterable[bytes]) -> None:
+    """Create or replace a private file in one step."""
+    with staged_file(target, data) as path:
+        publish(path, target)
 
 
 @contextmanager

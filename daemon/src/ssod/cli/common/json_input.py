@@ -56,6 +56,16 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
     return document
 
 
+def require_strings(document: dict[str, object], description: str) -> dict[str, str]:
+    strings = {name: value for name, value in document.items() if isinstance(value, str)}
+    if others := sorted(document.keys() - strings.keys()):
+        raise UsageError(
+            f"these {description} are not text, and nothing was changed: {', '.join(others)}",
+            next_step='put numbers and other values in quotes: {"pin": "0815"}',
+        )
+    return strings
+
+
 def _reject_duplicates(pairs: Iterable[tuple[str, object]]) -> dict[str, object]:
     members: dict[str, object] = {}
     for name, value in pairs:

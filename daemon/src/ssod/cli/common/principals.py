@@ -9,7 +9,7 @@ import pwd
 import time
 from collections.abc import Callable, Collection, Iterable
 
-from ssod.cli.common.output import warn
+from ssod.cli.common.output import abbreviate, warn
 from ssod.core.access import normalize_principal
 
 # How many names a warning lists at most.
@@ -26,9 +26,7 @@ def exclude_principals(principals: Iterable[str], others: Iterable[str]) -> list
 
 def warn_of_unknown(principals: Iterable[str]) -> None:
     """Warn about principals that do not exist on this host. ssod does not check that, because a name service can be slow."""
-    unknown = [each for each in dict.fromkeys(principals) if not _is_known(each)]
-    if unknown:
-        _warn(unknown)
+    _warn([each for each in dict.fromkeys(principals) if not _is_known(each)])
 
 
 class BulkPrincipalCheck:
@@ -48,14 +46,13 @@ class BulkPrincipalCheck:
             self._seconds_left -= time.monotonic() - started
 
     def warn(self) -> None:
-        if self._unknown:
-            _warn(self._unknown)
+        _warn(self._unknown)
 
 
 def _warn(unknown: list[str]) -> None:
-    others = f" and {len(unknown) - MAX_LISTED} others" if len(unknown) > MAX_LISTED else ""
-    names = ", ".join(unknown[:MAX_LISTED]) + others
-    warn(f"this host does not know {names}: this gives nobody access here; check with `getent group` or `getent passwd`")
+    if unknown:
+        names = abbreviate(unknown, MAX_LISTED)
+        warn(f"this host does not know {names}: this gives nobody access here; check with `getent group` or `getent passwd`")
 
 
 def find_unknown(principals: Collection[str]) -> list[str]:

@@ -8,6 +8,7 @@ import sys
 import termios
 import tty
 from getpass import getpass
+from typing import TextIO
 
 from ssod.cli.common.errors import Refused, UsageError
 from ssod.cli.common.output import escape_line
@@ -31,9 +32,7 @@ def confirm(action: str, *, yes: bool) -> None:
             f"confirmation is required to {action}",
             next_step="standard input is not a terminal, so nobody can be asked: add --yes",
         )
-    print(f"This will {escape_line(action)}. Go on? [y/N] ", end="", file=sys.stderr, flush=True)
-    if sys.stdin.readline().strip().lower() not in ("y", "yes"):
-        raise Refused(f"nothing was changed: you did not agree to {action}")
+    _ask_yes_no(action, sys.stdin, sys.stderr)
 
 
 def is_output_on_terminal() -> bool:
@@ -54,9 +53,13 @@ def confirm_on_tty(action: str) -> None:
         open("/dev/tty", encoding="utf-8", errors="replace") as terminal,
         open("/dev/tty", "w", encoding="utf-8", errors="replace") as screen,
     ):
-        print(f"This will {escape_line(action)}. Go on? [y/N] ", end="", file=screen, flush=True)
-        if terminal.readline().strip().lower() not in ("y", "yes"):
-            raise Refused(f"nothing was changed: you did not agree to {action}")
+        _ask_yes_no(action, terminal, screen)
+
+
+def _ask_yes_no(action: str, keyboard: TextIO, screen: TextIO) -> None:
+    print(f"This will {escape_line(action)}. Go on? [y/N] ", end="", file=screen, flush=True)
+    if keyboard.readline().strip().lower() not in ("y", "yes"):
+        raise Refused(f"nothing was changed: you did not agree to {action}")
 
 
 def prompt_value(prompt: str, next_step: str) -> str:

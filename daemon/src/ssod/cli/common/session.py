@@ -15,6 +15,7 @@ from ssod.cli.common.steps import StepLog
 # own exit code and message.
 DEFAULT_SOCKET = Path("/run/ssod/ssod.sock")
 
+ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 AsJson = Annotated[bool, typer.Option("--json", help="Print ssod's answer as JSON.")]
 Yes = Annotated[bool, typer.Option("--yes", help="Do not ask for confirmation. Required if nobody can be asked.")]
 DryRun = Annotated[bool, typer.Option("--dry-run", help="Only report what would happen, and change nothing.")]

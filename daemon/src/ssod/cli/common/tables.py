@@ -175,7 +175,8 @@ def _format_since(timestamp: str | None) -> str:
     return f", since {timestamp}" if timestamp else ""
 
 
-def servers_table(servers: Iterable[Server], *, master: str | None, current_key_id: str | None) -> Table:
+def servers_table(servers: Iterable[Server], environment: Environment | None) -> Table:
+    master, current_key_id = (environment.master, environment.current_key_id) if environment else (None, None)
     return build_table(
         ["server", "address", "role", "attached", "keyring", "sealed copy", "epoch", "version", "last heard of"],
         [
@@ -223,9 +224,9 @@ def _format_role(server: Server, master: str | None) -> str:
     return "standby" if server.may_become_master else "server"
 
 
-def notified_table(servers: Iterable[Noticed], *, title: str = "server") -> Table:
+def notified_table(servers: Iterable[Noticed]) -> Table:
     return build_table(
-        [title, "reachable", "attached", "key id", "epoch", "seconds", "detail"],
+        ["server", "reachable", "attached", "key id", "epoch", "seconds", "detail"],
         [
             [
                 server.name,

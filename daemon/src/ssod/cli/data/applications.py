@@ -14,14 +14,12 @@ from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.principals import exclude_principals, warn_of_unknown
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.session import ApplicationName, AsJson, DryRun, IfVersion, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import application_table, applications_table
 from ssod.schemas.applications import Application, ApplicationDeleted, Applications, ApplicationWritten
 
 app = typer.Typer(no_args_is_help=True, help="Manage applications, their users and their fields.")
-
-ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 
 
 @app.command("list")
@@ -92,11 +90,8 @@ def _request_body(document: dict[str, object], name: str) -> dict[str, object]:
 
 def _put(client: Client, name: str, body: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
     path = api_path("applications", name)
-    if dry_run:
-        response = client.query(path + "?dry_run=true", body, ApplicationWritten, method="PUT")
-    else:
-        step = Step(f"application {name} was written", f"ssoctl application show {name}")
-        response = client.change("PUT", path, body, ApplicationWritten, step)
+    step = Step(f"application {name} was written", f"ssoctl application show {name}")
+    response = client.change("PUT", path, body, ApplicationWritten, step, dry_run=dry_run)
     warn_of_unknown([*response.document.administrators, *response.document.users])
     if as_json:
         print_document(response.raw)
@@ -173,14 +168,11 @@ def delete(
 ) -> None:
     """Delete an application. If it has configurations or mappings, this needs --with-data."""
     client = get_session(context).client
-    query = [f"{option}=true" for option, is_set in (("with_data", with_data), ("dry_run", dry_run)) if is_set]
-    path = api_path("applications", name) + (f"?{'&'.join(query)}" if query else "")
-    if dry_run:
-        response = client.query(path, None, ApplicationDeleted, method="DELETE")
-    else:
+    path = api_path("applications", name) + ("?with_data=true" if with_data else "")
+    if not dry_run:
         confirm(f"delete application {name}" + (" and all the data it has" if with_data else ""), yes=yes)
-        step = Step(f"application {name} was deleted", f"ssoctl application show {name}")
-        response = client.change("DELETE", path, None, ApplicationDeleted, step)
+    step = Step(f"application {name} was deleted", f"ssoctl application show {name}")
+    response = client.change("DELETE", path, None, ApplicationDeleted, step, dry_run=dry_run)
     if as_json:
         print_document(response.raw)
         return

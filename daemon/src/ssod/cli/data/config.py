@@ -13,10 +13,10 @@ import typer
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.files import STDIN
-from ssod.cli.common.json_input import read_json_object
-from ssod.cli.common.output import echo, print_document, print_table, warn
+from ssod.cli.common.json_input import read_json_object, require_strings
+from ssod.cli.common.output import echo, print_document, print_table, warn_if_cached
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
-from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.session import ApplicationName, AsJson, DryRun, IfVersion, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import config_table, configs_table
 from ssod.cli.data.execute import CommandWithProgram
@@ -27,7 +27,6 @@ from ssod.schemas.base import Deleted
 
 app = typer.Typer(no_args_is_help=True, help="Read and change the configurations of an application.")
 
-ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 ConfigName = Annotated[str, typer.Argument(metavar="NAME")]
 
 
@@ -56,8 +55,7 @@ def get(
         print_document(response.raw)
         return
     echo(f"{application}/{name}, version {response.document.version}")
-    if response.document.cached_at:
-        warn(f"the SSO database cannot be reached; this was read at {response.document.cached_at} and may have changed since")
+    warn_if_cached(response.document.cached_at)
     echo("")
     print_table(config_table(response.document))
 
@@ -128,7 +126,7 @@ def put(
     if ask is not None:
         changed[ask] = prompt_value(f"{ask}: ", f"use --file {ask}=PATH") if is_interactive() else read_piped_value(ask)
     if file is not None:
-        properties = _require_strings(read_json_object(file, "the configuration"))
+        properties = _read_properties(file)
     else:
         properties, version = _read_current(client, application, name)
         if_version = version if if_version is None else if_version
@@ -136,12 +134,9 @@ def put(
     if if_version is not None:
         body["if_version"] = if_version
     path = _config_path(application, name)
-    if dry_run:
-        response = client.query(path + "?dry_run=true", body, ConfigWritten, method="PUT")
-    else:
-        if file is not None and not yes and is_output_on_terminal():
-            _confirm_removals(client, application, name, body)
-        response = client.change("PUT", path, body, ConfigWritten, _step(application, name, "written"))
+    if file is not None and not dry_run and not yes and is_output_on_terminal():
+        _confirm_removals(client, application, name, body)
+    response = client.change("PUT", path, body, ConfigWritten, _step(application, name, "written"), dry_run=dry_run)
     if as_json:
         print_document(response.raw)
     else:
@@ -161,11 +156,9 @@ def delete(
     """Delete a configuration and its values."""
     client = get_session(context).client
     path = _config_path(application, name)
-    if dry_run:
-        response = client.query(path + "?dry_run=true", None, Deleted, method="DELETE")
-    else:
+    if not dry_run:
         confirm(f"delete configuration {application}/{name}: its values are lost", yes=yes)
-        response = client.change("DELETE", path, None, Deleted, _step(application, name, "deleted"))
+    response = client.change("DELETE", path, None, Deleted, _step(application, name, "deleted"), dry_run=dry_run)
     if as_json:
         print_document(response.raw)
     else:
@@ -174,7 +167,7 @@ def delete(
 
 def _confirm_removals(client: Client, application: str, name: str, body: dict[str, object]) -> None:
     """Ask before fields are removed: people often give one field, and expect to keep the others."""
-    preview = client.query(_config_path(application, name) + "?dry_run=true", body, ConfigWritten, method="PUT").document
+    preview = client.preview("PUT", _config_path(application, name), body, ConfigWritten).document
     if preview.changes.removed:
         confirm_on_tty(f"remove {', '.join(preview.changes.removed)} from {application}/{name}: FILE does not name them")
 
@@ -225,20 +218,14 @@ def _reject_masked(client: Client, application: str, name: str, changed: dict[st
         )
 
 
-def _require_strings(document: dict[str, object]) -> dict[str, str]:
-    texts = {field: value for field, value in document.items() if isinstance(value, str)}
-    others = sorted(document.keys() - texts.keys())
+def _read_properties(file: Path) -> dict[str, str]:
+    document = read_json_object(file, "the configuration")
     if isinstance(document.get("properties"), dict):
         raise UsageError(
             "the fields are inside `properties`, as `config get` shows them without the masked ones; nothing was changed",
             next_step='change single fields with --set FIELD=VALUE and --ask FIELD, or write all of them as {"field": "text"}',
         )
-    if others:
-        raise UsageError(
-            f"these properties are not text, and nothing was changed: {', '.join(others)}",
-            next_step='put numbers and other values in quotes: {"port": "5432"}',
-        )
-    return texts
+    return require_strings(document, "properties")
 
 
 def _read_current(client: Client, application: str, name: str) -> tuple[dict[str, str], int]:

@@ -12,15 +12,14 @@ import typer
 from ssod.cli.common.client import Response, api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN, read_line_file
-from ssod.cli.common.output import echo, print_bytes, print_document, print_table, warn
-from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.output import echo, print_bytes, print_document, print_table, warn_if_cached
+from ssod.cli.common.session import ApplicationName, AsJson, get_session
 from ssod.cli.common.tables import credentials_table
 from ssod.schemas.mappings import Credentials, Ticket
 
 credentials_app = typer.Typer(no_args_is_help=True, help="Show your own credentials.")
 ticket_app = typer.Typer(no_args_is_help=True, help="Issue and redeem tickets that let a program act for you.")
 
-ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 FieldOption = Annotated[str | None, typer.Option("--field", metavar="FIELD", help="Print only this value, without a line end.")]
 
 
@@ -67,8 +66,7 @@ def redeem(
 
 def _print_credentials(response: Response[Credentials], field: str | None, *, as_json: bool) -> None:
     document = response.document
-    if document.cached_at:
-        warn(f"the SSO database cannot be reached; this was read at {document.cached_at} and may have changed since")
+    warn_if_cached(document.cached_at)
     if field is not None:
         if field not in document.credentials:
             raise UsageError(

@@ -14,8 +14,8 @@ from typer.core import TyperCommand
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.output import warn
-from ssod.cli.common.session import get_session
+from ssod.cli.common.output import warn_if_cached
+from ssod.cli.common.session import ApplicationName, get_session
 from ssod.cli.data.ramfs import create_ramfs
 from ssod.cli.data.startup_retry import retry_during_startup
 from ssod.schemas.applications import Config
@@ -44,7 +44,7 @@ class CommandWithProgram(TyperCommand):
 def execute(
     context: typer.Context,
     *,
-    application: Annotated[str, typer.Argument(metavar="APP")],
+    application: ApplicationName,
     name: Annotated[
         str | None, typer.Argument(metavar="[NAME]", help="A configuration. Without it, the program gets your own credentials.")
     ] = None,
@@ -94,8 +94,7 @@ def _fetch_values(client: Client, application: str, name: str | None) -> dict[st
     else:
         config = client.get(api_path("applications", application, "config", name) + "?reveal=true", Config).document
         cached_at, values = config.cached_at, config.properties
-    if cached_at:
-        warn(f"the SSO database cannot be reached; these values were read at {cached_at} and may have changed since")
+    warn_if_cached(cached_at)
     return values
 
 

@@ -13,7 +13,7 @@ import typer
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import CliError, ProblemError
-from ssod.cli.common.files import check_output_path, publish, staged_file, stream_size
+from ssod.cli.common.files import check_output_path, stream_size, write_file
 from ssod.cli.common.output import echo, print_document
 from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.session import AsJson, DryRun, Session, get_session
@@ -42,8 +42,7 @@ def export(
         sys.stdout.buffer.writelines(line.encode() for line in render_export(pages))
         return
     check_output_path(output)
-    with staged_file(output, (line.encode() for line in render_export(pages))) as new:
-        publish(new, output)
+    write_file(output, (line.encode() for line in render_export(pages)))
     echo(f"the store is exported to {output}")
 
 
@@ -132,7 +131,7 @@ class Importer:
     def _send(self, batch: ImportBatch) -> Imported:
         path = api_path("import")
         if self._dry_run:
-            return self._client.query(path + "?dry_run=true", batch.body, Imported).document
+            return self._client.preview("POST", path, batch.body, Imported).document
         check_command = "ssoctl export"
         step = Step(f"{batch.section.replace('_', ' ') or 'a part'} of the store were imported", check_command)
         imported = self._client.change("POST", path, batch.body, Imported, step).document

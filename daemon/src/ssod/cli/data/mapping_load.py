@@ -19,12 +19,12 @@ import typer
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import CliError, ProblemError, UsageError
-from ssod.cli.common.files import STDIN, is_readable_by_others, publish, staged_file
+from ssod.cli.common.files import STDIN, read_error, warn_if_readable, write_file
 from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.principals import BulkPrincipalCheck
 from ssod.cli.common.progress import ProgressCallback, progress_bar
 from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
-from ssod.cli.common.session import AsJson, DryRun, Session, Yes, get_session
+from ssod.cli.common.session import ApplicationName, AsJson, DryRun, Session, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.formats.csv_reader import LineError, MappingEntry
 from ssod.cli.formats.mapping_reader import Format, read_mappings
@@ -65,7 +65,7 @@ class Checkpoint(msgspec.Struct):
 def load(
     context: typer.Context,
     *,
-    application: Annotated[str, typer.Argument(metavar="APP")],
+    application: ApplicationName,
     file: Annotated[
         Path,
         typer.Argument(metavar="FILE", readable=False, help="A list of mappings in YAML, JSON or CSV; `-` for standard input."),
@@ -113,9 +113,8 @@ def load(
     loader.principals.warn()
     if loader.suspicious_line:
         warn(
-            f"{file}:{loader.suspicious_line}: a credential has a space or line end around it, curly quotes, "
-            "or an invisible character;"
-            " it is stored as it is, and there may be more"
+            f"{file}:{loader.suspicious_line}: a credential has a space or line end around it, curly quotes, or an invisible "
+            "character; it is stored as it is, and there may be more"
         )
     document = loader.total
     if as_json:
@@ -133,9 +132,9 @@ def _confirm_removals(client: Client, application: str, first: Iterable[MappingE
     removed: set[str] = set()
     for entry in first:
         body = {name: value for name, value in entry.mapping.items() if name != "principal"}
-        path = api_path("applications", application, "mappings", entry.mapping["principal"]) + "?dry_run=true"
+        path = api_path("applications", application, "mappings", entry.mapping["principal"])
         with suppress(ProblemError):  # the real load reports the same refusal later, with the line number
-            removed.update(client.query(path, body, MappingWritten, method="PUT").document.changes.removed)
+            removed.update(client.preview("PUT", path, body, MappingWritten).document.changes.removed)
     loss = f"remove {', '.join(sorted(removed))} from mappings of {application}, because the file gives them only other credentials"
     if removed and dry_run:
         warn(f"this would {loss}")
@@ -172,10 +171,9 @@ def _open_input(file: Path) -> Iterator[BinaryIO]:
     try:
         stream = file.open("rb")
     except OSError as error:
-        raise UsageError(f"cannot read {file}: {error.strerror}", next_step="name a file that you may read") from None
+        raise read_error(file, error) from None
     with stream:
-        if is_readable_by_others(file):
-            warn(f"{file} can be read by others on this host, and holds credentials: chmod 600 {file}")
+        warn_if_readable(file)
         yield stream
 
 
@@ -256,17 +254,12 @@ class _MappingLoader:
         self._digest.update(msgspec.json.encode(entry.mapping))
 
     def _load_batch(self, batch: list[MappingEntry]) -> None:
-        path = api_path("applications", self._application, "mappings", "load") + ("?dry_run=true" if self._dry_run else "")
+        path = api_path("applications", self._application, "mappings", "load")
         body = {"mappings": [entry.mapping for entry in batch]}
         check_command = f"ssoctl mapping list {self._application}"
+        step = Step(f"{len(batch)} mappings from line {batch[0].line} of {self._file} were loaded", check_command)
         try:
-            if self._dry_run:
-                loaded = self._client.query(path, body, Loaded).document
-            else:
-                step = Step(
-                    f"lines {batch[0].line} and following of {self._file}, {len(batch)} mappings, were loaded", check_command
-                )
-                loaded = self._client.change("POST", path, body, Loaded, step).document
+            loaded = self._client.change("POST", path, body, Loaded, step, dry_run=self._dry_run).document
         except ProblemError as problem:
             raise self._add_line_numbers(problem, batch) from None
         except CliError as error:
@@ -288,8 +281,7 @@ class _MappingLoader:
             self._steps.done[:] = [Step(f"{self._loaded + self.skipped} mappings of {self._file} are loaded", check_command)]
         if self._checkpoint_file is not None:
             done = Checkpoint(CHECKPOINT_FORMAT, self._application, self._loaded + self.skipped, self._digest.hexdigest())
-            with staged_file(self._checkpoint_file, msgspec.json.encode(done)) as staged:
-                publish(staged, self._checkpoint_file)
+            write_file(self._checkpoint_file, msgspec.json.encode(done))
 
     def _progress_summary(self) -> list[str]:
         loaded = self._loaded + self.skipped

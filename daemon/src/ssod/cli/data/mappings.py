@@ -11,11 +11,11 @@ import typer
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError, UsageError
-from ssod.cli.common.json_input import read_json_object
+from ssod.cli.common.json_input import read_json_object, require_strings
 from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.principals import warn_of_unknown
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
-from ssod.cli.common.session import AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.session import ApplicationName, AsJson, DryRun, IfVersion, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import mapping_table, mappings_table
 from ssod.cli.data.mapping_load import load
@@ -28,7 +28,6 @@ app = typer.Typer(no_args_is_help=True, help="Map users to their external accoun
 # Used instead of a principal: the user who runs ssoctl.
 OWN = "own"
 
-ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 Principal = Annotated[
     str, typer.Argument(metavar="PRINCIPAL", help="user:NAME, group:NAME or certificate:NAME; `own` for your own mapping.")
 ]
@@ -114,7 +113,7 @@ def put(
     if principal != OWN:
         body = _read_current(client, application, principal) | body
     if credentials is not None:
-        body["credentials"] = _require_strings(read_json_object(credentials, "the credentials"))
+        body["credentials"] = require_strings(read_json_object(credentials, "the credentials"), "credentials")
     elif ask:
         body["credentials"] = _prompt_credentials(client, application)
     exists = principal == OWN or body.get("if_version") != 0
@@ -152,11 +151,9 @@ def delete(
     """Delete a mapping and its credentials."""
     client = get_session(context).client
     path = _mapping_path(application, principal)
-    if dry_run:
-        response = client.query(path + "?dry_run=true", None, Deleted, method="DELETE")
-    else:
+    if not dry_run:
         confirm(f"delete mapping {application}/{principal}: its credentials are lost", yes=yes)
-        response = client.change("DELETE", path, None, Deleted, _step(application, principal, "deleted"))
+    response = client.change("DELETE", path, None, Deleted, _step(application, principal, "deleted"), dry_run=dry_run)
     if as_json:
         print_document(response.raw)
     else:
@@ -211,7 +208,7 @@ def _set_enabled(context: typer.Context, application: str, principal: str, *, en
 
 def _confirm_removals(client: Client, application: str, principal: str, body: dict[str, object]) -> None:
     """Ask before credentials are removed: people often give one field, and expect to keep the others."""
-    preview = client.query(_mapping_path(application, principal) + "?dry_run=true", body, MappingWritten, method="PUT").document
+    preview = client.preview("PUT", _mapping_path(application, principal), body, MappingWritten).document
     if preview.changes.removed:
         confirm_on_tty(
             f"remove {', '.join(preview.changes.removed)} from {application}/{principal}, because you gave only the others"
@@ -227,10 +224,7 @@ def _put(
         )
     client = get_session(context).client
     path = _mapping_path(application, principal)
-    if dry_run:
-        response = client.query(path + "?dry_run=true", body, MappingWritten, method="PUT")
-    else:
-        response = client.change("PUT", path, body, MappingWritten, _step(application, principal, "written"))
+    response = client.change("PUT", path, body, MappingWritten, _step(application, principal, "written"), dry_run=dry_run)
     warn_of_unknown([response.document.principal])
     if as_json:
         print_document(response.raw)
@@ -257,17 +251,6 @@ def _print_result(application: str, written: MappingWritten, *, dry_run: bool) -
     echo(f"{name}{' (dry run)' if dry_run else ''}: {'enabled' if written.enabled else 'disabled'}")
     for line in lines:
         echo(line)
-
-
-def _require_strings(document: dict[str, object]) -> dict[str, str]:
-    texts = {field: value for field, value in document.items() if isinstance(value, str)}
-    others = sorted(document.keys() - texts.keys())
-    if others:
-        raise UsageError(
-            f"these credentials are not text, and nothing was changed: {', '.join(others)}",
-            next_step='put numbers and other values in quotes: {"pin": "0815"}',
-        )
-    return texts
 
 
 def _prompt_credentials(client: Client, application: str) -> dict[str, str]:

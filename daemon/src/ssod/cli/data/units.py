@@ -9,14 +9,13 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Yes, get_session
+from ssod.cli.common.session import ApplicationName, AsJson, DryRun, Yes, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import unit_credentials_table
 from ssod.schemas.applications import UnitCredential, UnitCredentials, UnitCredentialWritten
 
 app = typer.Typer(no_args_is_help=True, help="Give values to systemd units, through LoadCredential=.")
 
-ApplicationName = Annotated[str, typer.Argument(metavar="APP")]
 Unit = Annotated[
     str, typer.Argument(metavar="UNIT", help="The full name of the unit: job.service, or job@.service for all instances.")
 ]
@@ -48,10 +47,9 @@ def set_credential(
     """Give a unit one field of a configuration. The unit file must contain LoadCredential=CREDENTIAL:/run/ssod/credentials.sock."""
     client = get_session(context).client
     path, body = _credential_path(application, unit, credential), {"config": name, "field": field}
-    if dry_run:
-        response = client.query(path + "?dry_run=true", body, UnitCredentialWritten, method="PUT")
-    else:
-        response = client.change("PUT", path, body, UnitCredentialWritten, _step(application, unit, credential, "given"))
+    response = client.change(
+        "PUT", path, body, UnitCredentialWritten, _step(application, unit, credential, "given"), dry_run=dry_run
+    )
     if as_json:
         print_document(response.raw)
         return
@@ -73,11 +71,11 @@ def delete(
     """Stop giving a unit a value. The unit cannot start until you remove the LoadCredential= line for that value."""
     client = get_session(context).client
     path = _credential_path(application, unit, credential)
-    if dry_run:
-        response = client.query(path + "?dry_run=true", None, UnitCredential, method="DELETE")
-    else:
+    if not dry_run:
         confirm(f"stop giving {credential} to {unit}, which cannot start while it loads that credential", yes=yes)
-        response = client.change("DELETE", path, None, UnitCredential, _step(application, unit, credential, "taken away"))
+    response = client.change(
+        "DELETE", path, None, UnitCredential, _step(application, unit, credential, "taken away"), dry_run=dry_run
+    )
     if as_json:
         print_document(response.raw)
     else:

@@ -7,7 +7,8 @@ from contextlib import closing
 from pathlib import Path
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_output_path, publish, read_input, staged_file
+from ssod.cli.common.files import check_output_path, read_input, write_file
+from ssod.cli.common.output import abbreviate
 from ssod.cli.common.principals import find_unknown
 from ssod.cli.formats.csv_reader import LineError
 from ssod.cli.formats.export_reader import open_seekable
@@ -83,16 +84,14 @@ def add_missing_accounts(path: Path, uses: Iterable[tuple[str, str]]) -> tuple[i
             spellings.setdefault(key, account)
             used.setdefault(key, []).append(use)
     if spellings or not before:
-        with staged_file(path, _render_file(before or _FILE_HEADER, spellings, used)) as new:
-            publish(new, path)
+        write_file(path, _render_file(before or _FILE_HEADER, spellings, used))
     return len(spellings), len(spellings) + len(known)
 
 
 def _render_file(before: str, spellings: Mapping[str, str], used: Mapping[str, list[str]]) -> Iterator[bytes]:
     yield before.encode()
     for key in sorted(spellings):
-        more = len(used[key]) - _MAX_USES_LISTED
-        comment = ", ".join(used[key][:_MAX_USES_LISTED]) + (f" and {more} more" if more > 0 else "")
+        comment = abbreviate(used[key], _MAX_USES_LISTED)
         yield f"{_quote(spellings[key])}:  # {_printable(comment)}\n".encode()
 
 

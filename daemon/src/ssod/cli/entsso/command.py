@@ -10,7 +10,7 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_output_path, publish, staged_file
+from ssod.cli.common.files import check_output_path, write_file
 from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.session import DryRun, get_session
@@ -88,8 +88,8 @@ def key(
         raise UsageError(f"{output} exists, and nothing was changed", next_step="name a new file: a key is never replaced")
     identity = pyrage.x25519.Identity.generate()
     step = Step(f"key {output} was made", f"ls -l {output}")
-    with get_session(context).steps.track(step), staged_file(output, f"# {identity.to_public()}\n{identity}\n".encode()) as new:
-        publish(new, output)
+    with get_session(context).steps.track(step):
+        write_file(output, f"# {identity.to_public()}\n{identity}\n".encode())
     echo(str(identity.to_public()))
 
 
@@ -107,8 +107,8 @@ def decrypt(
     if output.exists() or output.is_symlink():
         raise UsageError(f"{output} exists, and nothing was changed", next_step="name a new file")
     content = ExportReader(password, None, None, identity).decrypt(file)
-    with get_session(context).steps.track(Step(f"{output} was written", f"ls -l {output}")), staged_file(output, content) as new:
-        publish(new, output)
+    with get_session(context).steps.track(Step(f"{output} was written", f"ls -l {output}")):
+        write_file(output, content)
     echo(f"{output} has all values in clear text: delete it after the import")
 
 

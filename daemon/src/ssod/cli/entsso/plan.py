@@ -10,6 +10,7 @@ import msgspec
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError
+from ssod.cli.common.output import abbreviate
 from ssod.cli.common.progress import ProgressCallback
 from ssod.core.access import normalize_principal
 from ssod.core.mappings import has_unique_accounts
@@ -21,8 +22,6 @@ from ssod.schemas.mappings import Mapping as Stored
 from ssod.schemas.mappings import Mappings
 
 PAGE_SIZE = 1000
-# How many names one line lists at most.
-_MAX_LISTED = 12
 
 Document = dict[str, Any]
 
@@ -87,7 +86,7 @@ class Planner:
             for name, values in desired.configs.items():
                 report += self._plan_config(before, desired, name, dict(values))
         if report:
-            report += [f"without a value: {_format_names(desired.empty_fields)}"] if desired.empty_fields else []
+            report += [f"without a value: {abbreviate(desired.empty_fields)}"] if desired.empty_fields else []
             self.plan.lines += [f"{desired.name}: {report[0]}", *(f"  {line}" for line in (*report[1:], *desired.notes))]
         else:
             self.plan.equal += 1
@@ -96,9 +95,9 @@ class Planner:
         document = _request_body(desired, None)
         self.plan.created.append({"name": desired.name, **document})
         report = [f"new, {desired.type}, {'enabled' if document['enabled'] else 'disabled'}"]
-        report += [f"{who}: {_format_names(document[who]) or 'nobody'}" for who in ("users", "administrators")]
+        report += [f"{who}: {abbreviate(document[who]) or 'nobody'}" for who in ("users", "administrators")]
         fields = [f"{each['name']} (masked)" if each["masked"] else each["name"] for each in document["fields"]]
-        return [*report, f"fields: {_format_names(fields) or 'none'}"]
+        return [*report, f"fields: {abbreviate(fields) or 'none'}"]
 
     def _plan_existing(self, desired: ApplicationSpec, before: Application) -> list[str]:
         added = [each for each in desired.fields if each.name not in {current.name for current in before.fields}]
@@ -112,14 +111,14 @@ class Planner:
             self.plan.changed[desired.name] = document | {"if_version": before.version}
             if document["type"] != before.type:
                 self._check_type_change(desired, before, document)
-        report = [f"new fields: {_format_names(each.name for each in added)}"] if added else []
+        report = [f"new fields: {abbreviate(each.name for each in added)}"] if added else []
         return report + self._describe_differences(differences)
 
     def _check_type_change(self, desired: ApplicationSpec, before: Application, document: Document) -> None:
         """Report a problem if the application has another type here. Changing the type would delete its data."""
         try:
-            path = api_path("applications", desired.name) + "?dry_run=true"
-            self._client.query(path, document, ApplicationWritten, method="PUT")
+            path = api_path("applications", desired.name)
+            self._client.preview("PUT", path, document, ApplicationWritten)
         except ProblemError as refusal:
             if refusal.name != "data-loss":
                 raise
@@ -132,22 +131,22 @@ class Planner:
     def _describe_differences(self, names: list[str]) -> list[str]:
         if not names:
             return []
-        return [f"{'replaced' if self._replace else 'different, and stays as it is without --replace'}: {_format_names(names)}"]
+        return [f"{'replaced' if self._replace else 'different, and stays as it is without --replace'}: {abbreviate(names)}"]
 
     def _plan_config(self, before: Application | None, desired: ApplicationSpec, name: str, values: dict[str, str]) -> list[str]:
         application = desired.name
         if before is None:
             self.plan.configs.append(ConfigPlan(application, name, 0, values, keeps_other_values=False))
-            return [f"configuration {name}: new, with {_format_names(values)}"]
+            return [f"configuration {name}: new, with {abbreviate(values)}"]
         declared = {each.name for each in before.fields}
         declared_values = {each: value for each, value in values.items() if each in declared}
-        path = api_path("applications", application, "config", name) + "?dry_run=true"
-        written = self._client.query(path, {"properties": declared_values}, ConfigWritten, method="PUT").document
+        path = api_path("applications", application, "config", name)
+        written = self._client.preview("PUT", path, {"properties": declared_values}, ConfigWritten).document
         added = [*written.changes.added, *(each for each in values if each not in declared)]
         changed = written.changes.changed
         differences = self._describe_differences(changed)
         if emptied := [each for each in written.changes.removed if each in desired.empty_fields]:
-            differences.append(f"without a value in the file, and keeps its value here: {_format_names(emptied)}")
+            differences.append(f"without a value in the file, and keeps its value here: {abbreviate(emptied)}")
         if written.version and not added and not (changed and self._replace):
             return [f"configuration {name}: {line}" for line in differences]
         if changed and not self._replace:
@@ -156,7 +155,7 @@ class Planner:
         self.plan.configs.append(ConfigPlan(application, name, written.version, values, keeps_other_values))
         report = [
             f"configuration {name}: "
-            f"{f'new values for {_format_names(added)}' if written.version else f'new, with {_format_names(values)}'}"
+            f"{f'new values for {abbreviate(added)}' if written.version else f'new, with {abbreviate(values)}'}"
         ]
         return (report if added or not written.version else []) + [f"configuration {name}: {line}" for line in differences]
 
@@ -168,7 +167,7 @@ class Planner:
             new = [member for member in desired.get(each.role, ()) if normalize_principal(member) not in current]
             if new:
                 self.plan.roles[each.role] = [*each.members, *new]
-                self.plan.lines.append(f"{each.role}: new members {_format_names(new)}")
+                self.plan.lines.append(f"{each.role}: new members {abbreviate(new)}")
 
     def add_mappings(self, desired: Iterable[MappingSpec]) -> None:
         by_application: dict[str, list[MappingSpec]] = {}
@@ -248,9 +247,3 @@ def _find_differences(desired: ApplicationSpec, before: Application) -> Iterator
     yield from (name for name, value in desired.flags.items() if getattr(before.flags, name) != value)
     current = {each.name: {"name": each.name, "masked": each.masked, "label": each.label} for each in before.fields}
     yield from (f"field {each['name']}" for each in document["fields"] if each["name"] in current and current[each["name"]] != each)
-
-
-def _format_names(names: Iterable[str]) -> str:
-    names = list(names)
-    more = len(names) - _MAX_LISTED
-    return ", ".join(names[:_MAX_LISTED]) + (f" and {more} more" if more > 0 else "")

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from ssod.cli.common.client import Client
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import STDIN, is_readable_by_others, read_input, read_line_file
+from ssod.cli.common.files import STDIN, read_input, read_line_file, warn_if_readable
 from ssod.cli.common.output import warn
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.common.prompts import is_interactive
@@ -78,7 +78,7 @@ class ExportReader:
                 )
                 failures.append((f"{path}: {refusal.message}", step))
                 continue
-            _warn_if_readable(path, each)
+            _warn_if_values_are_readable(path, each)
             for note in each.notes:
                 warn(f"{path}: {self.add_decrypt_hint(note, path)}")
             name = "" if encrypted else str(path)
@@ -151,10 +151,10 @@ class ExportReader:
         return self._password
 
 
-def _warn_if_readable(path: Path, parsed: ParsedFile) -> None:
+def _warn_if_values_are_readable(path: Path, parsed: ParsedFile) -> None:
     has_values = any(each.value is not None for application in parsed.applications for each in application.settings)
-    if has_values and parsed.kind != server_export.KIND and path != STDIN and is_readable_by_others(path):
-        warn(f"{path} can be read by others on this host, and holds values: chmod 600 {path}")
+    if has_values and parsed.kind != server_export.KIND:
+        warn_if_readable(path)
 
 
 def _name_from_path(path: Path) -> str:

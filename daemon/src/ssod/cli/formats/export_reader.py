@@ -19,7 +19,7 @@ from typing import IO, Any, BinaryIO, cast
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import STDIN
+from ssod.cli.common.files import STDIN, read_error
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.formats.csv_reader import LineError
 from ssod.cli.formats.export_format import FORMAT, SECTIONS, Entry, Item
@@ -76,7 +76,7 @@ def open_seekable(path: Path, description: str = "the store") -> Iterator[Binary
             with TemporaryFile(dir=os.environ.get("TMPDIR", "/var/tmp")) as copy:  # noqa: S108  the file has no name there
                 yield cast("BinaryIO", io.BufferedReader(_SeekablePipe(cast("BinaryIO", stream), copy)))
     except OSError as error:
-        raise UsageError(f"cannot read {description} {path}: {error.strerror}", next_step="name a file that you may read") from None
+        raise read_error(f"{description} {path}", error) from None
 
 
 class ExportFile:

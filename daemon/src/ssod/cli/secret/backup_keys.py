@@ -10,7 +10,7 @@ from typing import Annotated, TypeGuard, TypeVar
 import typer
 
 from ssod.cli.common.errors import ProblemError, UsageError
-from ssod.cli.common.files import STDIN, is_readable_by_others, parse_line, read_input
+from ssod.cli.common.files import parse_line, read_input, warn_if_readable
 from ssod.cli.common.output import warn
 from ssod.cli.common.prompts import is_interactive, prompt_new_passphrase, prompt_passphrase
 from ssod.core.text import IDENTITY_PREFIX, NotText, decode_file, find_identities, legacy_passphrases
@@ -114,7 +114,7 @@ def try_keys(keys: Sequence[BackupKey], attempt: Callable[[BackupKey], T]) -> T:
 
 def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
     """The passphrase in a file. With `include_legacy`, also the text that earlier versions would have read from it."""
-    _warn_if_readable(file)
+    warn_if_readable(file)
     content = read_input(file, "the passphrase file")
     legacy = legacy_passphrases(content) if include_legacy else []
     try:
@@ -144,7 +144,7 @@ def _is_given(file: Path | None) -> TypeGuard[Path]:
 
 def _read_identity(file: Path) -> str:
     """The only identity in an age identity file."""
-    _warn_if_readable(file)
+    warn_if_readable(file)
     identities = find_identities(read_input(file, "the identity file"))
     if len(identities) != 1:
         raise UsageError(
@@ -156,7 +156,7 @@ def _read_identity(file: Path) -> str:
 
 def _read_share(file: Path) -> str:
     """The text of a share. ssod checks its content."""
-    _warn_if_readable(file)
+    warn_if_readable(file)
     content = read_input(file, "the share")
     if content.lstrip().startswith(AGE_HEADERS):
         raise UsageError(f"the share {file} is still encrypted for its holder", next_step="its holder opens it: age -d -i KEY FILE")
@@ -166,8 +166,3 @@ def _read_share(file: Path) -> str:
         raise UsageError(
             f"{file} is not a share", next_step="name a file with the output of `age -d` for the holder's file"
         ) from None
-
-
-def _warn_if_readable(file: Path) -> None:
-    if file != STDIN and file.exists() and is_readable_by_others(file):
-        warn(f"{file} can be read by other users of this host: chmod 600 it")

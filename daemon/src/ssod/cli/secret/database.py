@@ -14,7 +14,7 @@ from ssod.cli.common.errors import CliError, TemporaryError, UsageError
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
-from ssod.cli.secret.recovery import SQLITE_PREFIX, check_copy_url, copy_sqlite, dump, recover
+from ssod.cli.secret.recovery import SQLITE_PREFIX, ConfigFile, check_copy_url, copy_sqlite, dump, recover
 from ssod.cli.secret.repair import repair
 from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
 
@@ -30,9 +30,7 @@ app.command("repair")(repair)
 @app.command()
 def migrate(
     context: typer.Context,
-    config: Annotated[
-        Path, typer.Option("--config", metavar="FILE", readable=False, help="The configuration file with the URL of the database.")
-    ] = DEFAULT_CONFIGURATION,
+    config: ConfigFile = DEFAULT_CONFIGURATION,
     database: Annotated[
         str | None,
         typer.Option("--database", metavar="URL", help="Migrate this restored copy instead of the database in the configuration."),

@@ -15,7 +15,7 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_output_path, fsync_path, publish, read_back, staged_file, temporary_path
+from ssod.cli.common.files import check_output_path, fsync_path, read_back, temporary_path, write_file
 from ssod.core.crypto import shares
 from ssod.errors import InvalidValue, SharesRefused
 
@@ -71,9 +71,9 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
     try:
         draft.mkdir(0o700)
         for (name, key), text in zip(recipients.items(), texts, strict=True):
-            _write(draft / f"{name}.age", pyrage.encrypt(text, [key, test_identity.to_public()]))
+            write_file(draft / f"{name}.age", pyrage.encrypt(text, [key, test_identity.to_public()]))
         _verify_shares([draft / f"{name}.age" for name in recipients], threshold, test_identity, secret)
-        _write(draft / MANIFEST_FILE, raw)
+        write_file(draft / MANIFEST_FILE, raw)
         fsync_path(draft)
         os.rename(draft, directory)
         fsync_path(directory.parent)
@@ -98,11 +98,6 @@ def _parse_recipient(name: str, text: str) -> object:
             f"the key of {name} is not an age recipient",
             next_step="it begins with age1: the holder runs `age-keygen -o KEY`, and sends you its output",
         ) from None
-
-
-def _write(path: Path, content: bytes) -> None:
-    with staged_file(path, content) as new:
-        publish(new, path)
 
 
 def _verify_shares(files: Sequence[Path], threshold: int, test_identity: object, secret: bytes) -> None:

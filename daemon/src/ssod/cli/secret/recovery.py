@@ -27,6 +27,9 @@ from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
 SQLITE_PREFIX = "sqlite:///"
 
 BackupFile = Annotated[Path, typer.Argument(metavar="BACKUP", readable=False, help="The backup of the master secret.")]
+ConfigFile = Annotated[
+    Path, typer.Option("--config", metavar="FILE", readable=False, help="The configuration file with the URL of the database.")
+]
 CopyUrl = Annotated[
     str,
     typer.Option(
@@ -136,9 +139,7 @@ def recover(
 def dump(
     *,
     output: Annotated[Path, typer.Option("--output", metavar="FILE", readable=False, help="The file for the copy (mode 0600).")],
-    config: Annotated[
-        Path, typer.Option("--config", metavar="FILE", readable=False, help="The configuration file with the URL of the database.")
-    ] = DEFAULT_CONFIGURATION,
+    config: ConfigFile = DEFAULT_CONFIGURATION,
 ) -> None:
     """Copy an SQLite database in a consistent state, while it is being used. For PostgreSQL, use its own pg_dump."""
     url = load_config(config).database.url

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ssod.cli.common.errors import UsageError
+from ssod.cli.common.files import read_error
 from ssod.cli.common.output import echo, warn
 from ssod.cli.common.principals import warn_of_unknown
 
@@ -48,4 +49,4 @@ def load_config(file: Path) -> Config:
             next_step="docs/reference/configuration.md describes every key; nothing was changed",
         ) from None
     except OSError as error:
-        raise UsageError(f"cannot read {file}: {error.strerror}", next_step="name a file that you may read") from None
+        raise read_error(file, error) from None

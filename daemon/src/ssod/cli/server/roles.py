@@ -91,10 +91,9 @@ def _get_role(client: Client, role: str) -> Role:
 
 def _put(client: Client, role: str, members: list[str], *, dry_run: bool, as_json: bool) -> None:
     path, body = api_path("roles", role), {"members": members}
-    if dry_run:
-        response = client.query(path + "?dry_run=true", body, RoleWritten, method="PUT")
-    else:
-        response = client.change("PUT", path, body, RoleWritten, Step(f"the members of {role} were changed", CHECK_COMMAND))
+    response = client.change(
+        "PUT", path, body, RoleWritten, Step(f"the members of {role} were changed", CHECK_COMMAND), dry_run=dry_run
+    )
     warn_of_unknown(response.document.members)
     if as_json:
         print_document(response.raw)

@@ -33,13 +33,7 @@ def list_servers(context: typer.Context, as_json: AsJson = False) -> None:
         print_document(response.raw)
         return
     environment = client.get(api_path("status"), Status).document.environment
-    print_table(
-        servers_table(
-            response.document.servers,
-            master=environment.master if environment else None,
-            current_key_id=environment.current_key_id if environment else None,
-        )
-    )
+    print_table(servers_table(response.document.servers, environment))
 
 
 @app.command()

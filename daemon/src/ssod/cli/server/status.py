@@ -36,17 +36,10 @@ def _print_status(status: Status) -> None:
     echo("")
     print_table(status_table(status))
     if status.servers is not None:
-        environment = status.environment
         echo("")
         if outdated := stale_reports_warning(status, datetime.now(UTC)):
             echo(outdated)
-        print_table(
-            servers_table(
-                status.servers,
-                master=environment.master if environment else None,
-                current_key_id=environment.current_key_id if environment else None,
-            )
-        )
+        print_table(servers_table(status.servers, status.environment))
 
 
 def selftest(context: typer.Context, as_json: AsJson = False) -> None:
