@@ -232,7 +232,7 @@ def _request_body(desired: ApplicationSpec, before: Application | None) -> Docum
         "users": list(base.users if desired.users is None else desired.users),
         "administrators": list(base.administrators if desired.administrators is None else desired.administrators),
         "fields": list(fields.values()),
-        "flags": {**msgspec.structs.asdict(base.flags), **desired.flags},
+        "flags": {**(msgspec.structs.asdict(before.flags) if before else {}), **desired.flags},
     }
 
 
