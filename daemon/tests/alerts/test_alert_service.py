@@ -29,7 +29,7 @@ class Teller:
         self.news: list[AlertEvent] = []
         host.node.certificate.set_expiry(host.node.clock.now().utc + timedelta(days=100))
         repository = AlertRepository(host.database)
-        self.events = AlertService(host.membership, repository, BlockingExecutor(1), Thresholds(), self.news.append)
+        self.events = AlertService(host.node, repository, BlockingExecutor(1), Thresholds(), self.news.append)
 
     @property
     def told(self) -> list[tuple[str, str, bool]]:
@@ -47,7 +47,7 @@ async def tellers(world: World, *names: str) -> list[Teller]:
 
 async def all_look(tellers: list[Teller]) -> None:
     for teller in tellers:
-        await teller.host.membership.refresh()
+        await teller.host.ha.fetcher.refresh()
         await teller.events.check()
 
 
@@ -115,12 +115,12 @@ def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
         m2 = two.host
         with m2.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 20))
-        await m2.membership.sync()
+        await m2.ha.node_sync.sync()
         await two.events.check()
         assert two.told == []
         world.clock.seconds += 15
         for expected in ([], [LOST]):
-            await m2.membership.sync()
+            await m2.ha.node_sync.sync()
             await two.events.check()
             assert m2.node.is_attached
             assert two.told == expected
@@ -196,7 +196,7 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
         # The master is the last one to reach the database. None of the others has reported by then.
         for teller in every[1:]:
             await teller.events.check()
-            await teller.host.membership.sync()
+            await teller.host.ha.node_sync.sync()
             await teller.events.check()
         for _ in range(3):
             await all_look(every)
@@ -253,7 +253,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
         async def look(seconds: float) -> int:
             world.clock.seconds += seconds
             for host in (m1.host, s1.host):
-                await host.membership.refresh()
+                await host.ha.fetcher.refresh()
             asked.clear()
             await s1.events.check()
             return len(asked)

@@ -21,12 +21,12 @@ def test_server_records_the_end_of_its_audit_log_in_the_database(run: Run) -> No
         assert m1.node.view.enrolled["m1"].audit_sequence is None
         for host in (m1, s1):
             host.audit.last_checkpoint = LATER
-            await host.membership.report_audit()
-        await m1.membership.sync(reports=True)
+            await host.ha.heartbeat.report_audit_head()
+        await m1.ha.node_sync.sync(reports=True)
         assert [(each.audit_sequence, each.audit_head) for each in m1.node.view.enrolled.values()] == [LATER, LATER]
         changed = m1.servers.all()[0].last_seen
         world.clock.seconds += 5
-        await m1.membership.report_audit()
+        await m1.ha.heartbeat.report_audit_head()
         assert m1.servers.all()[0].last_seen == changed
 
     run(story)
@@ -38,11 +38,11 @@ def test_starting_server_checks_its_audit_log_before_it_reports(run: Run) -> Non
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.audit.last_checkpoint = LATER
-        await m1.membership.report_audit()
+        await m1.ha.heartbeat.report_audit_head()
         again = world.host("m1")
-        await again.membership.sync()
-        await again.membership.force_report()
-        await again.membership.sync()
+        await again.ha.node_sync.sync()
+        await again.ha.heartbeat.force_report()
+        await again.ha.node_sync.sync()
         assert again.audit.expected == [LATER]
         assert again.warnings == ["the SSO database knows of line 70"]
         assert again.node.view.enrolled["m1"].audit_sequence == LATER.sequence

@@ -21,7 +21,7 @@ class Watched:
         )
         self.retargeted = asyncio.Event()
         parts: list[Any] = [
-            SimpleNamespace(node=self.node, sync=self.observe),
+            SimpleNamespace(node=self.node, node_sync=SimpleNamespace(sync=self.observe)),
             None,
             SimpleNamespace(retarget=self.retargeted.set),
             SimpleNamespace(close_connections=lambda before: None, replace_connections=lambda: None),

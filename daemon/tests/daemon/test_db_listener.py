@@ -91,7 +91,7 @@ def watcher_of(listener: ChangeDispatcher, database: Database, *, reachable: boo
         return "the environment" if reachable else None
 
     node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
-    membership: Any = SimpleNamespace(node=node, sync=observe)
+    membership: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=observe))
     follower: Any = SimpleNamespace(retarget=lambda: None)
     return DatabasePoller(membership, cast("Authorizer", Reads([])), follower, database, listener)
 

@@ -38,7 +38,7 @@ def test_promoted_server_replaces_the_old_master_on_every_server(run: Run) -> No
         changed, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
         assert changed
         assert {each.name: (each.attached, each.epoch) for each in noticed} == dict.fromkeys(("m2", "s1"), (True, 2))
-        await m1.membership.refresh()
+        await m1.ha.fetcher.refresh()
         for host in (m1, m2, s1):
             assert host.node.state.master == "m2"
             assert host.node.health.can_encrypt
@@ -67,7 +67,7 @@ def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> No
     async def story(world: World) -> None:
         _, m2, _, _ = await world.servers("m1", "m2", "s1", "s2")
         world.network.cut |= {"s1", "s2"}
-        with m2.membership.followers.track_attached("s1"):
+        with m2.ha.followers.track_attached("s1"):
             _, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
         assert {each.name: each.attached for each in noticed} == {"m2": True, "s1": True, "s2": False}
 
@@ -77,7 +77,7 @@ def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> No
 def test_server_is_attached_only_with_the_current_keyring(run: Run) -> None:
     async def story(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
-        attaching = asyncio.create_task(m1.membership.followers.wait_attached("s1", 10))
+        attaching = asyncio.create_task(m1.ha.followers.wait_attached("s1", 10))
         _, etag, document = await m1.mastership.serve_keyring(ADMIN, "s1", '"an old one"', 60)
         await asyncio.sleep(0)
         assert document is not None
@@ -169,13 +169,13 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, 
         (m1,) = await world.servers("m1")
         m1.close()
         again = world.host("m1")
-        await again.membership.sealing.load()
+        await again.ha.keyring_store.load()
         again.database.hold = first_read = HeldCall()
         resuming = HeldCall(getattr(again.environment, step), number)
         setattr(again.environment, step, resuming)
         activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
         await first_read.wait_until_held()
-        regular = asyncio.create_task(again.membership.sync())
+        regular = asyncio.create_task(again.ha.node_sync.sync())
         await resuming.wait_until_held()
         first_read.release()
         await asyncio.wait([activating], timeout=0.5)  # time enough to begin a new epoch by mistake
@@ -197,7 +197,7 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (False, True)
         with pytest.raises(NotMaster):
             m1.node.require_master()
-        await m2.membership.refresh()
+        await m2.ha.fetcher.refresh()
         for host in (m1, m2):  # their next master is expected soon
             assert host.node.health.can_encrypt
             assert not host.node.is_attached

@@ -153,7 +153,7 @@ def test_server_without_the_current_secret_does_not_use_its_retired_one(run: Run
         s1.node.configure(s1.node.settings._replace(encrypt_while_detached=True))
         world.network.cut.add("s1")
         await timeline.rotate(m1)
-        await s1.membership.sync()
+        await s1.ha.node_sync.sync()
         with pytest.raises(NoKeyring, match="is retired"):
             encrypt(s1)
 
@@ -457,7 +457,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         result = await m1.repair.repair(ADMIN, dry_run=False)
         assert (result.lost, result.missing_key_ids) == ([], [old.current.id.hex()] if has_values else [])
         assert s1.node.health.can_encrypt
-        await m1.membership.sealing.add_secrets(old)
+        await m1.ha.keyring_store.add_secrets(old)
         await timeline.settle()
         assert (old.current.id.hex() in s1.node.held_key_ids, sentence(s1)) == (has_values, "")
 
@@ -486,7 +486,7 @@ def test_server_keeps_its_secrets_beside_a_master_of_an_earlier_version(run: Run
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         world.network.old.add("m1")
-        await m2.membership.sealing.update_if_present(lambda keyring: keyring.with_secret(secret(9)))
+        await m2.ha.keyring_store.update_if_present(lambda keyring: keyring.with_secret(secret(9)))
         await timeline.poll(m2)
         lines = len(m1.audit.lines)
         await timeline.settle()
@@ -501,7 +501,7 @@ def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(ru
         _, m2, _ = await Timeline(world).begin("m1", "m2", "s1")
         request = LedgerRequest("", [], wants_secrets=True, call_back=False)
         permit = m2.authority.authorize(ADMIN, NO_ROLE, audit="later")
-        assert [m2.membership.ledger_sync.handle_pull(permit, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
+        assert [m2.ha.ledger_sync.handle_pull(permit, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
             True,
             False,
             False,

@@ -175,7 +175,7 @@ class Model:
         for backup in self.backups:
             for secret in backup.keys.values():
                 if secret.id not in held:
-                    await master.membership.sealing.add_secrets(Keyring(backup.environment, 0, secret, backed_up=True))
+                    await master.ha.keyring_store.add_secrets(Keyring(backup.environment, 0, secret, backed_up=True))
         await self.timeline.promote(master)
         await self.timeline.settle()
         await master.repair.repair(ADMIN, dry_run=False)

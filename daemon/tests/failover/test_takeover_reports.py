@@ -44,7 +44,7 @@ def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
         with m2.database.transaction() as connection:
             connection.execute(delete(t.takeover_standby))
         m2.database.lost = True
-        await m2.membership.sync()
+        await m2.ha.node_sync.sync()
         await m2.auto_takeover.check_master()
         m2.database.lost = False
         await m2.auto_takeover.check_master()
@@ -61,7 +61,7 @@ def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
         for host in others:
             await timeline.poll(host)
         m1 = await timeline.start("m1")
-        serving = MasterSelfCheck(m1.membership, m1.eligibility)
+        serving = MasterSelfCheck(m1.context, m1.eligibility)
         for host in others:
             host.servers.report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
         assert await serving.problems(is_new_master=False) == []

@@ -38,7 +38,7 @@ async def put(host: Host, **wanted: object) -> None:
 
 async def lose_master(world: World, host: Host) -> None:
     world.network.cut.add("m1")
-    await host.membership.refresh()
+    await host.ha.fetcher.refresh()
     assert not host.node.health.can_encrypt
 
 

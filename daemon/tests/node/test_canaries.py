@@ -60,8 +60,8 @@ def test_master_does_not_resume_if_a_canary_fails(run: Run, fault: Fault) -> Non
         fault(m1)
         m1.close()
         again = world.host("m1")
-        await again.membership.sealing.load()
-        await again.membership.sync()
+        await again.ha.keyring_store.load()
+        await again.ha.node_sync.sync()
         assert again.node.keyring is not None
         assert again.node.mastership is Mastership.PASSIVE
         assert any("cannot act as one" in warning for warning in again.warnings)

@@ -22,7 +22,7 @@ async def open_poll(master: Host) -> asyncio.Task[tuple[int, str | None, bytes |
     """Let s1 ask for a newer keyring with a wait of 60 s. Returns as soon as the master holds the request open."""
     assert master.node.keyring is not None
     poll = asyncio.create_task(master.mastership.serve_keyring(ADMIN, "s1", master.node.keyring.etag, 60))
-    assert await master.membership.followers.wait_attached("s1", PATIENCE)
+    assert await master.ha.followers.wait_attached("s1", PATIENCE)
     return poll
 
 
@@ -45,7 +45,7 @@ def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> 
         m1, _ = await world.servers("m1", "s1")
         poll = await open_poll(m1)
         world.clock.seconds += 59.99
-        await m1.membership.sync()  # confirms the mastership
+        await m1.ha.node_sync.sync()  # confirms the mastership
         # The master's timer runs in real time. Wake the request, so that it sets the timer to what is left on the simulated clock.
         m1.node.wake_waiters()
         done, _ = await asyncio.wait([poll], timeout=0.02)
@@ -63,7 +63,7 @@ def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitte
         _, s1 = await world.servers("m1", "s1")
         s1.node.apply(RefreshIntervalChanged(30))
         world.network.waits.clear()
-        await KeyringPoller(s1.membership, lambda: jitter).poll()
+        await KeyringPoller(s1.ha, lambda: jitter).poll()
         assert world.network.waits == [pytest.approx(wait)]
 
     run(story)

@@ -41,12 +41,12 @@ def test_master_steps_down_as_soon_as_its_mandate_is_gone(run: Run, how: str) ->
                 with pytest.raises(NotMaster, match="does not act as one"):
                     await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
             case "a look at the mandate":
-                await m1.membership.handle_mandate_change()
+                await m1.ha.node_sync.handle_mandate_change()
             case _:
-                await m1.membership.sync()
+                await m1.ha.node_sync.sync()
         assert m1.node.state.mastership is Mastership.PASSIVE
         assert m1.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
-        await m1.membership.handle_mandate_change()
+        await m1.ha.node_sync.handle_mandate_change()
         assert not await waits(world, m2)
 
     run(story)
@@ -60,17 +60,17 @@ def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         m1.mandate.gone = True
-        await m1.membership.handle_mandate_change()
-        await s1.membership.refresh()
+        await m1.ha.node_sync.handle_mandate_change()
+        await s1.ha.fetcher.refresh()
         assert not s1.node.is_attached
         assert s1.node.health.can_encrypt  # m1 has reported that it stopped acting, so it does not count as lost
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.node.state.mastership is Mastership.PASSIVE
         assert "no mandate was given" in m1.node.health.summary()
         m1.mandate.gone = False
-        await m1.membership.handle_mandate_change()
+        await m1.ha.node_sync.handle_mandate_change()
         assert m1.node.mastership is Mastership.ACTIVE
-        for notification in m1.membership.notifier.last_broadcast.values():
+        for notification in m1.ha.notifier.last_broadcast.values():
             await notification
         assert s1.node.is_attached
         assert await waits(world, m2)
@@ -86,8 +86,8 @@ def test_restarted_master_without_a_mandate_withdraws_its_confirmation(run: Run)
         m1.close()
         again = world.host("m1")
         again.mandate.gone = True
-        await again.membership.sealing.load()
-        await again.membership.sync()
+        await again.ha.keyring_store.load()
+        await again.ha.node_sync.sync()
         assert again.node.mastership is Mastership.PASSIVE
         assert not await waits(world, m2)
 
@@ -129,7 +129,7 @@ def test_activation_fails_if_the_mandate_is_lost_meanwhile(run: Run) -> None:
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert m2.node.mastership is Mastership.PASSIVE
         world.clock.seconds += CONFIRMATION_WINDOW + 1
-        await m2.membership.sync()
+        await m2.ha.node_sync.sync()
         assert m2.node.mastership is Mastership.PASSIVE
 
     run(story)
@@ -161,7 +161,7 @@ def test_master_without_a_mandate_can_be_deactivated_without_the_database(run: R
         with pytest.raises(NotMaster):
             m1.node.require_master()
         m1.database.lost = False
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (False, True)
         assert not await waits(world, m2)

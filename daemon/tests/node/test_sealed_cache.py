@@ -35,8 +35,8 @@ async def with_a_value(world: World) -> tuple[Host, Host, str]:
 async def restarted(world: World) -> Host:
     """Restart s1: it reads its cache first, and then contacts the database and the master."""
     again = world.host("s1")
-    await again.membership.sealing.load()
-    await again.membership.refresh()
+    await again.ha.keyring_store.load()
+    await again.ha.fetcher.refresh()
     await again.authority.reload()
     return again
 
@@ -80,12 +80,12 @@ def test_time_limit_ends_when_the_master_confirms_the_keyring(run: Run) -> None:
         world.network.cut.add("m1")
         again = await restarted(world)
         world.network.cut.clear()
-        await again.membership.refresh()
+        await again.ha.fetcher.refresh()
         assert again.node.health.can_encrypt
         assert again.node.keyring_holder.cached_until is None
         world.network.cut.add("m1")
         world.clock.seconds += 100 * HOUR
-        await again.membership.refresh()
+        await again.ha.fetcher.refresh()
         assert opens(again, sealed)
 
     run(story)
@@ -105,8 +105,8 @@ def test_confirmation_by_the_master_is_saved_once_a_minute(run: Run) -> None:
 
         async def a_while(seconds: float) -> None:
             world.clock.seconds += seconds
-            await m1.membership.sync()
-            await s1.membership.refresh()
+            await m1.ha.node_sync.sync()
+            await s1.ha.fetcher.refresh()
 
         first = written()
         await a_while(59)
@@ -161,10 +161,10 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
         world.network.cut.add("m1")
         again = await restarted(world)
         remove_s1(m1)
-        await s1.membership.sync()
+        await s1.ha.node_sync.sync()
         assert not (world.root / "s1.sealed").exists()
         assert opens(s1, sealed)
-        await again.membership.sync()
+        await again.ha.node_sync.sync()
         with pytest.raises(NoKeyring, match="this server was removed from the environment, and its sealed cache is destroyed"):
             opens(again, sealed)
         assert again.node.seal.key_id is None
@@ -178,10 +178,10 @@ def test_server_learns_of_its_removal_from_the_master(run: Run) -> None:
     async def story(world: World) -> None:
         m1, s1, _ = await with_a_value(world)
         remove_s1(m1)
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         s1.database.lost = True
         master = m1.node.view.enrolled["m1"]
-        await s1.membership.follow(master, 0)
+        await s1.ha.fetcher.fetch(master, 0)
         assert not (world.root / "s1.sealed").exists()
 
     run(story)
@@ -193,7 +193,7 @@ def test_sealed_cache_is_destroyed_when_it_is_turned_off(run: Run) -> None:
     async def story(world: World) -> None:
         _, s1, _ = await with_a_value(world)
         world.cache_max_age = 0
-        path, disk = world.root / "s1.sealed", s1.membership.sealing._disk
+        path, disk = world.root / "s1.sealed", s1.ha.keyring_store._disk
         create_sealing(s1.node, disk, s1.warnings.append, path, lambda: pytest.fail("no key is needed"), 0)
         assert not path.exists()
         copy = world.root / "m1.sealed"
@@ -246,15 +246,15 @@ def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
         again = world.host("s1")
         again.sealed._keys = (fickle,)
         fickle.away = True
-        await again.membership.sealing.load()
+        await again.ha.keyring_store.load()
         assert "the token is not there" in again.warnings[0]
-        await again.membership.refresh()
+        await again.ha.fetcher.refresh()
         await again.authority.reload()
         assert opens(again, sealed)
         assert again.node.health.can_encrypt
         assert "the token is not there" in (again.node.seal.problem or "")
         fickle.away = False
-        await again.membership.refresh()
+        await again.ha.fetcher.refresh()
         assert again.node.seal.problem is None
 
     run(story)

@@ -54,11 +54,11 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
         assert old is not None
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert s1.node.state.epoch == 2
-        await m1.membership.refresh()
+        await m1.ha.fetcher.refresh()
         held, sealed = s1.node.keyring, m1.kept()
         world.network.answer = KeyringResponse(1, old)
         for host in (s1, m1):
-            await host.membership.refresh()
+            await host.ha.fetcher.refresh()
             assert not host.node.is_attached
             assert "epoch 1, older than epoch 2" in host.node.state.reason
         assert s1.node.keyring is held
@@ -79,7 +79,7 @@ def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str,
         stranger = keyring_of(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
         world.network.answer = KeyringResponse(1, stranger)
         s1.database.lost = database == "lost"
-        await s1.membership.refresh()
+        await s1.ha.fetcher.refresh()
         assert not s1.node.is_attached
         assert "keyring" in s1.node.state.reason
         assert s1.node.keyring is held
@@ -94,7 +94,7 @@ def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -
         newer = m1.node.keyring.with_secret(secret(9))
         world.network.answer = KeyringResponse(1, newer)
         s1.database.lost = True
-        await s1.membership.refresh()
+        await s1.ha.fetcher.refresh()
         assert s1.node.is_attached
         assert s1.node.keyring_for_decryption().etag == newer.etag
 
@@ -114,7 +114,7 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
                 use()
         with pytest.raises(MastershipUnconfirmed):
             await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.node.mastership is Mastership.ACTIVE
 
         world.clock.seconds += CONFIRMATION_WINDOW + 0.1
@@ -137,16 +137,16 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
         (sealed,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         m1.database.lost = True
         world.clock.seconds += CONFIRMATION_WINDOW - 1
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.node.health.can_encrypt
         world.clock.seconds += 2
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.node.mastership is Mastership.UNCONFIRMED
         with pytest.raises(MastershipUnconfirmed, match="the cable is pulled"):
             m1.node.keyring_for_encryption()
         assert m1.encryption.decrypt(ADMIN, APP, "c", [sealed]) == [b"value"]
         m1.database.lost = False
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.node.health.can_encrypt
 
     run(story)
@@ -174,7 +174,7 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
     async def story(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
         world.network.cut.add("m1")
-        await s1.membership.refresh()
+        await s1.ha.fetcher.refresh()
         assert not s1.node.is_attached
         world.network.fetches.clear()
         for _ in range(3):
@@ -199,7 +199,7 @@ def test_server_attaches_to_the_new_master_while_the_old_one_hangs(run: Run) -> 
     async def story(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         world.network.silent.add("m1")
-        hopeless = asyncio.create_task(s1.membership.refresh())
+        hopeless = asyncio.create_task(s1.ha.fetcher.refresh())
         await world.network.in_vain.wait()
         await m1.mastership.deactivate(ADMIN, dry_run=False)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
@@ -218,7 +218,7 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
         m1, s1 = await world.servers("m1", "s1")
         reads: list[str] = []
         for host in (m1, s1):
-            await host.membership.sync_if_stale(reports=True)
+            await host.ha.node_sync.sync_if_stale(reports=True)
             event.listen(host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: reads.append(statement))
 
         def of_servers() -> int:
@@ -229,30 +229,30 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
 
         for _ in range(5):
             for host in (m1, s1):
-                await host.membership.force_report()
-                await host.membership.refresh()
+                await host.ha.heartbeat.force_report()
+                await host.ha.fetcher.refresh()
         assert of_servers() == 0
         assert m1.node.view.enrolled.keys() == s1.node.view.enrolled.keys() == {"m1", "s1"}
 
         m1.servers.enrol("s2", "s2:7443", False, world.clock.now().utc)
         for host in (m1, s1):
             reads.clear()
-            await host.membership.sync()
+            await host.ha.node_sync.sync()
             assert of_servers() == 1
             assert "s2" in host.node.view.enrolled
 
         # The reports of other servers are read only on request.
         world.clock.seconds += MAX_READ_AGE
         s1.servers.report("m1", REPORT)
-        await s1.membership.sync_if_stale(reports=True)
+        await s1.ha.node_sync.sync_if_stale(reports=True)
         assert of_servers() == 1
         assert s1.node.view.enrolled["m1"].version == REPORT.version
 
         s1.database.lost = True
-        await s1.membership.sync()
+        await s1.ha.node_sync.sync()
         s1.database.lost = False
         reads.clear()
-        await s1.membership.sync()
+        await s1.ha.node_sync.sync()
         assert of_servers() == 1, "it may have come back as an older copy"
 
     run(story)
@@ -271,8 +271,8 @@ def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
         for old in (m2, s1):
             old.close()
         for host in (again, plain):
-            await host.membership.sealing.load()
-            await host.membership.refresh()
+            await host.ha.keyring_store.load()
+            await host.ha.fetcher.refresh()
             await host.authority.reload()
         assert again.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
         assert again.node.state.epoch == 1
@@ -292,7 +292,7 @@ def test_altered_sealed_copy_is_reported_and_not_used(run: Run) -> None:
         content[-1] ^= 1
         file.write_bytes(content)
         again = world.host("m2")
-        await again.membership.sealing.load()
+        await again.ha.keyring_store.load()
         assert again.node.keyring is None
         assert "does not open with this host's sealing key" in again.warnings[0]
 
@@ -313,7 +313,7 @@ def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_cana
             with m1.database.transaction() as connection:
                 connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
         m2.node.keyring_holder.use(None)
-        await m2.membership.sync()
+        await m2.ha.node_sync.sync()
         assert m2.kept() is not None
         assert m2.node.keyring is None
 
@@ -328,7 +328,7 @@ def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
         (world.root / "m1.sealed").unlink()
         again = world.host("m1")
         for _ in range(3):
-            await again.membership.sync()
+            await again.ha.node_sync.sync()
         assert len(again.warnings) == 1
         assert "cannot act as one: this host holds no keyring" in again.warnings[0]
 
@@ -342,9 +342,9 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
         m1, _ = await world.servers("m1", "s1")
         m1.servers.report("s1", REPORT)
         m1.database.hold = database = HeldCall()
-        slow = asyncio.create_task(m1.membership.sync(reports=True))
+        slow = asyncio.create_task(m1.ha.node_sync.sync(reports=True))
         await database.wait_until_held()
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         database.release()
         await slow
         assert m1.node.view.enrolled["s1"].version == REPORT.version
@@ -366,12 +366,12 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
         m1.sealed.write = disk = HeldCall(m1.sealed.write)  # type: ignore[method-assign]
 
         async def read_and_check() -> bool:
-            await m1.membership.sync()
+            await m1.ha.node_sync.sync()
             return m1.node.health.can_encrypt
 
         overtaken = asyncio.create_task(read_and_check())
         await database.wait_until_held()
-        later = asyncio.create_task(m1.membership.sync())
+        later = asyncio.create_task(m1.ha.node_sync.sync())
         await disk.wait_until_held()
         database.release()
         await asyncio.wait([overtaken], timeout=0.3)  # time enough to return too early
@@ -387,14 +387,14 @@ def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> N
         m1, s1 = await world.servers("m1", "s1")
         s1.servers.report = database = HeldCall(s1.servers.report)  # type: ignore[method-assign]
         world.network.cut.add("m1")
-        detaching = asyncio.create_task(s1.membership.handle_notification())
+        detaching = asyncio.create_task(s1.ha.fetcher.refresh_now())
         await database.wait_until_held()
         world.network.cut.clear()
-        attaching = asyncio.create_task(s1.membership.follow(s1.node.view.enrolled["m1"], 0))
+        attaching = asyncio.create_task(s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0))
         await s1.node.wait_for_change(LIMIT)
         database.release()
         await asyncio.gather(detaching, attaching)
-        await m1.membership.sync(reports=True)
+        await m1.ha.node_sync.sync(reports=True)
         assert m1.node.view.enrolled["s1"].attached
 
     run(story)
@@ -406,7 +406,7 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
     async def story(world: World) -> None:
         hosts = await world.servers("m1", "s1")
         world.network.cut.add("m1")
-        await hosts[1].membership.refresh()
+        await hosts[1].ha.fetcher.refresh()
         assert not hosts[1].node.is_attached
 
         reports: list[str] = []
@@ -418,7 +418,7 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
             reports.clear()
             world.clock.seconds += seconds
             for host in hosts:
-                await host.membership.sync()
+                await host.ha.node_sync.sync()
             return reports
 
         assert await look(REPORT_INTERVAL) == ["m1", "s1"]
@@ -439,9 +439,9 @@ def test_age_of_a_report_does_not_depend_on_the_clocks_of_servers(run: Run, minu
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await s1.membership.force_report()
+        await s1.ha.heartbeat.force_report()
         world.clock.began = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
-        await m1.membership.sync(reports=True)
+        await m1.ha.node_sync.sync(reports=True)
         seen = m1.node.view.enrolled["s1"].last_seen
         assert seen is not None
         assert abs(world.clock.now().utc - seen) < timedelta(seconds=60)
@@ -454,7 +454,7 @@ def test_simultaneous_reports_do_not_disturb_each_other(run: Run) -> None:
 
     async def story(world: World) -> None:
         (m1,) = await world.servers("m1")
-        await asyncio.gather(*(m1.membership.force_report() for _ in range(20)))
+        await asyncio.gather(*(m1.ha.heartbeat.force_report() for _ in range(20)))
         assert m1.node.state.database_error is None
 
     run(story)
@@ -467,10 +467,10 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
         original = world.host("m1", Instance("original"))
         await world.make_ready([original])
         clone = world.host("m1", Instance("clone"))
-        await clone.membership.sealing.load()
+        await clone.ha.keyring_store.load()
         for host in (clone, original, clone, original):
             world.clock.seconds += 1
-            await host.membership.sync()
+            await host.ha.node_sync.sync()
         assert original.node.mastership is Mastership.ACTIVE
         assert clone.node.mastership is Mastership.PASSIVE
         assert "another running ssod is the master as m1" in clone.node.health.summary()
@@ -479,7 +479,7 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
         assert not (await clone.mastership.deactivate(ADMIN, dry_run=False)).changed
         with pytest.raises(ActivationRefused):
             await clone.mastership.activate(ADMIN, None, dry_run=False)
-        await original.membership.sync()
+        await original.ha.node_sync.sync()
         assert original.node.mastership is Mastership.ACTIVE
 
     run(story)

@@ -35,7 +35,7 @@ async def rotate(master: Host, *others: Host) -> bytes:
     backed_up(master)
     assert (await master.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
     for host in others:
-        await host.membership.handle_notification()
+        await host.ha.fetcher.refresh_now()
     return prepared.next_key_id
 
 
@@ -78,7 +78,7 @@ def test_next_secret_is_not_used_before_the_switch(run: Run) -> None:
         m1, s1 = await world.servers("m1", "s1")
         current = m1.node.key_id
         prepared = await m1.rotation.prepare(ADMIN)
-        await s1.membership.handle_notification()
+        await s1.ha.fetcher.refresh_now()
         for host in (m1, s1):
             assert host.node.key_id == current
             assert prepared.next_key_id.hex() in host.node.held_key_ids
@@ -99,7 +99,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         if who == "s1 is cut off":
             world.network.cut.add("s1")
         if who == "m2 has no sealed copy":
-            await m2.membership.handle_notification()
+            await m2.ha.fetcher.refresh_now()
             m2.node.seal.set_key_id(None)
         with pytest.raises(RotationRefused) as refusal:
             await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
@@ -108,7 +108,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         assert m1.node.key_id == prepared.current.hex() == m1.environment.read().current_key_id.hex()  # type: ignore[union-attr]
         world.network.cut.clear()
         backed_up(m1)
-        await m2.membership.sealing.check_sealed_copy()
+        await m2.ha.keyring_store.check_sealed_copy()
         assert (await m1.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
 
     run(story)
@@ -128,7 +128,7 @@ def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
         assert m1.node.key_id == prepared.current.hex()
         assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)).current == prepared.next_key_id
         assert s1.node.key_id == prepared.current.hex()
-        await s1.membership.handle_notification()
+        await s1.ha.fetcher.refresh_now()
         assert s1.node.key_id == prepared.next_key_id.hex()
 
     run(story)
@@ -143,7 +143,7 @@ def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
         backed_up(m1)
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
         world.network.cut.add("m1")
-        await s1.membership.sync()
+        await s1.ha.node_sync.sync()
         assert s1.node.key_id == prepared.next_key_id.hex()
         assert s1.node.keyring is not None
         assert s1.node.keyring.backed_up
@@ -162,7 +162,7 @@ def test_outdated_master_does_not_return_servers_to_the_old_secret(run: Run) -> 
         held = m1.node.keyring
         assert held is not None
         m1.node.keyring_holder.use(held.with_current(before.current.id).with_backup(True))
-        await s1.membership.follow(s1.node.view.enrolled["m1"], 0)
+        await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert s1.node.key_id == coming.hex()
 
     run(story)
@@ -201,7 +201,7 @@ def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
         async def stay(*, join: bool = False) -> None:
             s1.node.keyring_holder.use(before)
 
-        s1.membership.refresh = stay  # type: ignore[method-assign]
+        s1.ha.fetcher.refresh = stay  # type: ignore[method-assign]
         with pytest.raises(StaleKey):
             await written(s1, "in", "value")
 
@@ -266,7 +266,7 @@ def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
         await m1.rotation.prepare(ADMIN)
         assert m1.re_encryption_counter.phase == "prepared"
         backed_up(m1)
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.re_encryption_counter.phase == "backed_up"
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
         assert (await m1.rotation.progress(ADMIN)).remaining == m1.re_encryption_counter.remaining == 3
@@ -321,12 +321,12 @@ def test_new_master_continues_a_rotation(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         prepared = await m1.rotation.prepare(ADMIN)
-        await m2.membership.handle_notification()
+        await m2.ha.fetcher.refresh_now()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert await m2.rotation.prepare(ADMIN) == prepared._replace(changed=False)
         backed_up(m2)
         await m2.rotation.switch(ADMIN, [], 1, dry_run=False)
-        await m1.membership.handle_notification()
+        await m1.ha.fetcher.refresh_now()
         assert m1.node.key_id == m2.node.key_id == prepared.next_key_id.hex()
         with pytest.raises(NotMaster):
             await m1.rotation.prepare(ADMIN)
@@ -362,7 +362,7 @@ def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
         before = keyring.with_current(next(key for key in keyring.keys if key != coming))
         m2.node.keyring_holder.use(None)
         m2.sealed.write(before)
-        await m2.membership.sync()
+        await m2.ha.node_sync.sync()
         assert m2.node.key_id == coming.hex()
 
     run(story)
@@ -384,13 +384,13 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         if moved:
             await m1.mastership.deactivate(ADMIN, dry_run=False)
             await m1.mastership.activate(ADMIN, None, dry_run=False)
-            await s1.membership.handle_notification()
+            await s1.ha.fetcher.refresh_now()
         newest = await rotate(m1, s1)
         await m1.rotation.re_encrypt(ADMIN, None, 100)
         await written(s1, "in", "after", 1)
         with sqlite3.connect(copy) as kept, sqlite3.connect(world.root / "sso.db") as live:
             kept.backup(live)
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert not m1.node.health.can_encrypt
         seen = m1.node.state.epoch
         if moved:
@@ -423,11 +423,11 @@ def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
         assert "retired last" in (await m1.rotation.prune(ADMIN, 0, 1, dry_run=False)).kept[0].reason
         assert "only" in (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).kept[0].reason
         world.clock.seconds += timedelta(days=2).total_seconds()
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert (await m1.rotation.prune(ADMIN, 1, 0, dry_run=True)).pruned == [first]
         assert len(m1.environment.read().keys) == 2
         assert (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).pruned == [first]
-        await s1.membership.handle_notification()
+        await s1.ha.fetcher.refresh_now()
         for host in (m1, s1):
             assert first.hex() not in host.node.held_key_ids
             assert await read(host, "in") == "value"
@@ -450,7 +450,7 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
             world.network.cut.add("s1")
         else:
             s1.node.keyring_holder.use(before)
-            s1.membership.handle_notification = nothing  # type: ignore[method-assign]
+            s1.ha.fetcher.refresh_now = nothing  # type: ignore[method-assign]
         for dry_run in (True, False):
             found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=dry_run)
             assert found.pruned == []
@@ -535,7 +535,7 @@ def test_database_of_an_older_epoch_does_not_change_the_current_secret(run: Run)
         coming = await rotate(m2, m1)
         with m1.database.transaction() as connection:
             connection.exec_driver_sql("UPDATE environment SET epoch = 1, current_key_id = ?", (old,))
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert m1.node.key_id == coming.hex()
 
     run(story)

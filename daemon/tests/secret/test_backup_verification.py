@@ -49,7 +49,7 @@ async def verify(master: Host, keyring: Keyring) -> None:
 
 
 async def check_that_a_backup_is_still_needed(master: Host, keyring: Keyring) -> None:
-    await master.membership.sync()
+    await master.ha.node_sync.sync()
     assert master.environment.read().backup is None
     with pytest.raises(NotBackedUp):
         master.node.keyring_for_encryption()

@@ -27,7 +27,7 @@ def page_of(host: Host) -> StatusPage:
 
 
 async def looked(host: Host) -> StatusPage:
-    await host.membership.sync(reports=True)
+    await host.ha.node_sync.sync(reports=True)
     return page_of(host)
 
 
@@ -59,7 +59,7 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         _, m2, a2, s1 = await world.servers("m1", "m2", "a2", "s1")
         world.network.cut.add("m1")
         for host in (m2, s1):
-            await host.membership.handle_notification()
+            await host.ha.fetcher.refresh_now()
         a2.servers.report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
         page = await looked(s1)
         assert states(page)["m1"] == ("master", "lost")
@@ -90,7 +90,7 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
         _, m2 = await world.servers("m1", "m2")
         world.network.cut.add("m1")
         m2.mandate.managed_by = "cluster"
-        await m2.membership.handle_notification()
+        await m2.ha.fetcher.refresh_now()
         page = await looked(m2)
         assert (m2.node.health.next_step, page.candidates()) == (HINT_CLUSTER, [])
 
@@ -103,7 +103,7 @@ def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         world.network.cut.add("m1")
-        await m2.membership.handle_notification()
+        await m2.ha.fetcher.refresh_now()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         page = await looked(m2)
         assert states(page) == {"m1": ("standby", "behind"), "m2": ("master", "attached")}
@@ -120,14 +120,14 @@ def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         for _ in range(3):
             world.clock.seconds += STALE_AFTER_SECONDS / 2
-            await m1.membership.sync()
-            await s1.membership.handle_notification()
+            await m1.ha.node_sync.sync()
+            await s1.ha.fetcher.refresh_now()
         before = {each.name: each.last_seen for each in m1.servers.all()}
         world.clock.seconds += STALE_AFTER_SECONDS / 2
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         assert states(await looked(s1))["m1"] == ("master", "attached")
         (reported,) = [each for each in m1.servers.all() if each.name == "m1"]
         assert reported.last_seen != before["m1"]
@@ -140,7 +140,7 @@ def test_master_shows_a_server_that_has_stopped_asking_as_silent(run: Run) -> No
 
     async def story(world: World) -> None:
         m1, *_ = await world.servers("m1", "m2", "s1")
-        with m1.membership.followers.track_request("s1"):
+        with m1.ha.followers.track_request("s1"):
             world.clock.seconds += MAX_IDLE_SECONDS + 1
             found = states(await looked(m1))
         assert (found["m2"], found["s1"]) == (("standby", "silent"), ("server", "attached"))
@@ -155,7 +155,7 @@ def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
         _, _, s1 = await world.servers("m1", "m2", "s1")
         page = await looked(s1)
         world.clock.seconds += STALE_AFTER_SECONDS + 1
-        await s1.membership.sync()
+        await s1.ha.node_sync.sync()
         assert states(page)["m2"] == ("standby", "attached")
 
     run(story)
@@ -171,10 +171,10 @@ def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -
         world.clock.seconds += 1
         assert states(await looked(s1))["m1"] == ("master", "lost")
         world.clock.seconds += 1
-        await s1.membership.follow(s1.node.view.enrolled["m1"], 0)
+        await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert states(page_of(s1))["m1"] == ("master", "attached")
         world.network.cut.add("m1")
-        await s1.membership.follow(s1.node.view.enrolled["m1"], 0)
+        await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert "not seen for 0 s" in s1.node.health.summary()
 
     run(story)
@@ -196,7 +196,7 @@ def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -
 
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await m1.membership.sync()
+        await m1.ha.node_sync.sync()
         await looked(s1)
         seen = world.clock.now().utc
         s1.database.lost = True

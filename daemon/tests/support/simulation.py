@@ -33,7 +33,7 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, State
 from ssod.daemon.wiring import Services
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.environment import Database
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository
@@ -41,8 +41,8 @@ from ssod.node.context import Context
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
+from ssod.node.services import HaPorts, HaServices
 from ssod.node.state import Node, NodeSettings
-from ssod.node.sync import NodeSync
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository
 from ssod.schemas.peers import PeerLook
@@ -193,12 +193,12 @@ class Network:
         host = self.hosts[server.name]
         self._refuse_revoked(asking, server.name)
         if asking not in host.node.view.enrolled:
-            await host.membership.sync()
+            await host.ha.node_sync.sync()
         if asking not in host.node.view.enrolled:
             raise PeerFailed(f"{asking} is not enrolled")
         try:
             permit = host.authority.authorize(ADMIN, NO_ROLE, audit="later")
-            return host.membership.ledger_sync.handle_pull(permit, asking, request)
+            return host.ha.ledger_sync.handle_pull(permit, asking, request)
         except SsodError as error:
             raise PeerFailed(error.detail) from None
 
@@ -213,7 +213,7 @@ class Network:
         if server.name in self.cut:
             return NoticeResult(server.name, False, False, None, None, 0.0, "no answer")
         host = self.hosts[server.name]
-        await host.membership.handle_notification()
+        await host.ha.fetcher.refresh_now()
         node = host.node
         return NoticeResult(
             server.name, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.seal.key_id
@@ -271,34 +271,26 @@ class Host(Services):
         self.cache = (
             SealedCache(self.node, self.sealed, self.offload, self.warnings.append, cache_max_age) if cache_max_age else None
         )
-        self.environment = EnvironmentRepository(self.database)
-        self.servers = ServerRepository(self.database)
-        self.membership = NodeSync(
-            self.node,
-            self.environment,
-            self.servers,
-            Line(world.network, name),
-            KeyringStore(self.node, self.sealed if standby else None, self.offload, self.warnings.append, self.cache),
-            LedgerStore(self.node, world.root / f"{name}.ledger", self.offload, self.warnings.append),
-            self.audit,
-            self.offload,
-            self.warnings.append,
-            lambda: None,
-        )
         self.application_repository = ApplicationRepository(self.database)
         self.takeover_repository = TakeoverRepository(self.database)
         self.standing = AccessRepository(self.database)
         self.authority = Authorizer(self.standing, self.offload, Grants(frozenset({"group:admins"})), self.audit)
-        self.membership.ledger.on_change = lambda: self.authority.set_ledger_revocations(
-            self.node.ledger.active_revocations(world.clock.now().utc)
+        self.ha = HaServices(
+            self.node,
+            HaPorts(self.database, self.offload, Line(world.network, name), self.audit, lambda: None, self.warnings.append),
+            KeyringStore(self.node, self.sealed if standby else None, self.offload, self.warnings.append, self.cache),
+            LedgerStore(
+                self.node, world.root / f"{name}.ledger", self.offload, self.warnings.append, self.authority.set_ledger_revocations
+            ),
         )
+        self.environment, self.servers = self.ha.environment, self.ha.servers
         self.authority.on_revocations_changed = self._note_removal
-        self.membership.ledger.load()
+        self.ha.ledger_store.load()
         random = counting(next(world.starts) * 1000)
         self.feed = ChangeFeed(lambda: name)
         self.context = Context(
             node=self.node,
-            sync=self.membership,
+            ha=self.ha,
             database=self.database,
             authorizer=self.authority,
             audit=self.audit,
@@ -357,7 +349,7 @@ class World:
         record = BackupRecord("a" * 64, master.node.keyring.current.id, BEGAN, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record)
         for host in hosts:
-            await host.membership.handle_notification()
+            await host.ha.fetcher.refresh_now()
             await host.authority.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:

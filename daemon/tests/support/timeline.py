@@ -82,15 +82,15 @@ class Timeline:
         self.stop(name)
         host = self.world.host(name)
         self.world.network.cut.discard(name)
-        await host.membership.sealing.load()
+        await host.ha.keyring_store.load()
         await self.poll(host)
         return host
 
     async def poll(self, host: Host) -> None:
         """Run each loop of a server once."""
-        await host.membership.refresh()
+        await host.ha.fetcher.refresh()
         await host.authority.reload()
-        await host.membership.ledger_sync.retry_if_incomplete()
+        await host.ha.ledger_sync.retry_if_incomplete()
         await drain()
 
     async def settle(self) -> None:
@@ -105,7 +105,7 @@ class Timeline:
         self.world.clock.seconds += seconds
         for host in self.running.values():
             if host.node.state.master == host.node.state.server:
-                await host.membership.sync()
+                await host.ha.node_sync.sync()
         await drain()
 
     async def promote(self, host: Host) -> None:
@@ -121,7 +121,7 @@ class Timeline:
         held = master.node.keyring_for_decryption().keys.keys()
         record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, BEGAN, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
-        answers = await master.membership.notifier.notify_and_wait(sorted(master.node.view.enrolled), 30)
+        answers = await master.ha.notifier.notify_and_wait(sorted(master.node.view.enrolled), 30)
         without = [each.name for each in answers if prepared.next_key_id.hex() not in each.held_key_ids]
         await master.rotation.switch(ADMIN, without, 30, dry_run=False)
         await drain()
@@ -135,5 +135,5 @@ class Timeline:
         return pruned
 
     async def remove(self, name: str, by: Host) -> None:
-        await remove_server(name, by.membership, by.servers, by.offload, os.urandom)
+        await remove_server(name, by.ha, by.servers, by.offload, os.urandom)
         await self.poll(by)

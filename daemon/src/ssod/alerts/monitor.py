@@ -15,7 +15,7 @@ from ssod.config import EventsConfig, TlsConfig
 from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
 from ssod.core.alerts.kinds import Thresholds
 from ssod.db.environment import Database
-from ssod.node.sync import NodeSync
+from ssod.node.state import Node
 from ssod.system import log
 
 # Seconds between two checks for events. By default, an event must last for at least three checks before it is sent.
@@ -30,7 +30,7 @@ class AlertMonitor:
         config: EventsConfig,
         tls: TlsConfig,
         address: str,
-        membership: NodeSync,
+        node: Node,
         database: Database,
         executor: BlockingExecutor,
         count: Callable[[bool], None],
@@ -48,7 +48,7 @@ class AlertMonitor:
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
         thresholds = Thresholds(config.master_lost_after, config.certificate_days, config.secret_days)
-        self._alerts = AlertService(membership, AlertRepository(database), executor, thresholds, self._send)
+        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._send)
 
     def loops(self) -> list[Callable[[], Awaitable[None]]]:
         return [self._check, *(queue.deliver_next for queue in self._queues)] if self._queues else []

@@ -28,7 +28,7 @@ from ssod.core.ha.health_messages import days_left
 from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
 from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import DatabaseUnavailable
-from ssod.node.sync import NodeSync
+from ssod.node.state import Node
 
 
 class AlertService:
@@ -36,14 +36,13 @@ class AlertService:
 
     def __init__(
         self,
-        membership: NodeSync,
+        node: Node,
         repository: AlertRepository,
         executor: BlockingExecutor,
         thresholds: Thresholds,
         send: Callable[[AlertEvent], None],
     ) -> None:
-        self._membership = membership
-        self._node = membership.node
+        self._node = node
         self._repository = repository
         self._executor = executor
         self._thresholds = thresholds

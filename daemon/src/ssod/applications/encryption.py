@@ -34,6 +34,7 @@ def value_place(application: str, context: str) -> Place:
 class EncryptionService(Component):
     def __init__(self, context: Context, count: Callable[[str, int], None]) -> None:
         super().__init__(context)
+        self._fetcher = context.ha.fetcher
         self._count = count
         self._probed_at = 0.0
 
@@ -72,7 +73,7 @@ class EncryptionService(Component):
             if self._node.clock.monotonic() - self._probed_at < PROBE_INTERVAL:
                 raise
         # Wait until the master answers, or until another change attaches this server.
-        probe = asyncio.create_task(self._membership.refresh(join=True))
+        probe = asyncio.create_task(self._fetcher.refresh(join=True))
         attached = asyncio.create_task(self._node.wait_for_change(PROBE_TIMEOUT))
         try:
             await asyncio.wait({probe, attached}, return_when=asyncio.FIRST_COMPLETED)
@@ -91,7 +92,7 @@ class EncryptionService(Component):
         for _ in range(MAX_ATTEMPTS - 1):
             with suppress(StaleKey):
                 return await write(await self.keyring_for_encryption())
-            await self._membership.refresh()
+            await self._fetcher.refresh()
         return await write(await self.keyring_for_encryption())
 
     async def selftest(self, call: Call) -> tuple[str, float]:

@@ -18,7 +18,7 @@ from ssod.db.records import Environment, ServerRecord
 from ssod.errors import DatabaseUnavailable, SsodError
 from ssod.failover.auto_takeover import AutoTakeover
 from ssod.node.sealed_cache import WRITE_INTERVAL, SealedCache
-from ssod.node.sync import NodeSync
+from ssod.node.services import HaServices
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.system import audit_barrier
 
@@ -79,36 +79,34 @@ class Warden:
     creates and removes.
     """
 
-    def __init__(self, membership: NodeSync) -> None:
-        self._membership = membership
+    def __init__(self, ha: HaServices) -> None:
+        self._ha = ha
         self._checking: asyncio.Task[None] | None = None
 
     async def once(self) -> None:
-        node = self._membership.node
+        node = self._ha.node
         node.step_down_if_unmandated()
         # `mind_mandate` reads the database, which may take long. So run it in the background, and continue to check the file.
         if self._checking is not None and self._checking.done():
             checked, self._checking = self._checking, None
             checked.result()  # if the task failed with an unexpected exception, raise it here
         if self._checking is None:
-            self._checking = asyncio.create_task(self._membership.handle_mandate_change())
+            self._checking = asyncio.create_task(self._ha.node_sync.handle_mandate_change())
         await asyncio.sleep(MANDATE_INTERVAL if node.settings.mandate.managed_by == "cluster" else MANDATE_INTERVAL_NO_CLUSTER)
 
 
 class Anchors:
     """Regularly records the last line of the audit log, on this host and in the database, to find missing lines."""
 
-    def __init__(
-        self, membership: NodeSync, anchor: Callable[[], None], disk: BlockingExecutor, warn: Callable[[str], None]
-    ) -> None:
-        self._membership = membership
+    def __init__(self, ha: HaServices, anchor: Callable[[], None], disk: BlockingExecutor, warn: Callable[[str], None]) -> None:
+        self._ha = ha
         self._anchor = anchor
         self._disk = disk
         self._warn = warn
 
     async def once(self) -> None:
         await self.keep()
-        await self._membership.report_audit()
+        await self._ha.heartbeat.report_audit_head()
         await asyncio.sleep(CHECKPOINT_INTERVAL)
 
     async def keep(self) -> None:
@@ -167,22 +165,22 @@ class CacheKeeper:
 class SealKeeper:
     """Regularly checks whether the sealed copy of the keyring is still on the disk."""
 
-    def __init__(self, membership: NodeSync) -> None:
-        self._membership = membership
+    def __init__(self, ha: HaServices) -> None:
+        self._ha = ha
 
     async def once(self) -> None:
-        await self._membership.sealing.check_sealed_copy()
+        await self._ha.keyring_store.check_sealed_copy()
         await asyncio.sleep(SEAL_CHECK_INTERVAL)
 
 
 class LedgerSyncLoop:
     """After a rollback, asks the other servers for what this one lacks."""
 
-    def __init__(self, membership: NodeSync) -> None:
-        self._membership = membership
+    def __init__(self, ha: HaServices) -> None:
+        self._ha = ha
 
     async def once(self) -> None:
-        await self._membership.ledger_sync.retry_if_incomplete()
+        await self._ha.ledger_sync.retry_if_incomplete()
         await asyncio.sleep(LEDGER_SYNC_INTERVAL)
 
 
@@ -220,13 +218,13 @@ class DatabasePoller:
 
     def __init__(
         self,
-        membership: NodeSync,
+        ha: HaServices,
         authority: Authorizer,
         keyring_poller: KeyringPoller,
         database: Database,
         listener: ChangeDispatcher,
     ) -> None:
-        self._membership = membership
+        self._ha = ha
         self._database = database
         self._listener = listener
         self._reads: dict[asyncio.Task[Environment | None], float] = {}
@@ -250,7 +248,7 @@ class DatabasePoller:
             self._keyring_poller.retarget()
 
     def _interval(self) -> float:
-        node, pause = self._membership.node, POLL_INTERVAL_DETACHED
+        node, pause = self._ha.node, POLL_INTERVAL_DETACHED
         if node.is_attached:
             pause = POLL_INTERVAL_LISTENING if self._listener.is_listening else POLL_INTERVAL_ATTACHED
         if node.mastership is Mastership.ACTIVE:
@@ -261,14 +259,14 @@ class DatabasePoller:
 
     async def _read_database(self) -> bool:
         """Read the database, and return whether it has answered. If a read hangs, begin another one, and use the first answer."""
-        lost = self._membership.node.state.database_error is not None
+        lost = self._ha.node.state.database_error is not None
         # Reads of an earlier call may have ended since. Their results are too old to answer this one.
         for read in [read for read in self._reads if read.done()]:
             del self._reads[read]
             read.result()  # if the read failed with an unexpected exception, raise it here
         while True:
             if len(self._reads) < MAX_CONCURRENT_READS:
-                self._reads[asyncio.create_task(self._membership.sync())] = time.monotonic()
+                self._reads[asyncio.create_task(self._ha.node_sync.sync())] = time.monotonic()
             timeout = READ_TIMEOUT_RECONNECTING if lost else READ_TIMEOUT
             done, _ = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
             ended = {read: self._reads.pop(read) for read in done}
@@ -286,23 +284,23 @@ class DatabasePoller:
 class KeyringPoller:
     """Asks the master for a newer keyring, again and again."""
 
-    def __init__(self, membership: NodeSync, jitter: Callable[[], float]) -> None:
-        self._membership = membership
+    def __init__(self, ha: HaServices, jitter: Callable[[], float]) -> None:
+        self._ha = ha
         self._jitter = jitter
         self._target: ServerRecord | None = None
         self._target_changed = asyncio.Event()
 
     def retarget(self) -> None:
         """If there is a new master, stop waiting for an answer of the earlier one."""
-        if self._identity(self._membership.master_to_follow()) != self._identity(self._target):
+        if self._identity(self._ha.fetcher.master_to_follow()) != self._identity(self._target):
             self._target_changed.set()
 
     async def set_refresh_interval(self, seconds: float) -> None:
-        if seconds != self._membership.node.state.refresh_interval:
+        if seconds != self._ha.node.state.refresh_interval:
             # First get a new answer from the master. If `seconds` is less than before, the last answer may be too old, and this
             # server would count as detached.
-            await self._membership.refresh()
-            self._membership.node.apply(RefreshIntervalChanged(seconds))
+            await self._ha.fetcher.refresh()
+            self._ha.node.apply(RefreshIntervalChanged(seconds))
             self._target_changed.set()
 
     @staticmethod
@@ -311,15 +309,15 @@ class KeyringPoller:
 
     async def poll(self) -> None:
         self._target_changed.clear()
-        self._target = self._membership.master_to_follow()
+        self._target = self._ha.fetcher.master_to_follow()
         if self._target is None:
             await self._target_changed.wait()
             return
-        node = self._membership.node
+        node = self._ha.node
         # Let a new master answer the first request at once, so that this server can soon encrypt again.
         interval = node.state.refresh_interval * self._jitter()
         wait = interval if node.is_attached and node.state.master == self._target.name else 0.0
-        polling = asyncio.create_task(self._membership.follow(self._target, wait))
+        polling = asyncio.create_task(self._ha.fetcher.fetch(self._target, wait))
         moved = asyncio.create_task(self._target_changed.wait())
         try:
             await asyncio.wait({polling, moved}, return_when=asyncio.FIRST_COMPLETED)
@@ -331,7 +329,7 @@ class KeyringPoller:
             return
         if polling.result():
             if wait:
-                await self._membership.force_report()
+                await self._ha.heartbeat.force_report()
             return
         if wait:
             return  # perhaps only the connection was lost: ask again at once, and after that every second

@@ -57,15 +57,15 @@ from ssod.daemon.routes import create_routes
 from ssod.daemon.schema_check import SchemaCheck
 from ssod.daemon.wiring import Services
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.environment import Database
 from ssod.errors import SsodError
 from ssod.node.context import Context
 from ssod.node.instance import register_instance
 from ssod.node.keyring_store import KeyringStore, create_sealing
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.own_certificate import OwnCertificate
+from ssod.node.services import HaPorts, HaServices
 from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 from ssod.openbao.app import ApiDispatcher, OpenBaoApp
 from ssod.openbao.local_app import LoopbackOpenBaoApp
 from ssod.rotation.worker_client import ReEncryptionWorker
@@ -73,6 +73,7 @@ from ssod.seal.provider import load_sealing_keys
 from ssod.system import log, tls
 from ssod.system.clock import SystemClock
 from ssod.system.sd_notify import SystemdNotifier
+from ssod.system.tasks import spawn
 from ssod.unit_credentials.socket import CredentialsSocket
 
 STOP_GRACE = 10.0
@@ -110,29 +111,25 @@ class Daemon:
         self._authority = Authorizer(standing, self._db_executor, config.grants, self._audit)
         settings = create_node_settings(config.server, config.master)
         self._node = Node(state, settings, clock, self._announce, self._audit, self._authority.is_loaded)
-        environment, servers = EnvironmentRepository(self._database), ServerRepository(self._database)
         certificate = self._certificate = OwnCertificate(
             self._node, config.tls, CertificateRepository(self._database), self._disk_executor
         )
         self._peers = PeerClient(lambda: certificate.loaded.client, self._authority.reject_revoked, certificate.client_problem)
-        self._membership = NodeSync(
+        ports = HaPorts(self._database, self._sync_executor, self._peers, self._audit, certificate.record, log.warning)
+        ledger_store = LedgerStore(
             self._node,
-            environment,
-            servers,
-            self._peers,
-            self._sealing(),
-            LedgerStore(self._node, Path(config.server.state_directory) / "ledger.json", self._disk_executor, log.warning),
-            self._audit,
-            self._sync_executor,
+            Path(config.server.state_directory) / "ledger.json",
+            self._disk_executor,
             log.warning,
-            certificate.record,
+            self._authority.set_ledger_revocations,
         )
-        self._follower = KeyringPoller(self._membership, lambda: random.SystemRandom().uniform(0.9, 1.1))
+        self._ha = HaServices(self._node, ports, self._sealing(), ledger_store)
+        self._follower = KeyringPoller(self._ha, lambda: random.SystemRandom().uniform(0.9, 1.1))
         self._feed = ChangeFeed(lambda: os.urandom(8).hex())
         self._listener = ChangeDispatcher(self._database, self._feed, self._authority, BlockingExecutor(1), log.info)
         context = Context(
             node=self._node,
-            sync=self._membership,
+            ha=self._ha,
             database=self._database,
             authorizer=self._authority,
             audit=self._audit,
@@ -151,7 +148,7 @@ class Daemon:
             config.events,
             config.tls,
             config.server.address,
-            self._membership,
+            self._node,
             self._database,
             self._sync_executor,
             metrics.count_event,
@@ -168,14 +165,14 @@ class Daemon:
         self._credentials = CredentialsSocket(
             services.unit_credentials.load, prefix, denials, log.warning, self._node.health.is_starting
         )
-        self._anchors = Anchors(self._membership, writer.checkpoint, self._fsync_executor, log.warning)
+        self._anchors = Anchors(self._ha, writer.checkpoint, self._fsync_executor, log.warning)
         self._stopping = asyncio.Event()
         self._reloading = asyncio.Lock()
 
     def _loops(self) -> list[Callable[[], Awaitable[None]]]:
-        watcher = DatabasePoller(self._membership, self._authority, self._follower, self._database, self._listener)
-        warden = Warden(self._membership)
-        cache = self._membership.sealing.cache
+        watcher = DatabasePoller(self._ha, self._authority, self._follower, self._database, self._listener)
+        warden = Warden(self._ha)
+        cache = self._ha.keyring_store.cache
         loops: list[Callable[[], Awaitable[None]]] = [CacheKeeper(cache).once] if cache is not None else []
         loops += [
             watcher.poll,
@@ -185,9 +182,9 @@ class Daemon:
             self._listener.listen,
             self._listener.reload_access,
         ]
-        loops += [SealKeeper(self._membership).once, TallyKeeper(self._tally).once, TakeoverKeeper(self._takeovers).once]
+        loops += [SealKeeper(self._ha).once, TallyKeeper(self._tally).once, TakeoverKeeper(self._takeovers).once]
         loops.append(SocketKeeper([self._listeners.reopen_socket, self._credentials.reopen], log.warning).once)
-        return [*loops, LedgerSyncLoop(self._membership).once, LogKeeper(self._audit).once, *self._alert_monitor.loops()]
+        return [*loops, LedgerSyncLoop(self._ha).once, LogKeeper(self._audit).once, *self._alert_monitor.loops()]
 
     def _database_slow(self) -> None:
         # The database may have moved to another host. Wake the watcher, which checks this and closes the old connections.
@@ -203,8 +200,8 @@ class Daemon:
         own = self._authority.revoked_keys.get(self._certificate.identity.key)
         self._node.certificate.set_revoked(own.revoked_at if own is not None else None)
         self._listeners.disconnect_revoked(self._authority.revoked_keys)
-        if own is not None and self._membership.sealing.cache is not None:
-            self._membership.track_tasks([asyncio.ensure_future(self._membership.sealing.cache.destroy())])
+        if own is not None and self._ha.keyring_store.cache is not None:
+            spawn(self._ha.keyring_store.cache.destroy())
 
     def _announce(self, announce: LogMessage) -> None:
         (log.warning if announce.is_warning else log.info)(announce.text)
@@ -241,13 +238,10 @@ class Daemon:
 
         self._listener.attach()
         self._authority.on_revocations_changed = self._refuse_revoked
-        self._membership.ledger.on_change = lambda: self._authority.set_ledger_revocations(
-            self._node.ledger.active_revocations(self._node.clock.now().utc)
-        )
-        self._membership.ledger.load()
+        self._ha.ledger_store.load()
         schema = SchemaCheck(self._database, self._db_executor)
         await schema.check_at_start()
-        await self._membership.sealing.load()
+        await self._ha.keyring_store.load()
         await self._listeners.start(self._config.server.socket, self._config.server.listen, self._certificate.loaded.server)
         await self._serve_loopback("the status page", self._page_listener, self._config.page.listen)
         await self._serve_loopback("the local API", self._local_api, self._config.local_api.listen)
@@ -255,7 +249,7 @@ class Daemon:
         keep(asyncio.create_task(self._notify_systemd()))
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
-                await self._membership.refresh()
+                await self._ha.fetcher.refresh()
                 with suppress(SsodError):
                     await self._authority.reload()
         except TimeoutError:
@@ -279,12 +273,12 @@ class Daemon:
             task.cancel()
         self._page_listener.stop()
         self._local_api.stop()
-        await self._membership.followers.wait_informed()
+        await self._ha.followers.wait_informed()
         await asyncio.gather(self._credentials.stop(), self._listeners.stop(STOP_GRACE))
-        if self._membership.sealing.cache is not None:
-            await self._membership.sealing.cache.record_age()
-        await self._membership.release()
-        await self._membership.ledger.save()
+        if self._ha.keyring_store.cache is not None:
+            await self._ha.keyring_store.cache.record_age()
+        await self._ha.lease.release()
+        await self._ha.ledger_store.save()
         await self._anchors.keep()
         await self._peers.close()
         self._db_executor.close()
@@ -352,7 +346,7 @@ class Daemon:
             self._node.configure(create_node_settings(self._config.server, config.master))
             await self._peers.replace_connections()
             await self._listeners.reload(loaded.server)
-            await self._membership.force_report()
+            await self._ha.heartbeat.force_report()
             await self._follower.set_refresh_interval(config.master.refresh_interval)
             log.info("reloaded")
             self._notifier.ready(self._node.health.summary())

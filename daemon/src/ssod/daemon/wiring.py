@@ -79,7 +79,7 @@ class Services:
         self.eligibility = EligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
         self.repair = RepairService(context, self.mastership, RepairRepository(database))
-        self_check = MasterSelfCheck(context.sync, self.eligibility)
+        self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)
         self.pauses = PauseService(context, takeovers)
         self.peer_status = PeerStatusCollector(context, self.encryption)

@@ -16,6 +16,7 @@ from ssod.db.records import Environment
 from ssod.errors import SsodError
 from ssod.node.context import Component, Context
 from ssod.node.keyring_store import NO_KEYRING, keyring_problems
+from ssod.system.tasks import spawn
 
 SCORE_ELIGIBLE = 100
 SCORE_NO_DATABASE = 10  # the server could be the master, but cannot reach the database
@@ -37,6 +38,7 @@ class EligibilityChecker(Component):
     def __init__(self, context: Context, host_checks: Sequence[Callable[[], str | None]]) -> None:
         """`host_checks` are functions that return a problem of this host, or None. They may block."""
         super().__init__(context)
+        self._keyring_store = context.ha.keyring_store
         self._audit = context.audit
         self._disk = context.disk_executor
         self._host_checks = host_checks
@@ -103,7 +105,7 @@ class EligibilityChecker(Component):
         return check.result() if done else [DISK_TIMED_OUT]
 
     async def _check_disk(self) -> list[str]:
-        await self._membership.sealing.check_sealed_copy()
+        await self._keyring_store.check_sealed_copy()
         return await self._host_problems()
 
     async def _host_problems(self) -> list[str]:
@@ -123,8 +125,7 @@ class EligibilityChecker(Component):
         return None if is_known else DISK_TIMED_OUT
 
     async def _database_problem(self) -> str | None:
-        task = asyncio.ensure_future(self._membership.sync_if_stale())
-        self._membership.track_tasks([task])
+        task = spawn(self._node_sync.sync_if_stale())
         await asyncio.wait({task}, timeout=CHECK_TIMEOUT)
         node = self._node
         if node.state.database_error is not None:

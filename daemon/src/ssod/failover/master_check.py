@@ -9,7 +9,7 @@ from ssod.core.ha.staleness import is_stale
 from ssod.core.ha.state import Attachment
 from ssod.db.records import ServerRecord
 from ssod.failover.eligibility import EligibilityChecker
-from ssod.node.sync import NodeSync
+from ssod.node.context import Component, Context
 
 UNREACHABLE = "no other server reaches it at its enrolled address"
 PORT_CLOSED = "its enrolled address accepts no new connection"
@@ -19,9 +19,11 @@ PROBE_TIMEOUT = 2.0
 ATTACH_SECONDS = 4.0
 
 
-class MasterSelfCheck:
-    def __init__(self, membership: NodeSync, eligibility: EligibilityChecker) -> None:
-        self._membership = membership
+class MasterSelfCheck(Component):
+    def __init__(self, context: Context, eligibility: EligibilityChecker) -> None:
+        super().__init__(context)
+        self._followers = context.ha.followers
+        self._peers = context.ha.peers
         self._eligibility = eligibility
         self._has_reached_itself = False
 
@@ -29,15 +31,15 @@ class MasterSelfCheck:
         """`is_new_master`: this server has taken over a few minutes ago."""
         if own := self._eligibility.serving_problems():
             return own
-        membership, node = self._membership, self._membership.node
+        node = self._node
         if node.clock.monotonic() - node.state.since.monotonic < ATTACH_SECONDS:
             return []
-        await membership.sync_if_stale(reports=True)
+        await self._node_sync.sync_if_stale(reports=True)
         now = node.clock.now().utc
-        others = [each for name, each in membership.node.view.enrolled.items() if name != node.state.server]
+        others = [each for name, each in node.view.enrolled.items() if name != node.state.server]
         running = [each for each in others if each.epoch == node.state.epoch and not is_stale(each.last_seen, now)]
         detached = [each for each in running if not each.attached]
-        is_reached = any(each.attached and membership.followers.has_open_request(each.name) for each in others)
+        is_reached = any(each.attached and self._followers.has_open_request(each.name) for each in others)
         if not is_reached and await self._is_at_fault(detached, is_new_master=is_new_master):
             return [UNREACHABLE]
         return [PORT_CLOSED] if await self._is_port_closed(is_suspected=bool(detached)) else []
@@ -55,7 +57,7 @@ class MasterSelfCheck:
         """Whether only open connections still work, for example after a change of the firewall. In some networks, a host never
         reaches its own address. So a failure counts only after a success.
         """
-        itself = self._membership.node.view.enrolled.get(self._membership.node.state.server)
+        itself = self._node.view.enrolled.get(self._node.state.server)
         if itself is None or (self._has_reached_itself and not is_suspected):
             return False
         is_reachable = await self._probe(itself) is not None
@@ -65,6 +67,6 @@ class MasterSelfCheck:
     async def _probe(self, server: ServerRecord) -> str | None:
         """None if the server does not answer."""
         try:
-            return (await self._membership.peers.get_status(server, PROBE_TIMEOUT, selftest=False)).state
+            return (await self._peers.get_status(server, PROBE_TIMEOUT, selftest=False)).state
         except PeerFailed:
             return None

@@ -28,6 +28,7 @@ from ssod.failover.eligibility import EligibilityChecker
 from ssod.node.context import Component, Context
 from ssod.node.keyring_store import keyring_problems, reconcile_keyring
 from ssod.system import audit_barrier
+from ssod.system.tasks import spawn
 
 # A new master notifies all other servers at the same time, and waits this long for their answers (seconds). So servers that are
 # down delay a promotion only by this time. Slow servers still get the notification.
@@ -53,10 +54,15 @@ class DeactivationResult(NamedTuple):
 class MastershipService(Component):
     def __init__(self, context: Context, repository: EnvironmentRepository, eligibility: EligibilityChecker) -> None:
         super().__init__(context)
+        self._heartbeat = context.ha.heartbeat
+        self._keyring_store = context.ha.keyring_store
+        self._lease = context.ha.lease
+        self._ledger_sync = context.ha.ledger_sync
+        self._notifier = context.ha.notifier
         self._repository = repository
         self._eligibility = eligibility
         self._warn = context.warn
-        self.followers = context.sync.followers
+        self._followers = context.ha.followers
         self._is_activating = False
         self._lock = asyncio.Lock()
 
@@ -108,13 +114,11 @@ class MastershipService(Component):
                 )
                 await self._start_epoch(environment, epoch)
             # Do not wait for an answer of the earlier master, which may be down.
-            notifications = {
-                name: task for name, task in self._membership.notifier.last_broadcast.items() if name != environment.master
-            }
-            replies = await self._membership.notifier.collect_replies(
+            notifications = {name: task for name, task in self._notifier.last_broadcast.items() if name != environment.master}
+            replies = await self._notifier.collect_replies(
                 sorted({node.state.server, *notifications}), notifications, REPLY_WAIT_SECONDS
             )
-            await self._membership.report()
+            await self._heartbeat.report()
             return True, replies
 
     async def take_over(self, call: Call, epoch: int, reason: str, write: Callable[[], int | None]) -> int | None:
@@ -141,18 +145,18 @@ class MastershipService(Component):
                 new_epoch = await self._offload(write)
                 if new_epoch is not None:
                     await self._start_epoch(environment, new_epoch)
-                    await self._membership.report()
+                    await self._heartbeat.report()
             return new_epoch
 
     async def _sync_with_peers(self) -> Environment | None:
         """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
-        environment = await self._membership.sync_and_wait()
+        environment = await self._node_sync.sync_and_wait()
         self._node.step_down_if_unmandated()
         if environment is None or self._node.mastership is Mastership.ACTIVE:
             return environment
-        await self._membership.ledger_sync.prepare_mastership(environment.master)
+        await self._ledger_sync.prepare_mastership(environment.master)
         # Read again even if another task has asked them already. That task may be about to resume this server's mastership.
-        return await self._membership.sync_and_wait()
+        return await self._node_sync.sync_and_wait()
 
     @contextmanager
     def _activating(self) -> Iterator[None]:
@@ -171,7 +175,7 @@ class MastershipService(Component):
         # copy has the keyring.
         if self._node.keyring is not None:
             backed_up = environment.backup is not None
-            await self._membership.sealing.update_if_present(
+            await self._keyring_store.update_if_present(
                 lambda keyring: reconcile_keyring(keyring, environment).with_epoch(epoch).with_backup(backed_up)
             )
         await self._wait_until_active(environment.master)
@@ -181,10 +185,10 @@ class MastershipService(Component):
         mastership must expire first.
         """
         if previous_master is not None:
-            self._membership.notifier.notify([previous_master])
+            self._notifier.notify([previous_master])
         deadline = self._node.clock.monotonic() + CONFIRMATION_WINDOW + REPLY_WAIT_SECONDS
         while True:
-            environment = await self._membership.sync()
+            environment = await self._node_sync.sync()
             self._node.step_down_if_unmandated()
             if self._node.mastership is Mastership.ACTIVE:
                 return
@@ -209,7 +213,7 @@ class MastershipService(Component):
         failed.extend(await self._eligibility.promotion_problems(known, after_restore=after_restore))
         if node.keyring is not None:
             try:
-                await self._membership.sealing.seal(node.keyring)
+                await self._keyring_store.seal(node.keyring)
             except OSError as error:
                 failed.append(f"the keyring cannot be sealed on this host's disk: {error.strerror or error}")
         return failed
@@ -218,7 +222,7 @@ class MastershipService(Component):
         """Why this server would not have the right keyring after a restart. Opens the sealed copy on its disk, and checks it with
         the canaries (encrypted test values) in the database.
         """
-        sealed = await self._membership.sealing.read_sealed()
+        sealed = await self._keyring_store.read_sealed()
         if sealed is None and environment.current_key_id is not None:
             return [self._node.seal.problem or "there is no sealed copy of the keyring on this host's disk"]
         failed = keyring_problems(sealed, environment, self._node.ledger.pruned)
@@ -266,7 +270,7 @@ class MastershipService(Component):
             try:
                 epoch = await self._offload(self._repository.deactivate, node.state.server, environment.epoch, acts=acts)
             except StaleEpoch:
-                await self._membership.sync()
+                await self._node_sync.sync()
                 if node.has_mandate:
                     raise
                 return DeactivationResult(stepped_down, True, node.state.epoch)
@@ -274,17 +278,16 @@ class MastershipService(Component):
                 if node.has_mandate:
                     raise
                 return DeactivationResult(stepped_down, False, node.state.epoch)
-            self._membership.changed_mastership(Deactivated(epoch, node.clock.now()))
-            await self._membership.record_step_down()
-            await self._membership.report()
+            self._lease.apply_change(Deactivated(epoch, node.clock.now()))
+            await self._lease.record_step_down()
+            await self._heartbeat.report()
             return DeactivationResult(True, True, epoch)
 
     async def _sync_for_deactivation(self) -> Environment | None:
         """Read the environment from the database. None if it does not answer. Without a mandate, wait only LEAVE_SECONDS."""
         if self._node.has_mandate:
-            return await self._membership.sync()
-        task = asyncio.ensure_future(self._membership.sync())
-        self._membership.track_tasks([task])
+            return await self._node_sync.sync()
+        task = spawn(self._node_sync.sync())
         await asyncio.wait([task], timeout=DEACTIVATE_READ_TIMEOUT)
         return task.result() if task.done() else None
 
@@ -294,7 +297,7 @@ class MastershipService(Component):
         If the server already has it (its `etag` is current), wait up to `wait` seconds for a new keyring or ledger. If there is
         no new keyring, the document is None. Raises NotMaster, MastershipUnconfirmed.
         """
-        with self.followers.track_request(peer):
+        with self._followers.track_request(peer):
             await self._wait_for_activation()
             return await self._wait_for_keyring(call, peer, etag, wait)
 
@@ -326,5 +329,5 @@ class MastershipService(Component):
                 )
             if left <= 0 or (node.ledger is not ledger and node.ledger.digest != ledger.digest):
                 return node.state.epoch, current, None
-            with self.followers.track_attached(peer):
+            with self._followers.track_attached(peer):
                 await node.wait_for_change(left)

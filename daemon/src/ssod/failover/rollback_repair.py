@@ -48,6 +48,8 @@ def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, rand
 class RepairService(Component):
     def __init__(self, context: Context, mastership: MastershipService, repository: RepairRepository) -> None:
         super().__init__(context)
+        self._ledger_sync = context.ha.ledger_sync
+        self._notifier = context.ha.notifier
         self._mastership = mastership
         self._repository = repository
 
@@ -59,7 +61,7 @@ class RepairService(Component):
         node = self._node
         permit = self._authority.authorize(call, "manage master", audit="later")
         await self._read_environment()
-        await self._membership.ledger_sync.pull_from_all()
+        await self._ledger_sync.pull_from_all()
         await self._read_environment()
         repairable = node.view.rollback.repairable_losses(node.keyring)
         if node.state.older_epoch is not None or node.health.has_removed_master:
@@ -97,10 +99,10 @@ class RepairService(Component):
         await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
         await self._authority.reload([])
-        await self._membership.notifier.notify_and_wait(sorted(self._membership.node.view.enrolled), NOTIFY_TIMEOUT)
+        await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), NOTIFY_TIMEOUT)
 
     async def _read_environment(self) -> Environment:
-        environment = await self._membership.sync_and_wait()
+        environment = await self._node_sync.sync_and_wait()
         if environment is None:
             raise DatabaseUnavailable(
                 f"the SSO database cannot be repaired, because it cannot be reached: {self._node.state.database_error}",

@@ -23,8 +23,9 @@ from ssod.schemas.rollback import Repaired
 class RollbackRoutes(Component, RouteGroup):
     def __init__(self, context: Context, repair: RepairService) -> None:
         super().__init__(context)
+        self._ledger_sync = context.ha.ledger_sync
         self._repair = repair
-        self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
+        self._enrolled = PeerAuthenticator(context)
 
     @route(
         "POST",
@@ -49,6 +50,6 @@ class RollbackRoutes(Component, RouteGroup):
         name = await self._enrolled.authenticate(request)
         pull = LedgerRequest(**msgspec.structs.asdict(request.decode(LedgerBody)))
         permit = self._authority.authorize(request.call, NO_ROLE, audit="later")
-        ledger, keyring = self._membership.ledger_sync.handle_pull(permit, name, pull)
+        ledger, keyring = self._ledger_sync.handle_pull(permit, name, pull)
         # The keyring encodes itself, so that its secrets are never put into a struct.
         return PeerLedger(ledger, cast("Keyring", msgspec.Raw(keyring.to_document())) if keyring is not None else None)

@@ -45,7 +45,8 @@ class MasterRoutes(Component, RouteGroup):
         self._mastership = mastership
         self._repair = repair
         self._servers = servers
-        self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
+        self._enrolled = PeerAuthenticator(context)
+        self._ha = context.ha
 
     @route(
         "POST",
@@ -89,12 +90,14 @@ class MasterRoutes(Component, RouteGroup):
         body, name = request.decode(ServerBody), check_name("server", request.path[0])
         permit.audit("enrol server", name)
         server = await self._offload(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
-        await self._membership.force_report()
-        await self._membership.refresh()
+        await self._ha.heartbeat.force_report()
+        await self._ha.fetcher.refresh()
         return self._server_answer(server)
 
     def _server_answer(self, server: ServerRecord) -> Server:
-        return server_answer(self._node.view.to_local_time(server), ServerStates(self._membership), self._node.clock.now().utc)
+        return server_answer(
+            self._node.view.to_local_time(server), ServerStates(self._node, self._ha.followers), self._node.clock.now().utc
+        )
 
     @route(
         "DELETE",
@@ -107,7 +110,7 @@ class MasterRoutes(Component, RouteGroup):
         permit = self._authority.authorize(request.call, "manage servers", audit="later")
         name = request.path[0]
         permit.audit("remove server", name)
-        await remove_server(name, self._membership, self._servers, self._offload, os.urandom)
+        await remove_server(name, self._ha, self._servers, self._offload, os.urandom)
         await self._authority.reload()
         revoked = [revocation_answer(each) for each in self._authority.revocations if each.name == name]
         return ServerRemoved(revoked=revoked)
@@ -140,7 +143,7 @@ class MasterRoutes(Component, RouteGroup):
         await self._enrolled.authenticate(request)
         request.decode(NoticeBody)
         # Do not trust the notice: the database says which server is the master.
-        await self._membership.handle_notification()
+        await self._ha.fetcher.refresh_now()
         node = self._node
         is_attached = node.is_attached or node.mastership is Mastership.ACTIVE
         return NoticeTaken(

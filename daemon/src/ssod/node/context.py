@@ -11,8 +11,8 @@ from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit
 from ssod.core.crypto.keyring import RandomBytes
 from ssod.db.database import Database
+from ssod.node.services import HaServices
 from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -20,7 +20,7 @@ class Context:
     """`executor` runs calls that use the database, and `disk_executor` those that use this host's disk."""
 
     node: Node
-    sync: NodeSync
+    ha: HaServices
     database: Database
     authorizer: Authorizer
     audit: Audit
@@ -37,7 +37,7 @@ class Component:
 
     def __init__(self, context: Context) -> None:
         self._node = context.node
-        self._membership = context.sync
+        self._node_sync = context.ha.node_sync
         self._authority = context.authorizer
         self._offload = context.executor
         self._random = context.random

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 
 from ssod import __version__
 from ssod.common.executor import BlockingExecutor
@@ -12,7 +12,7 @@ from ssod.core.audit import Head
 from ssod.core.ha.staleness import REPORT_INTERVAL
 from ssod.db.database import TableLocked
 from ssod.db.environment import ServerRepository
-from ssod.db.records import ServerRecord, ServerReport
+from ssod.db.records import ServerReport
 from ssod.errors import DatabaseUnavailable
 from ssod.node.state import Node
 
@@ -26,7 +26,7 @@ class Heartbeat:
         node: Node,
         servers: ServerRepository,
         audit: Audit,
-        offload: BlockingExecutor,
+        executor: BlockingExecutor,
         warn: Callable[[str], None],
         record_certificate: Callable[[], None],
     ) -> None:
@@ -36,7 +36,7 @@ class Heartbeat:
         self._node = node
         self._servers = servers
         self._audit = audit
-        self._offload = offload
+        self._executor = executor
         self._warn = warn
         self._record_certificate = record_certificate
         self._is_audit_verified = False
@@ -47,18 +47,18 @@ class Heartbeat:
         self._is_forced = False
         self._is_table_locked = False
 
-    async def verify_audit_head(self, enrolled: Mapping[str, ServerRecord]) -> None:
+    async def verify_audit_head(self) -> None:
         """Check that the audit log still has the last line that the database knows. This runs once, before the first report of a
         newer line.
         """
-        own_record = enrolled.get(self._node.state.server)
+        own_record = self._node.view.enrolled.get(self._node.state.server)
         if self._is_audit_verified or own_record is None:
             return
         self._is_audit_verified = True
         if own_record.audit_sequence is not None and own_record.audit_head is not None:
             try:
                 missing = await self._audit.verify_head(Head(own_record.audit_sequence, own_record.audit_head), "the SSO database")
-            except OSError:  # the log reports this as its `trouble`
+            except OSError:  # the log reports this as its `problem`
                 self._is_audit_verified = False
                 return
             if missing is not None:
@@ -93,8 +93,8 @@ class Heartbeat:
 
     async def report_audit_head(self) -> None:
         """Write the number and chain of the last audit line to the database, unless the database already has them."""
-        anchored = self._audit.last_checkpoint
-        if self._is_audit_verified and anchored is not None and anchored != self._reported_head:
+        head = self._audit.last_checkpoint
+        if self._is_audit_verified and head is not None and head != self._reported_head:
             await self.force_report()
 
     async def force_report(self) -> None:
@@ -102,13 +102,13 @@ class Heartbeat:
         await self.report()
 
     async def _write(self, report: ServerReport) -> bool:
-        anchored = self._audit.last_checkpoint if self._is_audit_verified else None
+        head = self._audit.last_checkpoint if self._is_audit_verified else None
         # Each report also has the number and chain of the last audit line. Add them only here, after `report` has checked whether
         # the state has changed. Otherwise, each new line would count as a change.
-        full_report = report._replace(audit_sequence=anchored.sequence, audit_head=anchored.chain) if anchored else report
+        full_report = report._replace(audit_sequence=head.sequence, audit_head=head.chain) if head else report
         try:
-            await self._offload(self._servers.report, self._node.state.server, full_report)
-            await self._offload(self._record_certificate)
+            await self._executor(self._servers.report, self._node.state.server, full_report)
+            await self._executor(self._record_certificate)
         except TableLocked as error:
             if not self._is_table_locked:
                 self._warn(f"this server cannot report how it is: {error.detail}")
@@ -118,6 +118,6 @@ class Heartbeat:
             self._node.record_database_error(error)
             return False
         self._is_table_locked = False
-        self._last_report, self._reported_head = report, anchored
+        self._last_report, self._reported_head = report, head
         self._reported_at = self._node.clock.monotonic()
         return True

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
 from ssod.common.ports import CertificateRenewed, KeyringResponse, PeerFailed, PeerNotMaster, PeerRefused, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import MasterAnswered, MasterLeft, MasterLost
-from ssod.db.records import Environment, ServerRecord
+from ssod.db.records import ServerRecord
+from ssod.node.heartbeat import Heartbeat
 from ssod.node.keyring_store import KeyringStore, reconcile_keyring
 from ssod.node.ledger_sync import LedgerSync
 from ssod.node.state import Node
+from ssod.node.sync import NodeSync
+
+# How long to wait for the master's answer if a caller waits for it too (seconds). The background loop waits longer.
+FETCH_TIMEOUT = 5.0
 
 
 class KeyringFetcher:
@@ -20,32 +24,62 @@ class KeyringFetcher:
         self,
         node: Node,
         peers: Peers,
-        sealing: KeyringStore,
-        sync: LedgerSync,
-        observe: Callable[[], Awaitable[Environment | None]],
-        report: Callable[[], Awaitable[None]],
-        last_known: Callable[[], Environment | None],
+        keyring_store: KeyringStore,
+        ledger_sync: LedgerSync,
+        node_sync: NodeSync,
+        heartbeat: Heartbeat,
     ) -> None:
         self._node = node
         self._peers = peers
-        self._sealing = sealing
-        self._observe = observe
-        self._report = report
-        self._last_known = last_known
-        self._ledger_sync = sync
+        self._keyring_store = keyring_store
+        self._ledger_sync = ledger_sync
+        self._node_sync = node_sync
+        self._heartbeat = heartbeat
+        self._refresh: asyncio.Task[None] | None = None
+        self._next_refresh: asyncio.Task[None] | None = None
         # This server's keyring can differ from the master's, for example by a secret that the master lacks. So remember the etag of
         # the master's keyring, by the etag of the keyring that this server has made of it.
         self._master_etags: dict[str, str] = {}
 
-    async def fetch(self, master: ServerRecord, wait: float, limit: float | None) -> bool:
-        """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. `limit` is the time limit
-        for the answer. Returns whether this server is attached afterwards.
+    def master_to_follow(self) -> ServerRecord | None:
+        """The enrolled server that is the master. None if there is none, or if it is this server."""
+        state = self._node.state
+        return self._node.view.enrolled.get(state.master) if state.master and state.master != state.server else None
+
+    async def refresh(self, *, join: bool = False) -> None:
+        """Ask the database and the master now. If a refresh is running already, wait for it, and then for one more that all waiting
+        callers share. With `join`, only wait for the running one.
+        """
+        if self._refresh is None or self._refresh.done():
+            self._refresh = asyncio.create_task(self.refresh_now())
+            await asyncio.shield(self._refresh)
+        elif join:
+            await asyncio.shield(self._refresh)
+        else:
+            if self._next_refresh is None:
+                self._next_refresh = asyncio.create_task(self._refresh_after(self._refresh))
+            await asyncio.shield(self._next_refresh)
+
+    async def _refresh_after(self, running: asyncio.Task[None]) -> None:
+        await asyncio.wait({running})
+        self._refresh, self._next_refresh = self._next_refresh, None
+        await self.refresh_now()
+
+    async def refresh_now(self) -> None:
+        """Like `refresh`, but do not wait for a running one, which may have gone to a master that is down."""
+        await self._node_sync.sync()
+        if (master := self.master_to_follow()) is not None:
+            await self.fetch(master, 0, FETCH_TIMEOUT)
+
+    async def fetch(self, master: ServerRecord, wait: float, timeout: float | None = None) -> bool:
+        """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. Returns whether this
+        server is attached afterwards.
         """
         node = self._node
-        etag = self._master_etags.get(node.keyring.etag, node.keyring.etag) if node.keyring else None
+        etag = self._master_etags.get(held.etag, held.etag) if (held := node.keyring) else None
         failed: type[MasterLost | MasterLeft] = MasterLost
         try:
-            async with asyncio.timeout(limit):
+            async with asyncio.timeout(timeout):
                 fetched = await self._peers.fetch_keyring(master, etag, wait)
             await self._compare_ledgers(master, fetched)
             problem = self._keyring_problem(fetched.keyring)
@@ -54,25 +88,25 @@ class KeyringFetcher:
         except CertificateRenewed:
             # The connection was closed during the wait. Ask again, but let the master answer at once: after a second full wait,
             # this server would count as detached.
-            return await self.fetch(master, 0.0, None) if wait else node.is_attached
+            return await self.fetch(master, 0.0) if wait else node.is_attached
         except PeerFailed as error:
             problem = str(error)
             failed = MasterLeft if isinstance(error, PeerNotMaster) else MasterLost
-            await self._sealing.destroy_cache_if_removed(is_revoked=isinstance(error, PeerRefused))
+            await self._keyring_store.destroy_cache_if_removed(is_revoked=isinstance(error, PeerRefused))
         if node.state.master != master.name:
             return False  # another server became the master during the wait, so ignore this answer
         if problem is not None:
             node.apply(failed(problem, node.clock.now()))
-            await self._report()
+            await self._heartbeat.report()
             return False
         if fetched.keyring is not None and fetched.epoch >= node.state.epoch:
             await self._install(fetched.keyring)
             await self._offer_secrets(master, fetched.keyring)
         if node.state.master == master.name:  # check again, because the steps above take time
             node.apply(MasterAnswered(master.name, fetched.epoch, node.clock.now()))
-        if self._sealing.cache is not None:
-            await self._sealing.cache.confirm()
-        await self._report()
+        if self._keyring_store.cache is not None:
+            await self._keyring_store.cache.confirm()
+        await self._heartbeat.report()
         return node.is_attached
 
     async def _install(self, keyring: Keyring) -> None:
@@ -81,23 +115,23 @@ class KeyringFetcher:
         """
         environment = self._node.view.environment
         if environment is not None and environment.current_key_id not in {None, keyring.current.id}:
-            environment = await self._observe()
+            environment = await self._node_sync.sync()
 
         def merge(held: Keyring | None) -> Keyring:
             merged = keyring.with_secrets_of(held)
             return reconcile_keyring(merged, environment) if environment is not None else merged
 
-        await self._sealing.update(merge)
-        self._master_etags = {self._node.keyring.etag: keyring.etag} if self._node.keyring is not None else {}
+        await self._keyring_store.update(merge)
+        self._master_etags = {installed.etag: keyring.etag} if (installed := self._node.keyring) is not None else {}
 
     async def _compare_ledgers(self, master: ServerRecord, fetched: KeyringResponse) -> None:
         """If the master's ledger differs from this server's, exchange them. Usually, this server only has to read the database.
         Raises PeerFailed, because this server must not attach without knowing what the master knows.
         """
         if fetched.ledger_digest not in {None, self._node.ledger.digest}:
-            await self._observe()
+            await self._node_sync.sync()
         if fetched.ledger_digest not in {None, self._node.ledger.digest} and await self._ledger_sync.pull(master):
-            await self._observe()
+            await self._node_sync.sync()
 
     async def _offer_secrets(self, master: ServerRecord, keyring: Keyring) -> None:
         """If this server has a secret that the master lacks, make the master ask for it."""
@@ -108,7 +142,7 @@ class KeyringFetcher:
 
     def _keyring_problem(self, keyring: Keyring | None) -> str | None:
         """Why this server does not use the master's keyring. None if the keyring fits what it last read from the database."""
-        environment = self._last_known()
+        environment = self._node.view.last_known
         if keyring is None or environment is None:
             return None
         if keyring.environment != environment.id:

@@ -12,6 +12,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import KeyringUnsealed
 from ssod.core.ha.rollback import with_newest_current
+from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
 from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node
@@ -128,6 +129,11 @@ class KeyringStore:
             self._set_problem(None)
         return content, True
 
+    def drop_if_foreign(self, environment: Environment) -> None:
+        if (keyring := self._node.keyring) is not None and keyring.environment != environment.id:
+            self._warn("the keyring of this host belongs to another environment and is not used")
+            self._node.keyring_holder.use(None)
+
     async def destroy_cache_if_removed(self, *, is_revoked: bool = False) -> None:
         if self.cache is not None:
             await self.cache.destroy_if_removed(is_revoked=is_revoked)
@@ -230,6 +236,20 @@ class KeyringStore:
         async with self._lock:
             self._node.keyring_holder.drop_if_expired()  # otherwise the new keyring would keep the expiry of the cached one
             await self._replace(change(self._node.keyring))
+
+    async def update_backup_flag(self) -> None:
+        """Mark the keyring as backed up if the database has a verified backup. Only the master does this. The other servers get the
+        keyring from the master.
+        """
+
+        def mark(keyring: Keyring) -> Keyring:
+            environment = self._node.view.last_known  # the newest read, so that a slow older one cannot undo it
+            if environment is None or keyring.current.id != environment.current_key_id:
+                return keyring
+            return keyring.with_backup(environment.backup is not None and environment.backup.key_id == keyring.current.id)
+
+        if self._node.mastership is Mastership.ACTIVE:
+            await self.update_if_present(mark)
 
     async def add_secrets(self, other: Keyring) -> bool:
         """Add the secrets of another server's keyring, except pruned ones. Returns whether this server lacked one."""

@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ssod.common.executor import BlockingExecutor
-from ssod.core.ha.ledger import Ledger, is_authentic, merge_ledgers
+from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic, merge_ledgers
 from ssod.core.ha.rollback import Rollback, find_losses, ledger_from_keyring, needed_secrets
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment, StoredLedger
@@ -32,7 +32,15 @@ class _LedgerFile(msgspec.Struct):
 
 
 class LedgerStore:
-    def __init__(self, node: Node, path: Path, disk: BlockingExecutor, warn: Callable[[str], None]) -> None:
+    def __init__(
+        self,
+        node: Node,
+        path: Path,
+        disk: BlockingExecutor,
+        warn: Callable[[str], None],
+        on_change: Callable[[list[LedgerRevocation]], None],
+    ) -> None:
+        """`on_change` gets the active revocations after each change of the ledger."""
         self._node = node
         self._path = path
         self._disk = disk
@@ -40,8 +48,7 @@ class LedgerStore:
         self._other_ledgers: list[Ledger] = []
         self._saved = node.ledger
         self._write_task: asyncio.Task[None] | None = None
-        # Called after each change of the ledger.
-        self.on_change: Callable[[], None] = lambda: None
+        self._on_change = on_change
 
     def load(self) -> None:
         """Read the file. Call this once, before the server answers requests. This function blocks."""
@@ -59,7 +66,7 @@ class LedgerStore:
         if ledger == self._node.ledger:
             return False
         self._node.view.set_ledger(ledger)
-        self.on_change()
+        self._on_change(ledger.active_revocations(self._node.clock.now().utc))
         if self._node.state.mastership is not Mastership.PASSIVE:
             self._node.wake_waiters()  # the other servers learn the new digest
         return True
@@ -90,11 +97,10 @@ class LedgerStore:
             known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired
             ledger = merge_ledgers(ledger, ledger_from_keyring(keyring, None, current, known), now)
         self._set(ledger)
+        node.view.exclude_removed()
 
-    def detect_rollback(self, before: Ledger, stored: StoredLedger, environment: Environment, *, is_listed: bool) -> Rollback:
-        """Compare a read of the database with `before`, the ledger at the start of that read. `is_listed`: the database names this
-        server.
-        """
+    def detect_rollback(self, before: Ledger, stored: StoredLedger, environment: Environment) -> Rollback:
+        """Compare a read of the database with `before`, the ledger at the start of that read."""
         node = self._node
         now = node.clock.now().utc
         # The records of this very read explain what it lacks. Without a keyring, this server cannot check them yet.
@@ -106,9 +112,20 @@ class LedgerStore:
             undoes_rotation,
             node.ledger.retired,
             needed_secrets(node.ledger, environment.canaries),
-            has_lost_this_server=bool(lost) and not is_listed and node.certificate.removal_message is None,
+            has_lost_this_server=bool(lost)
+            and node.state.server not in node.view.listed
+            and node.certificate.removal_message is None,
             has_unchecked_records=not stored.tags.keys() <= set(node.ledger.records),
         )
+
+    async def commit(self, rollback: Rollback) -> bool:
+        """Use the result of `detect_rollback`, and save the ledger. Returns whether the database's losses have changed."""
+        has_changed = rollback.loss_descriptions != self._node.view.rollback.loss_descriptions
+        self._node.view.set_rollback(rollback)
+        await self.save()
+        if has_changed:
+            self._warn(rollback.describe(self._node.keyring) or "the SSO database has everything again that it had lost")
+        return has_changed
 
     async def save(self) -> None:
         """Write the file if the ledger has changed. After a failure, the next call tries again."""

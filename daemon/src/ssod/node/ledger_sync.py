@@ -1,4 +1,4 @@
-"""Asks other servers for their ledgers, and for secrets that this server lacks.
+"""Merges this server's ledger with those of the database and of other servers, and fetches secrets that this server lacks.
 
 A server only learns from the answers to its own requests. If it knows more than the other one, it asks the other one to call back.
 """
@@ -6,20 +6,21 @@ A server only learns from the answers to its own requests. If it knows more than
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Callable, Coroutine, Iterable
 from contextlib import suppress
-from typing import Any
 
 from ssod.access.authorizer import Permit
 from ssod.common.ports import CertificateRenewed, LedgerRequest, PeerFailed, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
+from ssod.core.ha.rollback import with_newest_current, without_pruned
 from ssod.core.ha.state import Mastership
-from ssod.db.records import ServerRecord
-from ssod.node.keyring_store import KeyringStore
+from ssod.db.records import EnvironmentSnapshot, ServerRecord
+from ssod.node.keyring_store import KeyringStore, reconcile_keyring
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.state import Node
 from ssod.system import audit_barrier
+from ssod.system.tasks import spawn
 
 # The time limit for one answer (seconds).
 REQUEST_TIMEOUT = 5.0
@@ -38,45 +39,59 @@ class LedgerSync:
         self,
         node: Node,
         store: LedgerStore,
-        sealing: KeyringStore,
+        keyring_store: KeyringStore,
         peers: Peers,
-        enrolled: Callable[[], Mapping[str, ServerRecord]],
-        observe: Callable[[], Awaitable[object]],
-        keep: Callable[[Iterable[asyncio.Task[Any]]], None],
+        sync: Callable[[], Coroutine[None, None, object]],
     ) -> None:
-        """`observe` reads the database. `keep` holds tasks that continue in the background."""
+        """`sync` reads the database, and waits until the result is applied."""
         self._node = node
         self._store = store
-        self._sealing = sealing
+        self._keyring_store = keyring_store
         self._peers = peers
-        self._enrolled = enrolled
-        self._observe = observe
-        self._keep = keep
+        self._sync = sync
         self._prepared_at = float("-inf")
         self._prepare_lock = asyncio.Lock()
         self._problems: object = None
         self._retry_at, self._retry_delay = 0.0, FIRST_RETRY
         self._callbacks: dict[str, asyncio.Task[None]] = {}
 
+    async def apply_snapshot(self, snapshot: EnvironmentSnapshot, ledger_before: Ledger) -> bool:
+        """Add a read of the database to the ledger, and fit the keyring to both. Returns whether the database's losses changed."""
+        node, environment = self._node, snapshot.environment
+        self._store.add_stored(snapshot.stored, environment.current_key_id)
+        rollback = self._store.detect_rollback(ledger_before, snapshot.stored, environment)
+        is_trusted = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
+
+        def fit(keyring: Keyring) -> Keyring:
+            keyring = reconcile_keyring(keyring, environment) if is_trusted else keyring
+            return without_pruned(with_newest_current(keyring, node.ledger), node.ledger, environment.canaries)
+
+        # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.
+        await self._keyring_store.update_if_present(fit)
+        return await self._store.commit(rollback)
+
+    async def add(self, ledger: Ledger) -> None:
+        """Add something that this server has decided, and apply it."""
+        self._store.add(ledger)
+        await self._sync()
+
     async def pull(self, server: ServerRecord, *, call_back: bool = True) -> bool:
         """Add the ledger and the secrets of one server to those of this server. Returns whether anything was new. Then the caller
-        must read the database, to find out what it has lost. Raises PeerFailed, PeerRenewed.
+        must read the database, to find out what it has lost. Raises PeerFailed, CertificateRenewed.
         """
         node = self._node
         # A standby without any keyring waits for the master, or for a backup.
-        wants_secrets = (
-            node.keyring is not None or node.state.master == node.state.server or bool(node.view.rollback.loss_descriptions)
-        )
+        wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.view.rollback.losses)
         request = LedgerRequest(node.ledger.digest, node.held_key_ids, wants_secrets, call_back)
         ledger, keyring = await self._peers.fetch_ledger(server, request, REQUEST_TIMEOUT)
         is_new = self._store.add(ledger)
         if keyring is not None and keyring.environment == node.ledger.environment:
-            is_new = await self._sealing.add_secrets(keyring) or is_new
+            is_new = await self._keyring_store.add_secrets(keyring) or is_new
         return is_new
 
     def handle_pull(self, permit: Permit, peer: str, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
         """Answer `pull` of the enrolled server `peer`. Raises AuditUnavailable."""
-        node, server = self._node, self._enrolled().get(peer)
+        node, server = self._node, self._node.view.enrolled.get(peer)
         held, theirs = set(node.held_key_ids), set(request.held_key_ids)
         if server is None:
             return node.ledger, None
@@ -84,7 +99,7 @@ class LedgerSync:
         if request.call_back and may_know_more and (peer not in self._callbacks or self._callbacks[peer].done()):
             self._callbacks[peer] = asyncio.create_task(self._pull_in_background(server, call_back=False))
         # A plain server gets its keyring from the master. But after a rollback, there may be no master until somebody repairs it.
-        keyring = node.keyring if server.may_become_master or node.view.rollback.loss_descriptions else None
+        keyring = node.keyring if server.may_become_master or node.view.rollback.losses else None
         if keyring is None or not request.wants_secrets or held <= theirs:
             return node.ledger, None
         permit.audit("disclose keyring", peer, keyring.current.id.hex())
@@ -94,15 +109,13 @@ class LedgerSync:
         audit_barrier.begin()
         with suppress(PeerFailed, CertificateRenewed):
             if await self.pull(server, call_back=call_back):
-                self._keep([asyncio.ensure_future(self._observe())])
+                spawn(self._sync())
 
     def _other_servers(self) -> list[ServerRecord]:
-        return [each for name, each in self._enrolled().items() if name != self._node.state.server]
+        return [each for name, each in self._node.view.enrolled.items() if name != self._node.state.server]
 
     def _start_pulls(self, servers: Iterable[ServerRecord]) -> dict[str, asyncio.Task[None]]:
-        tasks = {server.name: asyncio.create_task(self._pull_in_background(server)) for server in servers}
-        self._keep(tasks.values())
-        return tasks
+        return {server.name: spawn(self._pull_in_background(server)) for server in servers}
 
     async def pull_from_all(self) -> None:
         """Ask every other server, and wait for the answers."""
@@ -111,7 +124,7 @@ class LedgerSync:
 
     async def prepare_mastership(self, previous_master: str | None = None) -> None:
         """Ask other servers before this one acts as the master. If its disk and the database were both rolled back, only they know.
-        Does not wait for the `previous_master` master, which may be down. Read the database again afterwards.
+        Does not wait for `previous_master`, which may be down. Read the database again afterwards.
         """
         async with self._prepare_lock:
             if not self.is_prepared:
@@ -131,16 +144,11 @@ class LedgerSync:
 
     async def retry_if_incomplete(self) -> None:
         """While the database has lost something, or this server lacks a secret, ask the other servers from time to time."""
-        node, now = self._node, self._node.clock.monotonic()
-        missing = node.view.rollback.missing_key_ids(node.keyring)
-        lacks_keyring = node.keyring is None and bool(node.view.rollback.needed) and node.state.master == node.state.server
+        node, rollback, now = self._node, self._node.view.rollback, self._node.clock.monotonic()
+        missing = rollback.missing_key_ids(node.keyring)
+        lacks_keyring = node.keyring is None and bool(rollback.needed) and node.state.master == node.state.server
         # A record that this server cannot check may cancel the revocation for which it refuses the master.
-        problems = (
-            node.view.rollback.loss_descriptions,
-            missing,
-            lacks_keyring,
-            node.view.rollback.has_unchecked_records and not node.is_attached,
-        )
+        problems = (rollback.loss_descriptions, missing, lacks_keyring, rollback.has_unchecked_records and not node.is_attached)
         if problems != self._problems:
             self._problems, self._retry_at, self._retry_delay = problems, now, FIRST_RETRY
         if not any(problems) or now < self._retry_at:

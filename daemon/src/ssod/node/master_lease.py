@@ -17,6 +17,7 @@ from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import RIVAL_REPORT_INTERVAL, Environment
 from ssod.errors import DatabaseUnavailable
 from ssod.node.keyring_store import KeyringStore, keyring_problems, reconcile_keyring
+from ssod.node.peer_notifier import PeerNotifier
 from ssod.node.state import Node
 
 
@@ -25,18 +26,17 @@ class MasterLease:
         self,
         node: Node,
         repository: EnvironmentRepository,
-        sealing: KeyringStore,
-        offload: BlockingExecutor,
+        keyring_store: KeyringStore,
+        executor: BlockingExecutor,
         warn: Callable[[str], None],
-        notify_all: Callable[[], None],
+        notifier: PeerNotifier,
     ) -> None:
         self._node = node
         self._repository = repository
-        self._sealing = sealing
-        self._reads = node.view.reads
-        self._offload = offload
+        self._keyring_store = keyring_store
+        self._executor = executor
         self._warn = warn
-        self._notify_all = notify_all
+        self._notifier = notifier
         self._ownership = LeaseOwnership(repository.instance or Instance(node.state.server))
         self._claim = Claim.OURS
         self._named_master_at: tuple[int, float] | None = None
@@ -57,13 +57,17 @@ class MasterLease:
         if state.mastership is Mastership.PASSIVE or not await self._renew(state.epoch):
             return False
         now = self._node.state
-        if read_number >= self._reads.last_accepted and now.epoch == state.epoch and now.mastership is not Mastership.PASSIVE:
+        if (
+            read_number >= self._node.view.reads.last_accepted
+            and now.epoch == state.epoch
+            and now.mastership is not Mastership.PASSIVE
+        ):
             self._node.apply(EnvironmentRead(state.server, state.epoch, started))
         return True
 
     async def _renew(self, epoch: int, previous_holder: LeaseHolder | None = None) -> bool:
         node = self._node
-        confirmed = await self._offload(self._repository.confirm, node.state.server, epoch, previous_holder)
+        confirmed = await self._executor(self._repository.confirm, node.state.server, epoch, previous_holder)
         if confirmed is None:
             return False
         node.lease.confirm(confirmed)
@@ -104,7 +108,7 @@ class MasterLease:
             and now - self._duplicate_reported_at >= RIVAL_REPORT_INTERVAL
         ):
             self._duplicate_reported_at = now
-            await self._offload(self._repository.record_rival, environment.master, environment.epoch)
+            await self._executor(self._repository.record_rival, environment.master, environment.epoch)
 
     async def record_step_down(self) -> None:
         """Record in the database that this server has stepped down. Otherwise, the next master would have to wait until the last
@@ -115,7 +119,7 @@ class MasterLease:
             if pending is None:
                 return
             try:
-                await self._offload(self._repository.record_step_down, *pending)
+                await self._executor(self._repository.record_step_down, *pending)
             except DatabaseUnavailable as error:
                 self._node.record_database_error(error)
                 return  # `record_step_down` runs again after the next successful read of the database
@@ -133,9 +137,13 @@ class MasterLease:
         """Apply a change that this server has made in the database. Results of earlier reads of the database are ignored from now
         on.
         """
-        self._reads.invalidate()
+        self._node.view.reads.invalidate()
         if isinstance(self._node.apply(event), NotifyPeers):
-            self._notify_all()
+            self.announce()
+
+    def announce(self) -> None:
+        """Tell the other servers that this one acts as the master."""
+        self._notifier.notify_all()
 
     async def resume(self, environment: Environment) -> None:
         """The database names this server as the master: begin to act, if this server has the right keyring."""
@@ -161,17 +169,17 @@ class MasterLease:
         if takeover_wait_seconds(environment.earlier_master_confirmed) > 0 and waited <= CONFIRMATION_WINDOW:
             return  # the watcher tries again
         if node.keyring is not None and node.keyring.epoch != environment.epoch:
-            await self._sealing.update_if_present(
+            await self._keyring_store.update_if_present(
                 lambda keyring: reconcile_keyring(keyring, environment).with_epoch(environment.epoch)
             )
-        started, accepted = node.clock.now(), self._reads.last_accepted
+        started, accepted = node.clock.now(), self._node.view.reads.last_accepted
         previous_holder = environment.holder if self._claim is Claim.FREE else None
         # `record_step_down` may be withdrawing an earlier confirmation at this moment. Wait for it, so that it does not withdraw
         # the new one.
         async with self._write_lock:
             held = await self._renew(environment.epoch, previous_holder)
             # Meanwhile, this server may have learnt that another server is the master.
-            unchanged = accepted == self._reads.last_accepted and node.state.mastership is Mastership.PASSIVE
+            unchanged = accepted == self._node.view.reads.last_accepted and node.state.mastership is Mastership.PASSIVE
             if held and unchanged and node.has_mandate:
                 node.lease.clear_step_down()
                 self.apply_change(Activated(environment.epoch, started))

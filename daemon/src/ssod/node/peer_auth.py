@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-from ssod.access.authorizer import Authorizer
 from ssod.api.app import Request
 from ssod.api.protocol import TlsPeer
 from ssod.errors import NotEnrolled
-from ssod.node.sync import NodeSync
+from ssod.node.context import Component
 
 
-class PeerAuthenticator:
-    def __init__(self, membership: NodeSync, authority: Authorizer) -> None:
-        self._membership = membership
-        self._authority = authority
-
+class PeerAuthenticator(Component):
     async def authenticate(self, request: Request) -> str:
         """The name of the enrolled server that sent the request. Raises NotEnrolled for all other callers."""
         peer = request.peer
@@ -27,7 +22,7 @@ class PeerAuthenticator:
         self._authority.reject_revoked(peer.key)
         name = self._find_enrolled_name(peer)
         if name is None:
-            await self._membership.sync()
+            await self._node_sync.sync()
             name = self._find_enrolled_name(peer)
         if name is None:
             raise NotEnrolled(f"{peer.name} is not enrolled", next_step="enrol it with `ssoctl servers enrol`, or site.yml")
@@ -37,7 +32,7 @@ class PeerAuthenticator:
         """Find the enrolled name among all names in the certificate. A company's CA may put several names into it, in any order,
         and in upper or lower case.
         """
-        enrolled = self._membership.node.view.enrolled
+        enrolled = self._node.view.enrolled
         if peer.name in enrolled:
             return peer.name
         names = {each.lower() for each in peer.names}

@@ -5,13 +5,13 @@ asks the master for the keyring.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Iterable, Mapping
-from typing import Any
+from collections.abc import Collection, Iterable
 
 from ssod.common.ports import NoticeResult, Peers
 from ssod.db.records import ServerRecord
 from ssod.node.followers import Followers
 from ssod.node.state import Node
+from ssod.system.tasks import spawn
 
 # How long a server may take to answer a notice (seconds).
 NOTIFY_TIMEOUT = 10.0
@@ -25,33 +25,19 @@ Notifications = dict[str, asyncio.Task[NoticeResult]]
 
 
 class PeerNotifier:
-    def __init__(
-        self,
-        node: Node,
-        peers: Peers,
-        followers: Followers,
-        enrolled: Callable[[], Mapping[str, ServerRecord]],
-        keep: Callable[[Iterable[asyncio.Task[Any]]], None],
-    ) -> None:
+    def __init__(self, node: Node, peers: Peers, followers: Followers) -> None:
         self._node = node
         self._peers = peers
         self._followers = followers
-        self._enrolled = enrolled
-        self._keep = keep
         self.last_broadcast: Notifications = {}
 
     def notify(self, names: Iterable[str], grace: float | None = None) -> Notifications:
         """Notify these servers in the background. With `grace`, first let servers attach to this master by themselves, until none
         has done so for `grace` seconds. Then notify only the others.
         """
-        state, enrolled = self._node.state, self._enrolled()
-        notifications = {
-            name: asyncio.create_task(self._notify(enrolled[name], state.epoch, grace))
-            for name in names
-            if name != state.server and name in enrolled
-        }
-        self._keep(notifications.values())
-        return notifications
+        state, enrolled = self._node.state, self._node.view.enrolled
+        others = [name for name in names if name != state.server and name in enrolled]
+        return {name: spawn(self._notify(enrolled[name], state.epoch, grace)) for name in others}
 
     async def _notify(self, server: ServerRecord, epoch: int, grace: float | None) -> NoticeResult:
         node, started = self._node, self._node.clock.monotonic()
@@ -61,7 +47,7 @@ class PeerNotifier:
         return await self._peers.notify(server, node.state.server, epoch, NOTIFY_TIMEOUT)
 
     def notify_all(self) -> None:
-        enrolled = self._enrolled()
+        enrolled = self._node.view.enrolled
         self.last_broadcast = self.notify(enrolled, len(enrolled) * ATTACH_SECONDS)
 
     async def notify_and_wait(self, names: Collection[str], timeout: float) -> list[NoticeResult]:
@@ -73,24 +59,14 @@ class PeerNotifier:
         node = self._node
         if notifications:
             await asyncio.wait(notifications.values(), timeout=timeout)
-        own = NoticeResult(
-            node.state.server,
-            True,
-            node.is_attached,
-            node.key_id,
-            node.state.epoch,
-            0.0,
-            None,
-            node.held_key_ids,
-            node.seal.key_id,
+        replies = {
+            name: task.result()
+            if task.done()
+            else NoticeResult(name, False, False, None, None, timeout, f"no answer within {timeout:g} s")
+            for name, task in notifications.items()
+        }
+        own = node.state.server
+        replies[own] = NoticeResult(
+            own, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.seal.key_id
         )
-        timed_out = f"no answer within {timeout:g} s"
-        return [
-            own
-            if name == node.state.server
-            else notifications[name].result()
-            if notifications[name].done()
-            else NoticeResult(name, False, False, None, None, timeout, timed_out)
-            for name in names
-            if name == node.state.server or name in notifications
-        ]
+        return [replies[name] for name in names if name in replies]

@@ -93,6 +93,8 @@ class RotationService(Component):
         re_encryption: ReEncryptor,
     ) -> None:
         super().__init__(context)
+        self._keyring_store = context.ha.keyring_store
+        self._notifier = context.ha.notifier
         self._environment = environment
         self._repository = repository
         self._counter = counter
@@ -113,7 +115,7 @@ class RotationService(Component):
     async def _load_state(self) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
         self._node.require_master()
-        await self._membership.sync_and_wait()
+        await self._node_sync.sync_and_wait()
         self._node.require_master()
         self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
         environment, keyring = self._node.view.environment, self._node.keyring
@@ -142,7 +144,7 @@ class RotationService(Component):
             permit.audit("prepare rotation", "", secret.id.hex())
             # First store the secret on this host's disk, then record it in the database, and then distribute it.
             try:
-                await self._membership.sealing.seal(keyring.with_secret(secret))
+                await self._keyring_store.seal(keyring.with_secret(secret))
             except OSError as error:
                 raise RotationRefused(
                     f"the next secret cannot be sealed on this master's disk, and nothing was changed: {error.strerror or error}",
@@ -150,8 +152,8 @@ class RotationService(Component):
                 ) from None
             key = KeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._offload(self._repository.prepare, self._node.state.server, self._node.state.epoch, key)
-            await self._membership.sealing.update_if_present(lambda held: held.with_secret(secret))
-            await self._membership.sync()
+            await self._keyring_store.update_if_present(lambda held: held.with_secret(secret))
+            await self._node_sync.sync()
             return PrepareResult(True, current, secret.id)
 
     def _is_usable(self, next_key: NextKey, keyring: Keyring) -> bool:
@@ -168,7 +170,7 @@ class RotationService(Component):
         async with self._lock:
             permit = self._authority.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._load_state()
-            enrolled = self._membership.node.view.enrolled
+            enrolled = self._node.view.enrolled
             unknown = sorted(set(without) - enrolled.keys())
             if unknown:
                 raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="leave out only servers that are enrolled")
@@ -176,7 +178,7 @@ class RotationService(Component):
             if next_key is None:
                 return SwitchResult(False, current, [])
             targets = sorted(enrolled.keys() - set(without))
-            replies = await self._membership.notifier.notify_and_wait(targets, timeout)
+            replies = await self._notifier.notify_and_wait(targets, timeout)
             failed = [*self._next_key_problems(next_key, keyring), *self._server_problems(next_key.key_id.hex(), replies)]
             if failed:
                 raise RotationRefused(
@@ -198,8 +200,8 @@ class RotationService(Component):
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
             switched = await self._offload(self._environment.read)
-            await self._membership.sealing.update_if_present(lambda held: reconcile_keyring(held, switched))
-            await self._membership.sync_and_wait()
+            await self._keyring_store.update_if_present(lambda held: reconcile_keyring(held, switched))
+            await self._node_sync.sync_and_wait()
             return SwitchResult(True, next_key.key_id, replies)
 
     def _next_key_problems(self, next_key: NextKey, keyring: Keyring) -> list[str]:
@@ -218,13 +220,13 @@ class RotationService(Component):
                 failed.append(f"{each.name} cannot be asked: {each.detail}")
             elif key_id not in each.held_key_ids:
                 failed.append(f"{each.name} does not hold it{f': {each.detail}' if each.detail else ''}")
-            elif self._membership.node.view.enrolled[each.name].may_become_master and each.sealed_key_id is None:
+            elif self._node.view.enrolled[each.name].may_become_master and each.sealed_key_id is None:
                 failed.append(f"{each.name} may become master, and has no whole sealed copy of its keyring")
         return failed
 
     async def _find_outdated_server(self, current: bytes) -> str | None:
         """A sentence about the first server that may still use an earlier secret. None if all servers use the current one."""
-        for each in await self._membership.notifier.notify_and_wait(sorted(self._membership.node.view.enrolled), PEER_TIMEOUT):
+        for each in await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), PEER_TIMEOUT):
             if not each.reachable:
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
@@ -272,7 +274,7 @@ class RotationService(Component):
                     [LedgerRecord(PRUNE, key_id.hex(), format_record_time(now)) for key_id in pruned], keyring, self._random
                 )
                 await self._offload(self._repository.prune, self._node.state.server, self._node.state.epoch, tags)
-                await self._membership.sync_and_wait()
+                await self._node_sync.sync_and_wait()
             return PruneResult(pruned, kept)
 
 

@@ -62,6 +62,10 @@ def _missing_secrets(keyring: Keyring, environment: Environment, pruned: Collect
 class SecretService(Component):
     def __init__(self, context: Context, repository: EnvironmentRepository) -> None:
         super().__init__(context)
+        self._fetcher = context.ha.fetcher
+        self._keyring_store = context.ha.keyring_store
+        self._ledger_sync = context.ha.ledger_sync
+        self._notifier = context.ha.notifier
         self._repository = repository
         self._test_identities: OrderedDict[str, str] = OrderedDict()
         self._lock = asyncio.Lock()
@@ -75,7 +79,7 @@ class SecretService(Component):
         permit = self._authority.authorize(call, "manage secret", audit="later")
         async with self._lock:
             self._node.require_master()
-            await self._membership.sync_and_wait()
+            await self._node_sync.sync_and_wait()
             self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
             environment = await self._offload(self._repository.read)
             if environment.current_key_id is not None:
@@ -88,16 +92,16 @@ class SecretService(Component):
             permit.audit("generate secret", "", secret.id.hex())
             # An earlier, interrupted attempt to generate a secret may have left one in the sealed copy. Keep that secret, because
             # the database may record it later.
-            sealed = await self._membership.sealing.read_sealed()
+            sealed = await self._keyring_store.read_sealed()
             earlier = sealed.keys.values() if sealed is not None and sealed.environment == environment.id else ()
             keyring = Keyring(environment.id, self._node.state.epoch, secret, earlier, backed_up=False)
             # First store the secret on this host's disk, then record it in the database, and then distribute it. So a crash in
             # between loses no secret that the database names.
-            await self._membership.sealing.seal(keyring)
+            await self._keyring_store.seal(keyring)
             key = KeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._offload(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
             self._node.keyring_holder.use(keyring)
-            await self._membership.sync()
+            await self._node_sync.sync()
             return await self._offload(self._repository.read)
 
     def _require_keyring(self) -> Keyring:
@@ -161,7 +165,7 @@ class SecretService(Component):
             await self._offload(
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
             )
-            await self._membership.sync()
+            await self._node_sync.sync()
         return VerifyResult(keyring, digest)
 
     async def compare(self, call: Call, content: bytes, opener: BackupKey) -> CompareResult:
@@ -226,25 +230,25 @@ class SecretService(Component):
 
     async def _adopt(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
         """Use the keyring. If one of the `restored` secrets was pruned, cancel the prune, so that no server drops it again."""
-        await self._membership.sealing.update(keyring.with_secrets_of)
-        await self._membership.sync_and_wait()  # with the keyring, this server can check the records of prunes
+        await self._keyring_store.update(keyring.with_secrets_of)
+        await self._node_sync.sync_and_wait()  # with the keyring, this server can check the records of prunes
         prunes = [each for each in self._node.ledger.prunes if bytes.fromhex(each.subject) in restored]
         if records := [LedgerRecord(CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
             await self._offload(self._repository.add_records, sign_records(records, self._require_keyring(), self._random))
-        await self._membership.add_to_ledger(replace(rotation, records=tuple(records)))
-        await self._membership.sealing.update(keyring.with_secrets_of)
-        await self._membership.refresh()
+        await self._ledger_sync.add(replace(rotation, records=tuple(records)))
+        await self._keyring_store.update(keyring.with_secrets_of)
+        await self._fetcher.refresh()
 
     async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[NoticeResult]:
         """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""
         permit = self._authority.authorize(call, "manage secret", audit="later")
         self._node.require_master()
-        await self._membership.sync()
-        enrolled = self._membership.node.view.enrolled
+        await self._node_sync.sync()
+        enrolled = self._node.view.enrolled
         unknown = sorted(set(names or ()) - enrolled.keys())
         if unknown:
             raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="enrol them, or name only enrolled servers")
         permit.audit("distribute secret", ",".join(names or ["all"]), self._node.key_id or "")
         await audit_barrier.wait_written()
         targets = names or sorted(enrolled)
-        return await self._membership.notifier.notify_and_wait(targets, timeout)
+        return await self._notifier.notify_and_wait(targets, timeout)

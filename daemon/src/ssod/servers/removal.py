@@ -6,21 +6,21 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.ha.ledger import Ledger, removal_record, sign_records
 from ssod.db.environment import ServerRepository
-from ssod.node.sync import NodeSync
+from ssod.node.services import HaServices
 
 
 async def remove_server(
-    name: str, membership: NodeSync, servers: ServerRepository, offload: BlockingExecutor, random: RandomBytes
+    name: str, ha: HaServices, servers: ServerRepository, offload: BlockingExecutor, random: RandomBytes
 ) -> None:
     """Revoke the server's certificates, and record the end of its enrolment. The record also covers a certificate that the server
     gets later. Raises ServerIsMaster, ServerNotFound.
     """
-    await membership.sync_and_wait()
-    node = membership.node
+    await ha.node_sync.sync_and_wait()
+    node = ha.node
     enrolment_times = [each.enrolled_at for each in await offload(servers.all) if each.name == name]
     # Before the first secret, nobody could sign the record, and there is nothing to protect.
     records = tuple(removal_record(name, at) for at in enrolment_times if at is not None and node.ledger.secrets)
     # A server without a keyring cannot sign. The other servers then learn of the record from this server's ledger.
     tags = sign_records(records, node.keyring, random) if node.keyring is not None else {}
     await offload(servers.remove, name, node.clock.now().utc, tags)
-    await membership.add_to_ledger(Ledger(node.ledger.environment, records=records))
+    await ha.ledger_sync.add(Ledger(node.ledger.environment, records=records))

@@ -17,6 +17,7 @@ from ssod.node.context import Component, Context
 class RevocationService(Component):
     def __init__(self, context: Context, repository: CertificateRepository) -> None:
         super().__init__(context)
+        self._ledger_sync = context.ha.ledger_sync
         self._repository = repository
 
     def list_revocations(self, call: Call) -> list[Revocation]:
@@ -27,29 +28,29 @@ class RevocationService(Component):
     async def revoke(self, call: Call, certificate: Certificate) -> None:
         """Revoke a certificate. Raises InvalidValue, and LastCertificate if an enrolled server has no other one."""
         permit = self._authority.authorize(call, "manage servers", audit="later")
-        now = self._membership.node.clock.now().utc
+        now = self._node.clock.now().utc
         checked = _validate(certificate, now)
         permit.audit("revoke certificate", f"{checked.name} {checked.key}")
         await self._offload(self._repository.revoke, checked, now)
-        await self._membership.sync_and_wait()
+        await self._node_sync.sync_and_wait()
         await self._authority.reload([])
 
     async def restore(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
         self._authority.authorize(call, "manage servers", audit=("restore certificate", key))
-        await self._membership.sync_and_wait()
+        await self._node_sync.sync_and_wait()
         await self._authority.reload([])
         revocations = [LedgerRevocation(*each) for each in self._authority.revocations if each.key == key]
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
-        node = self._membership.node
+        node = self._node
         if node.certificate.removal_message is not None:
             node.keyring_for_decryption()  # no other server listens to this one, so it must sign
         records = {cancellation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
         # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.
         tags = sign_records(records, node.keyring, self._random) if node.keyring is not None else {}
         await self._offload(self._repository.restore, revocations[0].name, key, tags)
-        await self._membership.add_to_ledger(Ledger(node.ledger.environment, records=tuple(records)))
+        await self._ledger_sync.add(Ledger(node.ledger.environment, records=tuple(records)))
         await self._authority.reload([])
 
 

@@ -11,7 +11,8 @@ from ssod.core.alerts.candidates import Candidate
 from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS, ServerCondition, is_stale
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.db.records import Environment, ServerRecord
-from ssod.node.sync import NodeSync
+from ssod.node.followers import Followers
+from ssod.node.state import Node
 from ssod.schemas.page import Position
 
 
@@ -26,9 +27,9 @@ class ServerStatus(NamedTuple):
 
 
 class ServerStates:
-    def __init__(self, membership: NodeSync) -> None:
-        self._node = membership.node
-        self._membership = membership
+    def __init__(self, node: Node, followers: Followers) -> None:
+        self._node = node
+        self._followers = followers
 
     def read_at(self) -> datetime:
         """When this server last read the reports of the servers. Call this only if it has read them."""
@@ -74,7 +75,7 @@ class ServerStates:
         """What contradicts a recent report that says "attached"."""
         if environment is not None and (server.epoch or 0) < environment.epoch:
             return "behind", f"it last said that it follows epoch {server.epoch}, and this is epoch {environment.epoch}"
-        if self._node.mastership is Mastership.ACTIVE and self._membership.followers.idle_seconds(server.name) > MAX_IDLE_SECONDS:
+        if self._node.mastership is Mastership.ACTIVE and self._followers.idle_seconds(server.name) > MAX_IDLE_SECONDS:
             return "silent", f"it has not asked this master for more than {MAX_IDLE_SECONDS:g} s, and has not reported why"
         if environment is not None and environment.current_key_id is not None and server.key_id != environment.current_key_id.hex():
             return "behind", "it does not hold the current master secret"

@@ -30,6 +30,7 @@ class LastKnown(NamedTuple):
 class StatusPage(Component):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
+        self._followers = context.ha.followers
         self._audit = context.audit
 
     def last_known(self) -> LastKnown | None:
@@ -44,7 +45,7 @@ class StatusPage(Component):
         return now.utc - timedelta(seconds=now.monotonic - self._node.view.synced_at)
 
     def server_states(self) -> list[ServerStatus]:
-        return ServerStates(self._membership).all()
+        return ServerStates(self._node, self._followers).all()
 
     def candidates(self, fit: Collection[str] = ()) -> list[str]:
         """If the next step is a promotion, return the standbys in `fit`. If `fit` has none, return all standbys that send reports,

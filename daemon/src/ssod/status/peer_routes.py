@@ -16,7 +16,7 @@ class PeerStatusRoutes(Component, RouteGroup):
     def __init__(self, context: Context, looks: PeerStatusCollector) -> None:
         super().__init__(context)
         self._looks = looks
-        self._enrolled = PeerAuthenticator(context.sync, context.authorizer)
+        self._enrolled = PeerAuthenticator(context)
 
     @route("POST", "/v1/look", "Ask every enrolled server for its state", "manage servers", body=LookBody)
     async def list_statuses(self, request: Request) -> schemas.Looks:

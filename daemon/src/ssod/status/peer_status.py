@@ -22,7 +22,7 @@ class PeerStatusCollector(Component):
     def __init__(self, context: Context, encryption: EncryptionService) -> None:
         super().__init__(context)
         self._encryption = encryption
-        self._peers = context.sync.peers
+        self._peers = context.ha.peers
 
     async def get_local(self, call: Call, *, selftest: bool) -> PeerLook:
         proved, problem = None, ""
@@ -45,7 +45,7 @@ class PeerStatusCollector(Component):
         )
 
     async def collect(self, call: Call, *, selftest: bool) -> list[Looked]:
-        others = [server for name, server in self._membership.node.view.enrolled.items() if name != self._node.state.server]
+        others = [server for name, server in self._node.view.enrolled.items() if name != self._node.state.server]
         statuses = await asyncio.gather(
             self._query_self(call, selftest=selftest), *(self._query_peer(server, selftest=selftest) for server in others)
         )

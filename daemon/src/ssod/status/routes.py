@@ -44,6 +44,8 @@ class StatusRoutes(Component, RouteGroup):
         pauses: PauseService,
     ) -> None:
         super().__init__(context)
+        self._fetcher = context.ha.fetcher
+        self._keyring_store = context.ha.keyring_store
         self._encryption = encryption
         self._fitness = fitness
         self._audit = context.audit
@@ -52,7 +54,7 @@ class StatusRoutes(Component, RouteGroup):
         self._metrics = metrics
         self._see_takeovers = see_takeovers
         self._pauses = pauses
-        self._standings = ServerStates(context.sync)
+        self._standings = ServerStates(context.node, context.ha.followers)
         self._started = context.node.clock.monotonic()
 
     @route(
@@ -96,8 +98,8 @@ class StatusRoutes(Component, RouteGroup):
     async def refresh(self, request: Request) -> schemas.Status:
         self._authority.authorize(request.call, "manage servers", audit="never")
         request.decode(Empty)
-        await self._membership.refresh()
-        await self._membership.sync_if_stale(reports=True)
+        await self._fetcher.refresh()
+        await self._node_sync.sync_if_stale(reports=True)
         return await self.build_status()
 
     @route("POST", "/v1/selftest", "Encrypt a random value, and decrypt it", "manage servers", body=Empty, problems=ENCRYPT_ERRORS)
@@ -152,9 +154,7 @@ class StatusRoutes(Component, RouteGroup):
             ),
             environment=environment and self.environment_answer(environment),
             servers=self.server_answers() if environment else None,
-            servers_read_at=format_timestamp(self._standings.read_at())
-            if environment and self._membership.node.view.enrolled
-            else None,
+            servers_read_at=format_timestamp(self._standings.read_at()) if environment and self._node.view.enrolled else None,
             standbys=standbys,
             takeovers=takeovers_answer(node),
             rollback=self._rollback(),
@@ -170,17 +170,12 @@ class StatusRoutes(Component, RouteGroup):
         )
 
     def server_answers(self) -> list[Server]:
-        return [
-            server_answer(each, self._standings, self._standings.read_at()) for each in self._membership.node.view.enrolled.values()
-        ]
+        return [server_answer(each, self._standings, self._standings.read_at()) for each in self._node.view.enrolled.values()]
 
     async def _standbys(self) -> list[Candidate] | None:
         """Only the master judges the standbys. If it could not read their reports a moment ago, it does not wait for them again."""
         node = self._node
-        is_fresh = (
-            node.view.environment is not None
-            and node.clock.monotonic() - self._membership.node.view.reports_read_at <= MAX_READ_AGE
-        )
+        is_fresh = node.view.environment is not None and node.clock.monotonic() - self._node.view.reports_read_at <= MAX_READ_AGE
         candidates = await self._pauses.standbys() if is_fresh and node.mastership is Mastership.ACTIVE else None
         return None if candidates is None else [candidate_answer(each) for each in self._standings.mark_silent_unfit(candidates)]
 
@@ -202,10 +197,10 @@ class StatusRoutes(Component, RouteGroup):
         """How many seconds ago the master last confirmed its mastership, by the database's clock. None if it has stepped down."""
         if environment.confirmed_ago is None:
             return None
-        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._membership.node.view.synced_at, 3)
+        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._node.view.synced_at, 3)
 
     def _sealing(self) -> schemas.Sealing:
-        node, sealing = self._node, self._membership.sealing
+        node, sealing = self._node, self._keyring_store
         cache = sealing.cache
         return schemas.Sealing(
             key=sealing.sealing_key_name,
@@ -237,7 +232,7 @@ class StatusRoutes(Component, RouteGroup):
 
     async def read_status(self) -> schemas.Status:
         # Read the database now: people assume that the status is current, even if it is seconds old.
-        await self._membership.sync_if_stale(reports=True)
+        await self._node_sync.sync_if_stale(reports=True)
         if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
             await self._see_takeovers()
         return await self.build_status()

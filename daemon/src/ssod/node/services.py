@@ -1,0 +1,59 @@
+"""Creates the objects that keep this server in step with the database and the other servers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from ssod.common.executor import BlockingExecutor
+from ssod.common.ports import Audit, Peers
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, ServerRepository
+from ssod.node.followers import Followers
+from ssod.node.heartbeat import Heartbeat
+from ssod.node.keyring_fetcher import KeyringFetcher
+from ssod.node.keyring_store import KeyringStore
+from ssod.node.ledger_store import LedgerStore
+from ssod.node.ledger_sync import LedgerSync
+from ssod.node.master_lease import MasterLease
+from ssod.node.peer_notifier import PeerNotifier
+from ssod.node.state import Node
+from ssod.node.sync import NodeSync
+
+
+class HaPorts(NamedTuple):
+    """`executor` needs its own threads, because all other database threads may be waiting for a lost database."""
+
+    database: Database
+    executor: BlockingExecutor
+    peers: Peers
+    audit: Audit
+    record_certificate: Callable[[], None]
+    warn: Callable[[str], None]
+
+
+class HaServices:
+    """A constructor takes from it the parts that its class needs."""
+
+    def __init__(self, node: Node, ports: HaPorts, keyring_store: KeyringStore, ledger_store: LedgerStore) -> None:
+        executor, peers, audit, warn = ports.executor, ports.peers, ports.audit, ports.warn
+        self.node, self.peers, self.keyring_store, self.ledger_store = node, peers, keyring_store, ledger_store
+        self.environment, self.servers = EnvironmentRepository(ports.database), ServerRepository(ports.database)
+        self.followers = Followers(node.clock.monotonic)
+        self.notifier = PeerNotifier(node, peers, self.followers)
+        self.lease = MasterLease(node, self.environment, keyring_store, executor, warn, self.notifier)
+        self.heartbeat = Heartbeat(node, self.servers, audit, executor, warn, ports.record_certificate)
+        self.ledger_sync = LedgerSync(node, ledger_store, keyring_store, peers, self._sync_and_wait)
+        self.node_sync = NodeSync(
+            node,
+            lambda roster: executor(self.environment.read_snapshot, roster),
+            keyring_store,
+            self.ledger_sync,
+            self.lease,
+            self.heartbeat,
+        )
+        self.fetcher = KeyringFetcher(node, peers, keyring_store, self.ledger_sync, self.node_sync, self.heartbeat)
+
+    async def _sync_and_wait(self) -> None:
+        # LedgerSync and NodeSync call each other, so one of them must be created first.
+        await self.node_sync.sync_and_wait()
