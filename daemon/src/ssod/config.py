@@ -142,7 +142,7 @@ def _find_errors(config: Config) -> list[str]:
         url = urlsplit(config.database.url)
         _ = url.port  # this also checks the port
     except ValueError:  # do not show Python's message: it can quote a part of the password
-        return ["database.url: it is no URL; write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH"]
+        return ["database.url: it is not a URL; write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH"]
     if url.scheme == "postgresql+psycopg":
         if "sslmode=verify-full" not in url.query.split("&"):
             problems.append("database.url: a PostgreSQL database is reached with sslmode=verify-full")
@@ -158,11 +158,11 @@ def _find_errors(config: Config) -> list[str]:
     problems.extend(_webhook_errors(config.events))
     if config.page.listen and not _is_loopback(config.page.listen):
         problems.append(
-            f"page.listen: {config.page.listen!r} is no loopback address; write 127.0.0.1:PORT, and come from afar by `ssh -L`"
+            f"page.listen: {config.page.listen!r} is not a loopback address; write 127.0.0.1:PORT, and use `ssh -L` from other hosts"
         )
     if config.local_api.listen and not _is_loopback(config.local_api.listen):
         problems.append(
-            f"local_api.listen: {config.local_api.listen!r} is no loopback address; write 127.0.0.1:PORT;"
+            f"local_api.listen: {config.local_api.listen!r} is not a loopback address; write 127.0.0.1:PORT;"
             " programs on other hosts use port 7443 with a certificate"
         )
     paths = {

@@ -28,7 +28,7 @@ SsodError
 │   └── NotSupported                a part of the OpenBao API that ssod does not have
 ├── Forbidden                  403  UnknownCaller, CertificateRevoked, NotEnrolled, SsoDisabled, ApplicationDisabled
 │   └── MappingDisabled, TicketsNotAllowed
-├── Absent                     404  the only answer that means that something does not exist
+├── NotFound                   404  the only answer that means that something does not exist
 ├── Unavailable                503  a temporary problem
 │   ├── MasterLost, NoKeyring, NotBackedUp
 │   ├── DatabaseUnavailable, DatabaseRolledBack, MastershipUnconfirmed

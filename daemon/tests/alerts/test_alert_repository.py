@@ -18,7 +18,7 @@ from ssod.db import schema as t
 from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
 from ssod.db.records import BackupRecord, KeyRecord, ServerReport
 
-LOST = ("SsoMasterLost", "", "")
+LOST_ALERT = ("SsoMasterLost", "", "")
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 
 
@@ -33,8 +33,8 @@ def age(database: Database, seconds: float) -> None:
         connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - seconds))
 
 
-def begun(events: AlertRepository) -> SentAlert:
-    told = events.record_start(*LOST)
+def start_alert(events: AlertRepository) -> SentAlert:
+    told = events.record_start(*LOST_ALERT)
     assert told is not None
     return told
 
@@ -44,7 +44,7 @@ def test_only_one_of_twenty_servers_reports_an_event(open_database: Callable[[],
     databases = [open_database() for _ in range(20)]
     every = [AlertRepository(each) for each in databases]
     for _ in range(3):
-        began = [told for told in at_once([partial(each.record_start, *LOST) for each in every]) if told is not None]
+        began = [told for told in at_once([partial(each.record_start, *LOST_ALERT) for each in every]) if told is not None]
         assert len(began) == 1
         assert isinstance(began[0], SentAlert), began
         ended = [told for told in at_once([partial(each.record_end, began[0]) for each in every]) if told is not None]
@@ -55,8 +55,8 @@ def test_only_one_of_twenty_servers_reports_an_event(open_database: Callable[[],
 
 
 def test_event_is_reported_only_once_until_it_ends(events: AlertRepository) -> None:
-    told = begun(events)
-    assert events.record_start(*LOST) is None
+    told = start_alert(events)
+    assert events.record_start(*LOST_ALERT) is None
     assert events.read_view(False).sent == (told,)
     ended = events.record_end(told)
     assert ended is not None
@@ -66,20 +66,20 @@ def test_event_is_reported_only_once_until_it_ends(events: AlertRepository) -> N
 
 def test_event_that_returns_at_once_is_reported_after_a_pause(events: AlertRepository, database: Database) -> None:
     """The database's clock measures the pause."""
-    assert events.record_end(begun(events))
-    assert events.record_start(*LOST) is None
+    assert events.record_end(start_alert(events))
+    assert events.record_start(*LOST_ALERT) is None
     age(database, HOLD_OFF_SECONDS - 30)
-    assert events.record_start(*LOST) is None
+    assert events.record_start(*LOST_ALERT) is None
     age(database, 30)
-    assert events.record_start(*LOST) is not None
+    assert events.record_start(*LOST_ALERT) is not None
 
 
 def test_late_end_of_an_old_event_does_not_end_a_new_one(events: AlertRepository, database: Database) -> None:
     """The time of the beginning shows that this is a new event."""
-    first = begun(events)
+    first = start_alert(events)
     assert events.record_end(first)
     age(database, HOLD_OFF_SECONDS)
-    second = begun(events)
+    second = start_alert(events)
     assert events.record_end(first) is None
     assert events.read_view(False).sent == (second,)
 
@@ -92,7 +92,7 @@ def test_each_server_has_its_own_events(events: AlertRepository) -> None:
 
 def test_events_that_ended_long_ago_are_deleted(events: AlertRepository, database: Database) -> None:
     """Events that have not ended stay."""
-    assert events.record_end(begun(events))
+    assert events.record_end(start_alert(events))
     open_one = events.record_start("SsoServerDown", "m1", "")
     age(database, RETENTION_SECONDS + 1)
     assert events.record_start("SsoServerDown", "m2", "")

@@ -21,7 +21,7 @@ from ssod.db import schema as t
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-class Teller:
+class Alerter:
     """One server's events, and its messages."""
 
     def __init__(self, host: Host) -> None:
@@ -32,27 +32,27 @@ class Teller:
         self.events = AlertService(host.node, repository, BlockingExecutor(1), Thresholds(), self.news.append)
 
     @property
-    def told(self) -> list[tuple[str, str, bool]]:
+    def sent_alerts(self) -> list[tuple[str, str, bool]]:
         return [(each.event, each.subject, each.ended_at is None) for each in self.news]
 
 
-async def tellers(world: World, *names: str) -> list[Teller]:
+async def create_alerters(world: World, *names: str) -> list[Alerter]:
     """The servers' clock is that of the database until a test moves it."""
     world.clock.began = datetime.now(UTC) - timedelta(seconds=world.clock.seconds)
-    made = [Teller(host) for host in await world.servers(*names)]
+    made = [Alerter(host) for host in await world.servers(*names)]
     for teller in made:
         await teller.events.check()
     return made
 
 
-async def all_look(tellers: list[Teller]) -> None:
-    for teller in tellers:
+async def check_all(create_alerters: list[Alerter]) -> None:
+    for teller in create_alerters:
         await teller.host.ha.fetcher.refresh()
         await teller.events.check()
 
 
-def told_by_all(tellers: list[Teller]) -> list[tuple[str, str, bool]]:
-    return [each for teller in tellers for each in teller.told]
+def sent_by_all(create_alerters: list[Alerter]) -> list[tuple[str, str, bool]]:
+    return [each for teller in create_alerters for each in teller.sent_alerts]
 
 
 LOST = ("SsoMasterLost", "", True)
@@ -63,21 +63,21 @@ def test_loss_and_return_of_the_master_are_each_reported_by_one_server(run: Run)
     """The loss is reported after 15 seconds, and not again while it lasts."""
 
     async def story(world: World) -> None:
-        every = await tellers(world, "m1", "m2", "s1")
+        every = await create_alerters(world, "m1", "m2", "s1")
         m1, m2, _ = (each.host for each in every)
         await m1.mastership.deactivate(ADMIN, dry_run=False)
-        await all_look(every)
+        await check_all(every)
         world.clock.seconds += 14
-        await all_look(every)
-        assert told_by_all(every) == []
+        await check_all(every)
+        assert sent_by_all(every) == []
         world.clock.seconds += 1
         for _ in range(3):
-            await all_look(every)
-        assert told_by_all(every) == [LOST]
+            await check_all(every)
+        assert sent_by_all(every) == [LOST]
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         for _ in range(3):
-            await all_look(every)
-        assert sorted(told_by_all(every)) == [FOUND, LOST]
+            await check_all(every)
+        assert sorted(sent_by_all(every)) == [FOUND, LOST]
 
     run(story)
 
@@ -86,23 +86,23 @@ def test_repeated_loss_of_the_master_is_reported_after_a_pause(run: Run) -> None
     """Events that come and go quickly do not cause many messages. The event is reported after a minute, if it still holds then."""
 
     async def story(world: World) -> None:
-        (one,) = every = await tellers(world, "m1")
+        (one,) = every = await create_alerters(world, "m1")
 
         async def lose() -> None:
             await one.host.mastership.deactivate(ADMIN, dry_run=False)
-            await all_look(every)
+            await check_all(every)
             world.clock.seconds += 15
-            await all_look(every)
+            await check_all(every)
 
         await lose()
         await one.host.mastership.activate(ADMIN, None, dry_run=False)
-        await all_look(every)
+        await check_all(every)
         await lose()
-        assert one.told == [LOST, FOUND]
+        assert one.sent_alerts == [LOST, FOUND]
         with one.host.database.transaction() as connection:
             connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
-        await all_look(every)
-        assert one.told == [LOST, FOUND, LOST]
+        await check_all(every)
+        assert one.sent_alerts == [LOST, FOUND, LOST]
 
     run(story)
 
@@ -111,19 +111,19 @@ def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
     """The master's connections stay open, but it confirms nothing between two checks."""
 
     async def story(world: World) -> None:
-        _, two = await tellers(world, "m1", "m2")
+        _, two = await create_alerters(world, "m1", "m2")
         m2 = two.host
         with m2.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 20))
         await m2.ha.node_sync.sync()
         await two.events.check()
-        assert two.told == []
+        assert two.sent_alerts == []
         world.clock.seconds += 15
         for expected in ([], [LOST]):
             await m2.ha.node_sync.sync()
             await two.events.check()
             assert m2.node.is_attached
-            assert two.told == expected
+            assert two.sent_alerts == expected
             world.clock.seconds += 5
 
     run(story)
@@ -133,22 +133,22 @@ def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
     """The database may be lost for up to a minute without a report. Other servers cannot know whether the loss was reported."""
 
     async def story(world: World) -> None:
-        every = await tellers(world, "m1", "m2", "s1")
+        every = await create_alerters(world, "m1", "m2", "s1")
         for teller in every:
             teller.host.database.lost = True
-        await all_look(every)
+        await check_all(every)
         world.clock.seconds += 59
-        await all_look(every)
-        assert told_by_all(every) == []
+        await check_all(every)
+        assert sent_by_all(every) == []
         world.clock.seconds += 1
         for _ in range(3):
-            await all_look(every)
-        assert every[0].told == told_by_all(every) == [("SsoDatabaseUnreachable", "m1", True)]
+            await check_all(every)
+        assert every[0].sent_alerts == sent_by_all(every) == [("SsoDatabaseUnreachable", "m1", True)]
         for teller in every:
             teller.host.database.lost = False
         for _ in range(3):
-            await all_look(every)
-        assert every[0].told == told_by_all(every) == [("SsoDatabaseUnreachable", "m1", holds) for holds in (True, False)]
+            await check_all(every)
+        assert every[0].sent_alerts == sent_by_all(every) == [("SsoDatabaseUnreachable", "m1", holds) for holds in (True, False)]
         assert every[0].news[0].began_at == every[0].news[1].began_at
 
     run(story)
@@ -160,20 +160,20 @@ def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
     """
 
     async def story(world: World) -> None:
-        one, two = await tellers(world, "m1", "s1")
+        one, two = await create_alerters(world, "m1", "s1")
         with one.host.database.transaction() as connection:
             silent = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 1)
             connection.execute(update(t.server).where(t.server.c.name == "s1").values(last_seen=silent))
-        await all_look([one])
+        await check_all([one])
         world.clock.seconds += 59
-        await all_look([one])
-        assert one.told == []
+        await check_all([one])
+        assert one.sent_alerts == []
         world.clock.seconds += 1
-        await all_look([one])
-        assert one.told == [("SsoServerDown", "s1", True)]
-        await all_look([two, one])
-        assert one.told == [("SsoServerDown", "s1", True), ("SsoServerDown", "s1", False)]
-        assert two.told == []
+        await check_all([one])
+        assert one.sent_alerts == [("SsoServerDown", "s1", True)]
+        await check_all([two, one])
+        assert one.sent_alerts == [("SsoServerDown", "s1", True), ("SsoServerDown", "s1", False)]
+        assert two.sent_alerts == []
 
     run(story)
 
@@ -182,10 +182,10 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
     """No server could report or confirm anything during the outage. So the first one to check must not treat the others as lost."""
 
     async def story(world: World) -> None:
-        every = await tellers(world, "m1", "m2", "s1")
+        every = await create_alerters(world, "m1", "m2", "s1")
         for teller in every:
             teller.host.database.lost = True
-        await all_look(every)
+        await check_all(every)
         world.clock.seconds += STALE_AFTER_SECONDS + 1
         for teller in every:
             teller.host.database.lost = False
@@ -199,9 +199,9 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
             await teller.host.ha.node_sync.sync()
             await teller.events.check()
         for _ in range(3):
-            await all_look(every)
+            await check_all(every)
             world.clock.seconds += 60
-        assert told_by_all(every) == []
+        assert sent_by_all(every) == []
 
     run(story)
 
@@ -210,34 +210,34 @@ def test_master_lost_with_the_database_is_reported_after_a_delay(run: Run) -> No
     """The master gets time to return. Its last confirmation may have any age, because it could not write a new one."""
 
     async def story(world: World) -> None:
-        _, two = await tellers(world, "m1", "m2")
+        _, two = await create_alerters(world, "m1", "m2")
         two.host.database.lost = True
-        await all_look([two])
+        await check_all([two])
         two.host.database.lost = False
         with two.host.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 3600))
         world.network.cut.add("m1")
         for _ in range(3):
-            await all_look([two])
-            assert two.told == []
+            await check_all([two])
+            assert two.sent_alerts == []
             world.clock.seconds += 5
-        await all_look([two])
-        assert two.told == [LOST]
+        await check_all([two])
+        assert two.sent_alerts == [LOST]
 
     run(story)
 
 
 def test_database_outage_of_less_than_a_minute_is_not_reported(run: Run) -> None:
     async def story(world: World) -> None:
-        every = await tellers(world, "m1")
+        every = await create_alerters(world, "m1")
         host = every[0].host
         for _ in range(3):
             host.database.lost = True
-            await all_look(every)
+            await check_all(every)
             world.clock.seconds += 50
             host.database.lost = False
-            await all_look(every)
-        assert every[0].told == []
+            await check_all(every)
+        assert every[0].sent_alerts == []
 
     run(story)
 
@@ -246,7 +246,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
     """It may be healthy, or have reported its problem. So only the regular checks cause load on the database."""
 
     async def story(world: World) -> None:
-        m1, s1 = await tellers(world, "m1", "s1")
+        m1, s1 = await create_alerters(world, "m1", "s1")
         asked: list[str] = []
         event.listen(s1.host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: asked.append(statement))
 
@@ -269,26 +269,26 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
         assert await look(0) == 0
         s1.host.node.certificate.set_expiry(expires + timedelta(days=300))
         assert await look(0) > 0
-        assert s1.told == [("SsoCertificateExpires", "s1", True), ("SsoCertificateExpires", "s1", False)]
+        assert s1.sent_alerts == [("SsoCertificateExpires", "s1", True), ("SsoCertificateExpires", "s1", False)]
         assert s1.news[1].value == "3", "what is over is the same that was told"
         await look(0)
         assert await look(0) == 0
         s1.host.node.certificate.set_expiry(expires)
         for seconds in (0, 300, 5):
             await look(seconds)
-        assert len(s1.told) == 2, "it is held off"
+        assert len(s1.sent_alerts) == 2, "it is held off"
         with s1.host.database.transaction() as connection:
             connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
         assert await look(5) > 0, "and not forgotten"
-        assert len(s1.told) == 3
-        assert m1.told == []
+        assert len(s1.sent_alerts) == 3
+        assert m1.sent_alerts == []
 
     run(story)
 
 
 def test_only_the_master_reads_the_reports_of_other_servers(run: Run) -> None:
     async def story(world: World) -> None:
-        every = await tellers(world, "m1", "s1")
+        every = await create_alerters(world, "m1", "s1")
         asked: dict[str, list[str]] = {}
         for teller in every:
             name = teller.host.node.state.server

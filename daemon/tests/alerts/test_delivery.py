@@ -32,35 +32,35 @@ class Receiver:
 def test_delivery_is_tried_four_times(refusals: int, attempts: int, delivered: bool, capfd: pytest.CaptureFixture[str]) -> None:
     counted: list[bool] = []
     receiver = Receiver(refusals)
-    courier = DeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
+    queue = DeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
 
     async def story() -> None:
-        courier.put("SsoMasterLost", b"body")
-        await courier.deliver_next()
+        queue.put("SsoMasterLost", b"body")
+        await queue.deliver_next()
 
     asyncio.run(story())
     assert (receiver.got, counted) == ([b"body"] * attempts, [delivered])
-    assert ("could not be told" in capfd.readouterr().err) is not delivered
+    assert ("failed to deliver" in capfd.readouterr().err) is not delivered
 
 
 def test_message_is_dropped_and_counted_if_the_queue_is_full() -> None:
     """The waiting messages are still delivered in order."""
     counted: list[bool] = []
     receiver = Receiver(0)
-    courier = DeliveryQueue("webhook", receiver, counted.append)
+    queue = DeliveryQueue("webhook", receiver, counted.append)
 
     async def story() -> None:
         for number in range(MAX_QUEUED + 1):
-            courier.put("SsoMasterLost", str(number).encode())
+            queue.put("SsoMasterLost", str(number).encode())
         assert counted == [False]
         for _ in range(MAX_QUEUED):
-            await courier.deliver_next()
+            await queue.deliver_next()
 
     asyncio.run(story())
     assert receiver.got == [str(number).encode() for number in range(MAX_QUEUED)]
 
 
-def written(path: Path, script: str) -> Path:
+def write_program(path: Path, script: str) -> Path:
     path.write_text(f"#!/bin/sh\n{script}\n")
     path.chmod(0o755)
     return path
@@ -68,18 +68,18 @@ def written(path: Path, script: str) -> Path:
 
 def test_program_reads_the_message_and_writes_to_standard_error(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     """Under systemd, standard error goes to the journal. So the program's output and errors both go there."""
-    ExecSink(str(written(tmp_path / "program", f"cat >{tmp_path}/got; echo said; echo complained >&2; pwd")))(b"body")
+    ExecSink(str(write_program(tmp_path / "program", f"cat >{tmp_path}/got; echo said; echo complained >&2; pwd")))(b"body")
     assert (tmp_path / "got").read_bytes() == b"body"
     assert capfd.readouterr() == ("", "said\ncomplained\n/\n")
 
 
 def test_program_may_ignore_the_message(tmp_path: Path) -> None:
-    ExecSink(str(written(tmp_path / "program", "exec true")))(b"x" * 1_000_000)
+    ExecSink(str(write_program(tmp_path / "program", "exec true")))(b"x" * 1_000_000)
 
 
 def test_program_inherits_no_environment_variables(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", "/run/credentials/ssod.service")
-    ExecSink(str(written(tmp_path / "program", f"env >{tmp_path}/got")))(b"")
+    ExecSink(str(write_program(tmp_path / "program", f"env >{tmp_path}/got")))(b"")
     given = (tmp_path / "got").read_text()
     assert "PATH=/usr/local/bin:/usr/bin:/bin" in given
     assert "CREDENTIALS" not in given
@@ -88,17 +88,17 @@ def test_program_inherits_no_environment_variables(tmp_path: Path, monkeypatch: 
 def test_program_inherits_no_open_files(tmp_path: Path) -> None:
     """The program inherits no sockets and no database files."""
     with (tmp_path / "ours").open("w"):
-        ExecSink(str(written(tmp_path / "program", f"ls -l /proc/$$/fd >{tmp_path}/got")))(b"")
+        ExecSink(str(write_program(tmp_path / "program", f"ls -l /proc/$$/fd >{tmp_path}/got")))(b"")
     assert "ours" not in (tmp_path / "got").read_text().replace(str(tmp_path / "got"), "")
 
 
 def test_message_is_not_delivered_if_the_program_fails(tmp_path: Path) -> None:
     with pytest.raises(DeliveryFailed, match="it ended with 3"):
-        ExecSink(str(written(tmp_path / "program", "exit 3")))(b"")
+        ExecSink(str(write_program(tmp_path / "program", "exit 3")))(b"")
 
 
 def test_hanging_program_is_killed_with_its_child_processes(tmp_path: Path) -> None:
-    program = written(tmp_path / "program", f"sleep 1000 & echo $! >{tmp_path}/child; wait")
+    program = write_program(tmp_path / "program", f"sleep 1000 & echo $! >{tmp_path}/child; wait")
     with pytest.raises(DeliveryFailed, match="did not end within"):
         ExecSink(str(program), timeout=1.0)(b"")
     child = int((tmp_path / "child").read_text())
@@ -116,7 +116,7 @@ def test_program_that_other_users_can_change_is_not_started(tmp_path: Path) -> N
     """Other users must also not be able to replace it, through its directory or a link."""
     directory = tmp_path / "directory"
     directory.mkdir(mode=0o755)
-    program = written(directory / "program", "true")
+    program = write_program(directory / "program", "true")
     assert find_unsafe_reason(str(program)) is None
     link = tmp_path / "link"
     link.symlink_to(program)
@@ -130,14 +130,14 @@ def test_program_that_other_users_can_change_is_not_started(tmp_path: Path) -> N
             ExecSink(str(program))(b"")
         path.chmod(before)
     program.chmod(0o644)
-    assert "is no file that ssod may run" in str(find_unsafe_reason(str(program)))
-    assert "is no file that ssod may run" in str(find_unsafe_reason(str(directory)))
+    assert "is not a file that ssod may run" in str(find_unsafe_reason(str(program)))
+    assert "is not a file that ssod may run" in str(find_unsafe_reason(str(directory)))
     assert "No such file" in str(find_unsafe_reason(str(tmp_path / "absent")))
 
 
 @pytest.mark.needs("root")
 def test_a_program_of_another_user_is_not_started(tmp_path: Path) -> None:
-    program = written(tmp_path / "program", f"touch {tmp_path}/started")
+    program = write_program(tmp_path / "program", f"touch {tmp_path}/started")
     os.chown(program, 65534, 65534)
     with pytest.raises(DeliveryFailed, match="can be written by others"):
         ExecSink(str(program))(b"")
@@ -146,4 +146,4 @@ def test_a_program_of_another_user_is_not_started(tmp_path: Path) -> None:
 
 def test_message_is_not_delivered_if_a_signal_ends_the_program(tmp_path: Path) -> None:
     with pytest.raises(DeliveryFailed, match=f"it ended with -{signal.SIGTERM.value}"):
-        ExecSink(str(written(tmp_path / "program", "kill $$")))(b"")
+        ExecSink(str(write_program(tmp_path / "program", "kill $$")))(b"")

@@ -25,15 +25,15 @@ Post = Callable[..., None]
 
 
 @pytest.fixture
-def own(authority: Authority, tmp_path: Path) -> tuple[str, str]:
+def client_certificate(authority: Authority, tmp_path: Path) -> tuple[str, str]:
     certificate, key = authority.issue(tmp_path, "m1")
     return str(certificate), str(key)
 
 
 @pytest.fixture
-def post(own: tuple[str, str]) -> Post:
+def post(client_certificate: tuple[str, str]) -> Post:
     def post(url: str, ca: Path | None = None, seconds: float = 5.0) -> None:
-        asyncio.run(WebhookSink(url, str(ca) if ca is not None else None, own, seconds)(b'{"version":"4"}'))
+        asyncio.run(WebhookSink(url, str(ca) if ca is not None else None, client_certificate, seconds)(b'{"version":"4"}'))
 
     return post
 
@@ -62,20 +62,20 @@ def test_unreachable_webhook_counts_as_not_delivered(post: Post) -> None:
         post(f"http://127.0.0.1:{free_port()}/")
 
 
-def test_request_to_an_unresponsive_webhook_times_out(post: Post, own: tuple[str, str]) -> None:
+def test_request_to_an_unresponsive_webhook_times_out(post: Post, client_certificate: tuple[str, str]) -> None:
     """The webhook may send nothing at all, or one byte now and then. The time limit applies to the whole request."""
 
-    async def dripping(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def slow_response(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while not writer.is_closing():
             writer.write(b"H")
             await asyncio.sleep(0.1)  # tests an answer that arrives byte by byte
         writer.close()
 
     async def story() -> None:
-        server = await asyncio.start_server(dripping, "127.0.0.1", 0)
+        server = await asyncio.start_server(slow_response, "127.0.0.1", 0)
         port = server.sockets[0].getsockname()[1]
         with pytest.raises(DeliveryFailed):
-            await WebhookSink(f"http://127.0.0.1:{port}/", None, own, 0.5)(b"{}")
+            await WebhookSink(f"http://127.0.0.1:{port}/", None, client_certificate, 0.5)(b"{}")
         server.close()
 
     asyncio.run(asyncio.wait_for(story(), LIMIT))

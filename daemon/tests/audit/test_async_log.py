@@ -41,7 +41,7 @@ class SlowFile(AuditWriter):
         return super().check()
 
 
-class Log:
+class LogHarness:
     def __init__(self, directory: Path, patience: float = 60.0) -> None:
         self.path = directory / "audit.log"
         self.file = SlowFile(directory)
@@ -57,7 +57,7 @@ class Log:
         return self.path.read_text()
 
 
-async def turns() -> None:
+async def run_event_loop() -> None:
     """Give all other tasks time to continue."""
     for _ in range(20):
         await asyncio.sleep(0)
@@ -67,9 +67,9 @@ def test_requests_wait_until_their_audit_line_is_written(tmp_path: Path) -> None
     """The lines of simultaneous requests are written together, in their order."""
 
     async def story() -> None:
-        log = Log(tmp_path)
+        log = LogHarness(tmp_path)
         acts = [asyncio.create_task(log.act(f"subject {number}")) for number in range(5)]
-        await turns()
+        await run_event_loop()
         assert not any(act.done() for act in acts)
         assert log.lines() == ""
         log.file.answers.set()
@@ -85,11 +85,11 @@ def test_cancelled_request_does_not_cancel_a_shared_write(tmp_path: Path) -> Non
     """Several requests wait for the same write. Cancelling one of them must not cancel the write."""
 
     async def story() -> None:
-        log = Log(tmp_path)
+        log = LogHarness(tmp_path)
         gone, stays = (asyncio.create_task(log.act(name)) for name in ("gone", "stays"))
-        await turns()
+        await run_event_loop()
         gone.cancel()
-        await turns()
+        await run_event_loop()
         log.file.answers.set()
         assert "stays" in await stays
 
@@ -100,9 +100,9 @@ def test_requests_are_refused_while_the_disk_hangs(tmp_path: Path) -> None:
     """This includes requests that arrive during a write for others. When the disk answers again, everything continues by itself."""
 
     async def story() -> None:
-        log = Log(tmp_path, patience=0.05)
+        log = LogHarness(tmp_path, patience=0.05)
         first = asyncio.create_task(log.act("first"))
-        await turns()
+        await run_event_loop()
         second = asyncio.create_task(log.act("second"))
         for waiting in (first, second):
             with pytest.raises(AuditUnavailable, match="has not answered"):
@@ -122,7 +122,7 @@ def test_idle_server_reports_a_hanging_disk(tmp_path: Path) -> None:
     """The status reports the problem even if no request writes anything."""
 
     async def story() -> None:
-        log = Log(tmp_path, patience=0.05)
+        log = LogHarness(tmp_path, patience=0.05)
         looking = asyncio.create_task(log.audit.check())
         assert await log.told.get() == AuditProblem(
             "the audit log cannot be written: this host's disk has not answered for 0.05 s", True
@@ -142,7 +142,7 @@ def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> No
     folder.mkdir()
 
     async def story() -> None:
-        log = Log(folder)
+        log = LogHarness(folder)
         log.file.answers.set()
         shutil.rmtree(folder)
         audit_barrier.begin()

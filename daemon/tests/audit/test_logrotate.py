@@ -41,7 +41,7 @@ def restart(log: Path) -> AuditWriter:
     return audit
 
 
-def verified(log: Path, last: int) -> list[str]:
+def verify_log(log: Path, last: int) -> list[str]:
     """The names of the log's files, after checking that they contain every line."""
     checker, files = ChainVerifier({}), find_log_files(log)
     for path in files:
@@ -87,7 +87,7 @@ def test_rotated_files_are_recognized_by_their_content(tmp_path: Path, older: st
     restart(log).close()
     shutil.copy(log, tmp_path / "audit.log.bak")
     shutil.copy(tmp_path / newer, tmp_path / "audit.log.copy")
-    assert verified(log, 9) == [Path(older).name, Path(newer).name, "audit.log"]
+    assert verify_log(log, 9) == [Path(older).name, Path(newer).name, "audit.log"]
 
 
 def test_other_files_beside_the_log_are_not_read_completely(tmp_path: Path) -> None:
@@ -99,7 +99,7 @@ def test_other_files_beside_the_log_are_not_read_completely(tmp_path: Path) -> N
     restart(log).close()
     log.rename(tmp_path / "audit.log-20261218")
     restart(log).close()
-    assert verified(log, 6) == ["audit.log-20261218", "audit.log"]
+    assert verify_log(log, 6) == ["audit.log-20261218", "audit.log"]
 
 
 def test_a_file_that_is_just_being_compressed_is_read_once(tmp_path: Path) -> None:
@@ -108,7 +108,7 @@ def test_a_file_that_is_just_being_compressed_is_read_once(tmp_path: Path) -> No
     log.rename(tmp_path / "audit.log-20261218")
     restart(log).close()
     (tmp_path / "audit.log-20261218.gz").write_bytes(gzip.compress((tmp_path / "audit.log-20261218").read_bytes())[:50])
-    assert verified(log, 6) == ["audit.log-20261218", "audit.log"]
+    assert verify_log(log, 6) == ["audit.log-20261218", "audit.log"]
 
 
 @pytest.mark.needs("logrotate")
@@ -150,7 +150,7 @@ def test_log_stays_complete_with_any_logrotate_settings_of_the_host(tmp_path: Pa
         (today,) = (path for path in tmp_path.rglob("audit*[0-9]*") if "-202011" not in path.name)
         today.rename(today.with_name(re.sub("[0-9]{8}", f"202011{day}", today.name)))  # make it look like a file from that day
     restart(log).close()
-    assert [Path(name).suffix == ".gz" for name in verified(log, 9)] == [True, False, False]
+    assert [Path(name).suffix == ".gz" for name in verify_log(log, 9)] == [True, False, False]
 
 
 def test_lines_in_another_directory_are_not_reported_as_missing(tmp_path: Path) -> None:

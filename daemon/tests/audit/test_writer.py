@@ -21,7 +21,7 @@ from ssod.core.audit import EMPTY_HEAD, LOG_CUT_ACTION, LOG_TORN_ACTION, AuditLi
 from ssod.errors import AuditUnavailable
 
 CALL = Call(Caller("user:admin", frozenset()), "t-1")
-Open = Callable[[], AuditWriter]
+OpenWriter = Callable[[], AuditWriter]
 
 
 @pytest.fixture
@@ -30,7 +30,7 @@ def log(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def opened(tmp_path: Path, log: Path) -> Open:
+def open_writer(tmp_path: Path, log: Path) -> OpenWriter:
     """Open the log in the same way as ssod does when it starts."""
     return lambda: AuditWriter(str(log), tmp_path / "anchor", reserve=0)
 
@@ -40,7 +40,7 @@ def record(audit: AuditWriter, times: int = 3) -> None:
         audit.record(CALL, "encrypt", "app", "a1" * 16)
 
 
-def findings(log: Path, **anchors: Head) -> list[str]:
+def verify_log(log: Path, **anchors: Head) -> list[str]:
     """The result of a check of the log and its rotated files, with file names instead of paths."""
     checker = ChainVerifier(anchors)
     found = []
@@ -50,13 +50,13 @@ def findings(log: Path, **anchors: Head) -> list[str]:
     return found + checker.check_end()
 
 
-def acts(log: Path) -> list[str]:
+def read_actions(log: Path) -> list[str]:
     return [json.loads(raw)["act"] for path in find_log_files(log) for raw in read_lines(path)]
 
 
-def test_line_contains_the_action_and_its_place_in_the_chain(opened: Open, log: Path) -> None:
+def test_line_contains_the_action_and_its_place_in_the_chain(open_writer: OpenWriter, log: Path) -> None:
     """The line contains everything that is known about the action. The first line of a file says which line came before it."""
-    audit = opened()
+    audit = open_writer()
     record(audit, 2)
     first, second = (json.loads(line) for line in log.read_bytes().splitlines())
     assert first.pop("time") <= second.pop("time")
@@ -77,24 +77,24 @@ def test_line_contains_the_action_and_its_place_in_the_chain(opened: Open, log: 
 
 
 @pytest.mark.parametrize("anchored", [True, False])
-def test_chain_continues_after_a_restart(opened: Open, log: Path, anchored: bool) -> None:
+def test_chain_continues_after_a_restart(open_writer: OpenWriter, log: Path, anchored: bool) -> None:
     """This also works after a process was killed and could not record the log's end."""
     for _ in range(3):
-        audit = opened()
+        audit = open_writer()
         record(audit)
         if anchored:
             audit.checkpoint()
         audit.close()
     assert audit.head.sequence == 9
     assert audit.warnings == []
-    assert findings(log, ssod=audit.head) == []
+    assert verify_log(log, ssod=audit.head) == []
 
 
-def test_chain_continues_after_a_rotation(opened: Open, log: Path, tmp_path: Path) -> None:
+def test_chain_continues_after_a_rotation(open_writer: OpenWriter, log: Path, tmp_path: Path) -> None:
     """Lines that are written between the rotation and the reload stay in the old file. Numbers and chain continue through all
     files.
     """
-    audit = opened()
+    audit = open_writer()
     record(audit)
     for name in ("audit.log-20261123", "audit.log-20261124"):
         log.rename(tmp_path / name)
@@ -105,77 +105,77 @@ def test_chain_continues_after_a_rotation(opened: Open, log: Path, tmp_path: Pat
     (tmp_path / "audit.log-20261123").unlink()
     (tmp_path / "audit.log-20261123.gz").write_bytes(packed)
     assert [path.name for path in find_log_files(log)] == ["audit.log-20261123.gz", "audit.log-20261124", "audit.log"]
-    assert findings(log, ssod=audit.head) == []
+    assert verify_log(log, ssod=audit.head) == []
     assert audit.head.sequence == 11
     audit.close()
 
 
 @pytest.mark.parametrize("names", [("audit.log.2.gz", "audit.log.1"), ("audit.log.2.gz", "audit.log.1.gz")])
-def test_chain_continues_if_ssod_starts_right_after_a_rotation(opened: Open, log: Path, names: tuple[str, str]) -> None:
+def test_chain_continues_if_ssod_starts_right_after_a_rotation(open_writer: OpenWriter, log: Path, names: tuple[str, str]) -> None:
     """The new file is empty, or does not exist yet."""
     for name in names:
-        audit = opened()
+        audit = open_writer()
         record(audit)
         audit.close()
         content = log.read_bytes()
         log.with_name(name).write_bytes(gzip.compress(content) if name.endswith(".gz") else content)
         log.unlink()
-    audit = opened()
+    audit = open_writer()
     record(audit)
     assert audit.warnings == []
-    assert findings(log, ssod=audit.head) == []
+    assert verify_log(log, ssod=audit.head) == []
     audit.close()
 
 
-def test_incomplete_line_is_removed_and_reported(opened: Open, log: Path) -> None:
+def test_incomplete_line_is_removed_and_reported(open_writer: OpenWriter, log: Path) -> None:
     """A power failure can leave such a line. Afterwards the log is intact."""
-    audit = opened()
+    audit = open_writer()
     record(audit)
     audit.close()
     log.write_bytes(log.read_bytes() + b'{"sequence":4,"ti')
-    audit = opened()
+    audit = open_writer()
     assert audit.warnings == [f"the audit log {log}: 17 bytes of a torn line were taken back"]
     record(audit)
-    assert acts(log) == ["encrypt"] * 3 + [LOG_TORN_ACTION] + ["encrypt"] * 3
-    assert findings(log, ssod=audit.head) == []
+    assert read_actions(log) == ["encrypt"] * 3 + [LOG_TORN_ACTION] + ["encrypt"] * 3
+    assert verify_log(log, ssod=audit.head) == []
     audit.close()
 
 
-def test_lines_deleted_while_ssod_was_down_are_reported(opened: Open, log: Path, tmp_path: Path) -> None:
+def test_lines_deleted_while_ssod_was_down_are_reported(open_writer: OpenWriter, log: Path, tmp_path: Path) -> None:
     """The numbers continue after the recorded end, so the gap is visible as long as the log exists."""
-    audit = opened()
+    audit = open_writer()
     record(audit, 5)
     audit.checkpoint()
     audit.close()
     log.write_bytes(b"".join(log.read_bytes().splitlines(keepends=True)[:3]))
-    audit = opened()
+    audit = open_writer()
     record(audit)
     assert audit.warnings == [f"the audit log {log}: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5"]
-    assert acts(log)[3] == LOG_CUT_ACTION
-    assert findings(log) == [
+    assert read_actions(log)[3] == LOG_CUT_ACTION
+    assert verify_log(log) == [
         "audit.log:4: before it lines 4 to 5 are missing",
         f"audit.log:4: ssod found lines missing: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5",
     ]
     audit.close()
 
 
-def test_deleted_log_is_reported_at_the_next_start(opened: Open, log: Path) -> None:
-    audit = opened()
+def test_deleted_log_is_reported_at_the_next_start(open_writer: OpenWriter, log: Path) -> None:
+    audit = open_writer()
     record(audit)
     audit.checkpoint()
     audit.close()
     log.unlink()
-    audit = opened()
+    audit = open_writer()
     assert audit.head.sequence == 4
-    assert len(audit.warnings) == len(findings(log)) == 1
+    assert len(audit.warnings) == len(verify_log(log)) == 1
     audit.close()
 
 
-def test_missing_lines_are_found_by_the_record_in_the_database(opened: Open, log: Path) -> None:
+def test_missing_lines_are_found_by_the_record_in_the_database(open_writer: OpenWriter, log: Path) -> None:
     """This works even if the record on this host is also missing. If the database was restored from an older copy, there is no
     message.
     """
-    audit = opened()
+    audit = open_writer()
     record(audit, 2)
     known = audit.head
     record(audit, 3)
@@ -185,28 +185,28 @@ def test_missing_lines_are_found_by_the_record_in_the_database(opened: Open, log
     said = audit.verify_head(Head(60, "1" * 64), "the SSO database")
     assert said == f"the audit log {log}: it ends with line 6, and the SSO database knows of line 60"
     assert audit.head.sequence == 61
-    assert findings(log)[1] == "audit.log:7: before it lines 7 to 60 are missing"
+    assert verify_log(log)[1] == "audit.log:7: before it lines 7 to 60 are missing"
     audit.close()
 
 
-def test_unreadable_anchor_does_not_prevent_the_start(opened: Open, tmp_path: Path) -> None:
+def test_unreadable_anchor_does_not_prevent_the_start(open_writer: OpenWriter, tmp_path: Path) -> None:
     """The problem is reported, and the next record is valid again."""
     for content in (b"", b"\xff", b"[-1,2]", b'["a"]', b"[1,2"):
         (tmp_path / "anchor").write_bytes(content)
-        audit = opened()
+        audit = open_writer()
         assert len(audit.warnings) == 1
         audit.close()
-    audit = opened()
+    audit = open_writer()
     record(audit)
     audit.checkpoint()
     assert audit.last_checkpoint == audit.head
     audit.close()
-    assert opened().warnings == []
+    assert open_writer().warnings == []
 
 
-def test_failed_write_does_not_change_the_chain(opened: Open, log: Path) -> None:
+def test_failed_write_does_not_change_the_chain(open_writer: OpenWriter, log: Path) -> None:
     """Number and chain value stay those of the last line in the file."""
-    audit = opened()
+    audit = open_writer()
     record(audit)
     os.close(audit._file._descriptor)
     with pytest.raises(AuditUnavailable):
@@ -214,23 +214,23 @@ def test_failed_write_does_not_change_the_chain(opened: Open, log: Path) -> None
     audit._file._descriptor = audit._file._open()
     record(audit)
     assert audit.head.sequence == 6
-    assert findings(log, ssod=audit.head) == []
+    assert verify_log(log, ssod=audit.head) == []
     audit.close()
 
 
 @pytest.mark.parametrize("by", ["a line", "a look"])
-def test_log_deleted_while_ssod_runs_continues_in_a_new_file(opened: Open, log: Path, by: str) -> None:
+def test_log_deleted_while_ssod_runs_continues_in_a_new_file(open_writer: OpenWriter, log: Path, by: str) -> None:
     """The next line, or an earlier check, creates the new file. The gap in the log stays visible for ever."""
-    audit = opened()
+    audit = open_writer()
     record(audit)
     log.unlink()
     if by == "a look":
         assert audit.check() is None
-        assert acts(log) == [LOG_CUT_ACTION]
+        assert read_actions(log) == [LOG_CUT_ACTION]
     record(audit, 2)
-    assert acts(log) == [LOG_CUT_ACTION, "encrypt", "encrypt"]
+    assert read_actions(log) == [LOG_CUT_ACTION, "encrypt", "encrypt"]
     assert audit.warnings == [f"the audit log {log}: its file was deleted while ssod wrote to it, and ssod knows of line 3"]
-    assert findings(log, ssod=audit.head) == [
+    assert verify_log(log, ssod=audit.head) == [
         "audit.log:1: ssod found lines missing: its file was deleted while ssod wrote to it, and ssod knows of line 3",
     ]
     audit.close()
@@ -252,13 +252,13 @@ def test_log_refuses_lines_while_its_directory_is_missing(tmp_path: Path) -> Non
     folder.mkdir()
     assert audit.check() is None
     record(audit, 1)
-    assert acts(folder / "audit.log") == [LOG_CUT_ACTION, "encrypt"]
+    assert read_actions(folder / "audit.log") == [LOG_CUT_ACTION, "encrypt"]
     audit.close()
 
 
-def test_check_writes_a_line_to_prove_that_the_log_works_again(opened: Open, log: Path) -> None:
+def test_check_writes_a_line_to_prove_that_the_log_works_again(open_writer: OpenWriter, log: Path) -> None:
     """Requests may be directed away from an unhealthy server, so the server itself must write the line that proves its recovery."""
-    audit = opened()
+    audit = open_writer()
     writable, audit._file._descriptor = audit._file._descriptor, os.open(log, os.O_RDONLY)
     with pytest.raises(AuditUnavailable):
         record(audit, 1)
@@ -268,7 +268,7 @@ def test_check_writes_a_line_to_prove_that_the_log_works_again(opened: Open, log
     os.close(audit._file._descriptor)
     audit._file._descriptor = writable
     assert [audit.check(), audit.check()] == [None, None]
-    assert acts(log) == [RESUMED_ACTION]
+    assert read_actions(log) == [RESUMED_ACTION]
     audit.close()
 
 
@@ -289,7 +289,7 @@ def test_full_disk_is_reported_before_lines_are_refused(tmp_path: Path) -> None:
         assert trouble.blocks_requests
         filler.unlink()
         assert audit.check() is None
-        assert findings(disk / "audit.log", ssod=audit.head) == []
+        assert verify_log(disk / "audit.log", ssod=audit.head) == []
         audit.close()
 
 
@@ -306,12 +306,12 @@ def test_line_is_copied_after_it_is_written(tmp_path: Path, log: Path) -> None:
     audit.close()
 
 
-def test_old_log_without_a_chain_continues_with_one(opened: Open, log: Path) -> None:
+def test_old_log_without_a_chain_continues_with_one(open_writer: OpenWriter, log: Path) -> None:
     """The old lines are reported as lines without a chain."""
     log.write_bytes(b'{"time":1,"tracking_id":"","caller":"","act":"","subject":"","key_id":"","outcome":""}\n')
-    audit = opened()
+    audit = open_writer()
     record(audit)
-    assert findings(log) == ["audit.log:1: this is no line of ssod's"]
+    assert verify_log(log) == ["audit.log:1: this is no line of ssod's"]
     audit.close()
 
 
@@ -321,15 +321,15 @@ def test_audit_line_is_one_line_of_json_with_its_chain_value() -> None:
     assert json.loads(content)["chain"] == chain
 
 
-def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, opened: Open) -> None:
+def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, open_writer: OpenWriter) -> None:
     """These are the last twenty lines, oldest first, including those in rotated files, compressed or not."""
-    audit = opened()
+    audit = open_writer()
     record(audit, 12)
     audit.close()
     with gzip.open(log.with_name("audit.log-20260101.gz"), "wb") as rotated:
         rotated.write(log.read_bytes())
     log.unlink()
-    audit = opened()
+    audit = open_writer()
     record(audit, 6)
     os.rename(log, log.with_name("audit.log-20260102"))
     audit.reopen()
@@ -337,7 +337,7 @@ def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, opened:
     wanted = list(range(3, 23))
     assert [line.sequence for line in audit.recent_lines] == wanted
     audit.close()
-    audit = opened()
+    audit = open_writer()
     assert [line.sequence for line in audit.recent_lines] == wanted
     record(audit, 1)
     assert [line.sequence for line in audit.recent_lines] == [*wanted[1:], 23]
@@ -345,9 +345,9 @@ def test_newest_lines_are_kept_after_a_restart_and_a_rotation(log: Path, opened:
 
 
 @pytest.mark.parametrize("compressed", [False, True])
-def test_file_without_line_ends_is_read_in_small_pieces(opened: Open, log: Path, compressed: bool) -> None:
+def test_file_without_line_ends_is_read_in_small_pieces(open_writer: OpenWriter, log: Path, compressed: bool) -> None:
     """A power cut can fill a file with more zeros than fit into memory."""
-    record(opened(), 2)
+    record(open_writer(), 2)
     if compressed:
         log.rename(log.with_name("audit.log.1"))
         with gzip.open(f"{log}.1.gz", "wb") as file:
@@ -359,8 +359,8 @@ def test_file_without_line_ends_is_read_in_small_pieces(opened: Open, log: Path,
 
     tracemalloc.start()
     try:
-        checked = findings(log)
-        audit = opened()
+        checked = verify_log(log)
+        audit = open_writer()
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()

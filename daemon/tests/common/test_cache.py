@@ -54,11 +54,11 @@ class Store:
         return await self.cache.read(key, self.loader(key))
 
 
-def story(told: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:
+def story(scenario: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:
     def test() -> None:
-        asyncio.run(told())
+        asyncio.run(scenario())
 
-    test.__doc__ = told.__doc__
+    test.__doc__ = scenario.__doc__
     return test
 
 
@@ -96,7 +96,7 @@ def test_changed_value_is_read_again(change: Change) -> None:
     """The change may concern this value, its application, or everything."""
 
     @story
-    async def told() -> None:
+    async def scenario() -> None:
         store = Store()
         store.feed.mark_connected()
         await store.read()
@@ -104,7 +104,7 @@ def test_changed_value_is_read_again(change: Change) -> None:
         store.feed.publish([change])
         assert await store.read() == (b"2", None)
 
-    told()
+    scenario()
 
 
 @pytest.mark.parametrize("change", [Change("mapping", "app", "in"), Change("config", "app", "out"), Change("config", "other")])
@@ -112,7 +112,7 @@ def test_unrelated_change_causes_no_read(change: Change) -> None:
     """The change has another type, name or application."""
 
     @story
-    async def told() -> None:
+    async def scenario() -> None:
         store = Store()
         store.feed.mark_connected()
         await store.read()
@@ -120,7 +120,7 @@ def test_unrelated_change_causes_no_read(change: Change) -> None:
         await store.read()
         assert store.asked == 1
 
-    told()
+    scenario()
 
 
 @story
@@ -143,7 +143,7 @@ def test_value_that_changes_during_a_read_is_not_cached(void: str) -> None:
     """The running read may be older than the change. Later requests get the new value."""
 
     @story
-    async def told() -> None:
+    async def scenario() -> None:
         store = Store()
         store.feed.mark_connected()
         store.gate = asyncio.Event()
@@ -164,7 +164,7 @@ def test_value_that_changes_during_a_read_is_not_cached(void: str) -> None:
         assert (await late)[0] == b"2"
         assert (await store.read())[0] == b"2"
 
-    told()
+    scenario()
 
 
 @story
@@ -235,7 +235,7 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
     """The cache is full when it has the maximum number of values, or of bytes."""
 
     @story
-    async def told() -> None:
+    async def scenario() -> None:
         store = Store(count, room)
         store.feed.mark_connected()
         keys: list[Key] = [("app", (name,)) for name in "abc"]
@@ -247,7 +247,7 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
         await store.read(keys[2])
         assert [store.cache.get_fresh(key) for key in keys] == [b"x", None, b"x"]
 
-    told()
+    scenario()
 
 
 @story

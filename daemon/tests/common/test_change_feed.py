@@ -15,24 +15,24 @@ from ssod.common.change_feed import MAX_HISTORY, ChangeFeed
 from ssod.db.changes import Change
 
 CHANGE = Change("config", "app", "in")
-LONG = 30.0
+LONG_TIMEOUT = 30.0
 
 
-def run(told: Callable[[ChangeFeed], Coroutine[Any, Any, None]]) -> None:
+def run(scenario: Callable[[ChangeFeed], Coroutine[Any, Any, None]]) -> None:
     """Run the test with a feed that gets notifications."""
 
-    async def live() -> None:
+    async def main() -> None:
         numbers = itertools.count()
         feed = ChangeFeed(lambda: f"session{next(numbers)}")
         feed.mark_connected()
-        await told(feed)
+        await scenario(feed)
 
-    asyncio.run(live())
+    asyncio.run(main())
 
 
-async def waiting(feed: ChangeFeed, application: str) -> asyncio.Task[bool]:
+async def start_waiter(feed: ChangeFeed, application: str) -> asyncio.Task[bool]:
     """A client that is already waiting."""
-    task = asyncio.create_task(feed.wait(application, feed.generation, LONG))
+    task = asyncio.create_task(feed.wait(application, feed.generation, LONG_TIMEOUT))
     await asyncio.sleep(0)
     return task
 
@@ -41,37 +41,37 @@ async def waiting(feed: ChangeFeed, application: str) -> asyncio.Task[bool]:
 def test_change_wakes_the_clients_that_wait_for_it(application: str, change: Change) -> None:
     """Clients wait for one application or for all of them. A change without an application wakes everybody."""
 
-    async def told(feed: ChangeFeed) -> None:
-        waiter = await waiting(feed, application)
+    async def scenario(feed: ChangeFeed) -> None:
+        waiter = await start_waiter(feed, application)
         feed.publish([change])
         assert await waiter
 
-    run(told)
+    run(scenario)
 
 
 def test_a_change_of_another_application_wakes_nobody() -> None:
     """The client keeps waiting until its time is over."""
 
-    async def told(feed: ChangeFeed) -> None:
-        waiter = await waiting(feed, "app")
+    async def scenario(feed: ChangeFeed) -> None:
+        waiter = await start_waiter(feed, "app")
         feed.publish([Change("config", "other", "in")])
         await asyncio.sleep(0)
         assert not waiter.done()
         waiter.cancel()
         assert not await feed.wait("app", feed.generation, 0.001)
 
-    run(told)
+    run(scenario)
 
 
 def test_client_that_missed_a_change_does_not_wait() -> None:
     """A client that read the data before the change reads it again at once."""
 
-    async def told(feed: ChangeFeed) -> None:
+    async def scenario(feed: ChangeFeed) -> None:
         moment = feed.generation
         feed.publish([CHANGE])
-        assert await feed.wait("app", moment, LONG)
+        assert await feed.wait("app", moment, LONG_TIMEOUT)
 
-    run(told)
+    run(scenario)
 
 
 @pytest.mark.parametrize("wake", ["mark_connected", "wake", "close"])
@@ -80,20 +80,20 @@ def test_all_clients_are_woken_if_anything_may_have_changed(wake: str) -> None:
     not read again.
     """
 
-    async def told(feed: ChangeFeed) -> None:
-        waiter = await waiting(feed, "app")
+    async def scenario(feed: ChangeFeed) -> None:
+        waiter = await start_waiter(feed, "app")
         getattr(feed, wake)()
         assert await waiter == (wake != "close")
         if wake == "close":
-            assert not await feed.wait("app", -1, LONG)
+            assert not await feed.wait("app", -1, LONG_TIMEOUT)
 
-    run(told)
+    run(scenario)
 
 
 def test_cursor_returns_each_later_change_once() -> None:
     """The changes are in order, and earlier ones are not included."""
 
-    async def told(feed: ChangeFeed) -> None:
+    async def scenario(feed: ChangeFeed) -> None:
         feed.publish([Change("sso")])
         cursor = feed.cursor
         assert feed.changes_since(cursor) == (cursor, [], False)
@@ -101,26 +101,26 @@ def test_cursor_returns_each_later_change_once() -> None:
         feed.publish([CHANGE])
         assert feed.changes_since(cursor) == (feed.cursor, [CHANGE, Change("role")], False)
 
-    run(told)
+    run(scenario)
 
 
 def test_a_cursor_that_is_too_old_is_lost() -> None:
     """Only a limited number of changes is stored."""
 
-    async def told(feed: ChangeFeed) -> None:
+    async def scenario(feed: ChangeFeed) -> None:
         cursor = feed.cursor
         feed.publish([CHANGE] * MAX_HISTORY)
         assert not feed.changes_since(cursor).lost
         feed.publish([CHANGE])
         assert feed.changes_since(cursor) == (feed.cursor, [], True)
 
-    run(told)
+    run(scenario)
 
 
 def test_cursor_is_lost_if_notifications_may_be_missing() -> None:
     """This holds during the gap in the notifications, and afterwards."""
 
-    async def told(feed: ChangeFeed) -> None:
+    async def scenario(feed: ChangeFeed) -> None:
         cursor = feed.cursor
         feed.mark_disconnected()
         assert feed.changes_since(cursor).lost
@@ -128,4 +128,4 @@ def test_cursor_is_lost_if_notifications_may_be_missing() -> None:
         assert feed.changes_since(cursor).lost
         assert not feed.changes_since(feed.cursor).lost
 
-    run(told)
+    run(scenario)

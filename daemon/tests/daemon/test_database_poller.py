@@ -10,7 +10,7 @@ from ssod.core.ha.state import Mastership
 from ssod.daemon.loops import POLL_INTERVAL_LISTENING, POLL_INTERVAL_MASTER, DatabasePoller
 
 
-class Watched:
+class PollerHarness:
     """An attached server that gets notifications. Each read of the database lasts until the test ends it."""
 
     def __init__(self, refresh_interval: float) -> None:
@@ -27,7 +27,7 @@ class Watched:
             SimpleNamespace(close_connections=lambda before: None, replace_connections=lambda: None),
             SimpleNamespace(environment_changed=asyncio.Event(), set_database_state=lambda reachable: None, is_listening=True),
         ]
-        self.watcher = DatabasePoller(*parts)
+        self.poller = DatabasePoller(*parts)
 
     async def observe(self) -> str:
         end = asyncio.Event()
@@ -40,14 +40,14 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
     """Otherwise, after a network outage, the watcher would for ever act on the read before the last one."""
 
     async def story() -> None:
-        server = Watched(refresh_interval=0)
-        first = asyncio.create_task(server.watcher.poll())
+        server = PollerHarness(refresh_interval=0)
+        first = asyncio.create_task(server.poller.poll())
         hanging, repeated = await server.reads.get(), await server.reads.get()
         repeated.set()
         await first
         hanging.set()
         await asyncio.sleep(0)  # let the hanging read end
-        second = asyncio.create_task(server.watcher.poll())
+        second = asyncio.create_task(server.poller.poll())
         own = await server.reads.get()
         done, _ = await asyncio.wait({second}, timeout=0.2)
         assert not done
@@ -59,11 +59,11 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
 
 def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> None:
     async def story() -> None:
-        server = Watched(refresh_interval=60)
-        watching = asyncio.create_task(server.watcher.poll())
+        server = PollerHarness(refresh_interval=60)
+        polling = asyncio.create_task(server.poller.poll())
         (await server.reads.get()).set()
         await server.retargeted.wait()
         server.node.mastership = Mastership.ACTIVE
-        await asyncio.wait_for(watching, (POLL_INTERVAL_MASTER + POLL_INTERVAL_LISTENING) / 2)
+        await asyncio.wait_for(polling, (POLL_INTERVAL_MASTER + POLL_INTERVAL_LISTENING) / 2)
 
     asyncio.run(story())

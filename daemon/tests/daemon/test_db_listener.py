@@ -20,7 +20,7 @@ from ssod.db.environment import Database
 from ssod.errors import DatabaseUnavailable
 
 
-class Reads:
+class FakeAuthorizer:
     """Replaces the authority. The first reads fail, as if the database had just been lost."""
 
     def __init__(self, failing: list[Exception]) -> None:
@@ -33,7 +33,7 @@ class Reads:
         self.done.append(names)
 
 
-def listening(reads: Reads) -> ChangeDispatcher:
+def create_dispatcher(reads: FakeAuthorizer) -> ChangeDispatcher:
     return ChangeDispatcher(
         cast("Database", None), ChangeFeed(lambda: "a"), cast("Authorizer", reads), BlockingExecutor(1), lambda _: None
     )
@@ -43,8 +43,8 @@ def test_roles_that_could_not_be_read_are_read_again() -> None:
     """This must happen after any error, because otherwise a removed role could stay in effect."""
 
     async def story() -> None:
-        reads = Reads([DatabaseUnavailable("gone"), KeyError("a defect")])
-        listener = listening(reads)
+        reads = FakeAuthorizer([DatabaseUnavailable("gone"), KeyError("a defect")])
+        listener = create_dispatcher(reads)
         listener._dispatch([Change("role", name="sso_auditor")])
         listener._dispatch([Change("application", "a")])
         while not reads.done:
@@ -64,13 +64,13 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
     """All applications are read after a time in which notifications may have been missed, and on request."""
 
     async def story() -> None:
-        reads = Reads([])
-        listener = listening(reads)
-        told: list[tuple[Change, ...]] = [
+        reads = FakeAuthorizer([])
+        listener = create_dispatcher(reads)
+        batches: list[tuple[Change, ...]] = [
             (Change("application", "a"), Change("config", "b", "in"), Change("application", "c")),
             (Change("certificate", name="job"),),
         ]
-        for changes in told:
+        for changes in batches:
             listener._dispatch(list(changes))
             await listener.reload_access()
         for everything in (listener._resynchronize, listener.invalidate_access):
@@ -84,7 +84,7 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
     asyncio.run(story())
 
 
-def watcher_of(listener: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
+def create_poller(listener: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
     """A watcher that reaches the database or not, and does not pause after a read."""
 
     async def observe() -> object:
@@ -93,7 +93,7 @@ def watcher_of(listener: ChangeDispatcher, database: Database, *, reachable: boo
     node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
     membership: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=observe))
     follower: Any = SimpleNamespace(retarget=lambda: None)
-    return DatabasePoller(membership, cast("Authorizer", Reads([])), follower, database, listener)
+    return DatabasePoller(membership, cast("Authorizer", FakeAuthorizer([])), follower, database, listener)
 
 
 def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path: Path) -> None:
@@ -101,14 +101,14 @@ def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path:
 
     async def story() -> None:
         database = Database(connect(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
-        reads = cast("Authorizer", Reads([DatabaseUnavailable("gone")]))
+        reads = cast("Authorizer", FakeAuthorizer([DatabaseUnavailable("gone")]))
         listener = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), lambda _: None)
-        await watcher_of(listener, database, reachable=False).poll()
+        await create_poller(listener, database, reachable=False).poll()
         listener.invalidate_access()
         attempts = [asyncio.create_task(listener.listen()), asyncio.create_task(listener.reload_access())]
         ended, _ = await asyncio.wait(attempts, timeout=2 * RETRY_DELAY)
         assert not ended
-        await watcher_of(listener, database, reachable=True).poll()
+        await create_poller(listener, database, reachable=True).poll()
         await asyncio.wait_for(asyncio.gather(*attempts), LIMIT)
         listener.close()
 

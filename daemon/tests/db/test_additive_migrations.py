@@ -17,7 +17,7 @@ REVISIONS = [script.revision for script in ScriptDirectory.from_config(_config()
 Schema = dict[str, dict[str, Any]]
 
 
-def schema_of(engine: Engine) -> Schema:
+def read_schema(engine: Engine) -> Schema:
     """The columns, keys, checks and unique indexes of each table. Any of them can refuse a row from an older version."""
     inspector = inspect(engine)
     return {
@@ -34,7 +34,7 @@ def schema_of(engine: Engine) -> Schema:
     }
 
 
-def what_an_older_version_would_stumble_over(before: Schema, after: Schema) -> list[str]:
+def find_incompatibilities(before: Schema, after: Schema) -> list[str]:
     faults = [f"table {table} is gone" for table in before.keys() - after.keys()]
     for table, old in before.items():
         new = after.get(table, old)
@@ -52,13 +52,13 @@ def what_an_older_version_would_stumble_over(before: Schema, after: Schema) -> l
     return faults
 
 
-def faults_of(url: str, before: str, after: str) -> list[str]:
+def incompatibilities_of(url: str, before: str, after: str) -> list[str]:
     engine = connect(url)
     try:
         upgrade(engine, before)
-        old = schema_of(engine)
+        old = read_schema(engine)
         upgrade(engine, after)
-        return what_an_older_version_would_stumble_over(old, schema_of(engine))
+        return find_incompatibilities(old, read_schema(engine))
     finally:
         engine.dispose()
 
@@ -66,12 +66,12 @@ def faults_of(url: str, before: str, after: str) -> list[str]:
 @pytest.mark.parametrize(("before", "after"), [pair for pair in pairwise(REVISIONS) if pair[0] >= OLDEST_TOLERATED])
 def test_migration_only_adds_what_older_versions_can_ignore(empty_url: str, before: str, after: str) -> None:
     """It may add tables that do not refer to older ones, nullable columns, and indexes that refuse nothing."""
-    assert faults_of(empty_url, before, after) == []
+    assert incompatibilities_of(empty_url, before, after) == []
 
 
 def test_oldest_tolerated_schema_is_not_newer_than_necessary(empty_url: str) -> None:
     """The migration to the oldest tolerated schema added required columns and foreign keys, so earlier versions would fail."""
     before = REVISIONS[REVISIONS.index(OLDEST_TOLERATED) - 1]
-    faults = faults_of(empty_url, before, OLDEST_TOLERATED)
+    faults = incompatibilities_of(empty_url, before, OLDEST_TOLERATED)
     assert "application.type is new and required" in faults
     assert "new table unit_credential refers to application" in faults

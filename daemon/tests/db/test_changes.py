@@ -26,39 +26,39 @@ CHANGE = Change("config", "sftp", "in/ü")
 
 
 @pytest.fixture
-def heard(database: Database) -> list[Change]:
+def announced_changes(database: Database) -> list[Change]:
     """The changes that are reported to this process."""
     changes: list[Change] = []
     database.on_commit = lambda announced: changes.extend(announced.changes)
     return changes
 
 
-def test_process_is_notified_of_its_own_committed_change(database: Database, heard: list[Change]) -> None:
+def test_process_is_notified_of_its_own_committed_change(database: Database, announced_changes: list[Change]) -> None:
     """The notification comes after the commit, and not before."""
     with database.transaction() as connection:
         announce(connection, CHANGE)
-        assert heard == []
-    assert heard == [CHANGE]
+        assert announced_changes == []
+    assert announced_changes == [CHANGE]
 
 
-def test_rolled_back_change_is_not_reported(database: Database, heard: list[Change]) -> None:
+def test_rolled_back_change_is_not_reported(database: Database, announced_changes: list[Change]) -> None:
     """The next transaction on the same connection does not report it either."""
     with pytest.raises(ZeroDivisionError), database.transaction() as connection:
         announce(connection, CHANGE)
         raise ZeroDivisionError
     with database.transaction():
         pass
-    assert heard == []
+    assert announced_changes == []
 
 
-def test_many_changes_are_reported_as_one_for_each_application(database: Database, heard: list[Change]) -> None:
+def test_many_changes_are_reported_as_one_for_each_application(database: Database, announced_changes: list[Change]) -> None:
     """So loading many mappings does not wake waiting clients a thousand times."""
     with database.transaction() as connection:
         announce(connection, *(Change("mapping", f"a{number % 2}", f"user:{number}") for number in range(MAX_CHANGES + 1)))
-    assert heard == [Change("mapping", "a0"), Change("mapping", "a1")]
+    assert announced_changes == [Change("mapping", "a0"), Change("mapping", "a1")]
 
 
-def test_every_write_reports_what_it_changed(database: Database, heard: list[Change]) -> None:
+def test_every_write_reports_what_it_changed(database: Database, announced_changes: list[Change]) -> None:
     """Every cached copy needs these notifications. A write without a change reports nothing."""
     environment, standing = EnvironmentRepository(database), AccessRepository(database)
     applications, mappings, units = ApplicationRepository(database), MappingRepository(database), UnitCredentialRepository(database)
@@ -100,9 +100,9 @@ def test_every_write_reports_what_it_changed(database: Database, heard: list[Cha
         (lambda: certificates.revoke(shown, NOW), [Change("certificate", name="s1")]),
     ]
     for number, (write, expected) in enumerate(writes):
-        heard.clear()
+        announced_changes.clear()
         write()
-        assert heard == expected, number
+        assert announced_changes == expected, number
 
 
 @pytest.mark.parametrize("empty_url", ["postgresql"], indirect=True)

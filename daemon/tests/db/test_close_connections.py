@@ -32,7 +32,7 @@ def database(postgres: Postgres) -> Iterator[Database]:
 
 
 @pytest.fixture
-def lines(database: Database) -> Iterator[list[PostgresListener]]:
+def listeners(database: Database) -> Iterator[list[PostgresListener]]:
     """Each has its own connection."""
     made = [PostgresListener(database) for _ in range(ALIVE)]
     yield made
@@ -40,7 +40,7 @@ def lines(database: Database) -> Iterator[list[PostgresListener]]:
         line.close()
 
 
-def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, lines: list[PostgresListener]) -> None:
+def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, listeners: list[PostgresListener]) -> None:
     """Neither thread fails. All older connections are closed, and no new one."""
     failed: list[Exception] = []
 
@@ -61,7 +61,7 @@ def test_connections_can_be_opened_while_older_ones_are_closed(database: Databas
         maker.join()
     assert failed == []
     database.close_connections(before)
-    for line in lines:
+    for line in listeners:
         with pytest.raises(ListenerDisconnected):
             line.receive()
 

@@ -63,7 +63,7 @@ def test_database_reports_its_schema_version(empty_url: str) -> None:
         database.dispose()
 
 
-def tell(url: str, revision: str, oldest: str) -> None:
+def write_version(url: str, revision: str, oldest: str) -> None:
     """Change the database as a newer ssod would, as far as an older version can notice it."""
     engine = connect(url)
     try:
@@ -76,7 +76,7 @@ def tell(url: str, revision: str, oldest: str) -> None:
 
 def test_compatible_newer_schema_is_left_unchanged(url: str) -> None:
     """An older ssod finds nothing to do, and the newer version's entries stay."""
-    tell(url, "9999", REVISION)
+    write_version(url, "9999", REVISION)
     assert not is_pending(url)
     assert not migrate(url)
     database = Database(connect(url))
@@ -88,7 +88,7 @@ def test_compatible_newer_schema_is_left_unchanged(url: str) -> None:
 
 def test_incompatible_newer_schema_is_refused(url: str) -> None:
     """The error contains both versions and the next step. A check in advance reports it too."""
-    tell(url, "9999", "9998")
+    write_version(url, "9999", "9998")
     for act in (is_pending, migrate):
         with pytest.raises(SchemaRefused, match=rf"by ssod 99\.1.* schema 9998, and this is ssod {__version__}") as refused:
             act(url)

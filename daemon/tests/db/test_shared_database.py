@@ -26,7 +26,7 @@ from ssod.db.search_path import AmbiguousSchema, select_schema
 from ssod.errors import DatabaseUnavailable, SchemaRefused
 
 
-class Shared:
+class SharedDatabase:
     """A database with the empty schemas `production`, `staging` and `public`, and a second role that may use all their tables."""
 
     def __init__(self, postgres: Postgres) -> None:
@@ -61,12 +61,12 @@ class Shared:
 
 
 @pytest.fixture
-def shared(postgres: Postgres) -> Shared:
-    return Shared(postgres)
+def shared(postgres: Postgres) -> SharedDatabase:
+    return SharedDatabase(postgres)
 
 
 @contextmanager
-def opened(url: str, *, restored: bool = False) -> Iterator[Database]:
+def open_database(url: str, *, restored: bool = False) -> Iterator[Database]:
     database = Database(connect(url, restored=restored))
     try:
         yield database
@@ -76,13 +76,13 @@ def opened(url: str, *, restored: bool = False) -> Iterator[Database]:
 
 def schema_in_use(url: str, *, restored: bool = False) -> str:
     question = text("SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = 'environment'::regclass")
-    with opened(url, restored=restored) as database, database.read_only_connection() as connection:
+    with open_database(url, restored=restored) as database, database.read_only_connection() as connection:
         return str(connection.execute(question).scalar_one())
 
 
 @pytest.mark.parametrize("where", ["url", "role", "database"])
 @pytest.mark.parametrize(("first", "path"), [("production", "staging"), (None, "staging"), (None, "staging,public")])
-def test_second_environment_gets_its_own_tables(shared: Shared, where: str, first: str | None, path: str) -> None:
+def test_second_environment_gets_its_own_tables(shared: SharedDatabase, where: str, first: str | None, path: str) -> None:
     shared.install_released(first)
     url = shared.url_with(where, path)
     assert is_pending(url)
@@ -92,14 +92,14 @@ def test_second_environment_gets_its_own_tables(shared: Shared, where: str, firs
     assert schema_in_use(shared.url(first or "public")) == (first or "public")
 
 
-def test_role_gets_the_schema_with_its_name(shared: Shared) -> None:
+def test_role_gets_the_schema_with_its_name(shared: SharedDatabase) -> None:
     shared.install_released()
     shared.execute(f"CREATE SCHEMA {shared.other}")
     assert migrate(shared.url(role=shared.other))
     assert schema_in_use(shared.url(role=shared.other)) == shared.other
 
 
-def test_name_of_a_schema_can_need_quotes(shared: Shared) -> None:
+def test_name_of_a_schema_can_need_quotes(shared: SharedDatabase) -> None:
     shared.install_released()
     shared.execute('CREATE SCHEMA "Test, 2"')
     url = shared.url('"Test,\\ 2",public')
@@ -109,24 +109,24 @@ def test_name_of_a_schema_can_need_quotes(shared: Shared) -> None:
 
 @pytest.mark.parametrize("where", ["url", "role", "database"])
 @pytest.mark.parametrize("path", ["missing", "missing,public"])
-def test_missing_schema_is_refused(shared: Shared, where: str, path: str) -> None:
+def test_missing_schema_is_refused(shared: SharedDatabase, where: str, path: str) -> None:
     shared.install_released()
     url = shared.url_with(where, path)
     with pytest.raises(DBAPIError, match="the schema missing, which does not exist"):
         migrate(url)
-    with opened(url) as database, pytest.raises(DatabaseUnavailable, match="the schema missing") as refused:
+    with open_database(url) as database, pytest.raises(DatabaseUnavailable, match="the schema missing") as refused:
         database.read_schema_version()
     assert "create the schema" in str(refused.value.next_step)
 
 
-def test_url_without_a_schema_does_not_get_the_tables_of_a_named_one(shared: Shared) -> None:
+def test_url_without_a_schema_does_not_get_the_tables_of_a_named_one(shared: SharedDatabase) -> None:
     shared.install_released("production")
     with pytest.raises(DBAPIError, match=r"in the schema production.*options=-csearch_path%3DSCHEMA"):
         migrate(shared.url())
     assert migrate(shared.url("public"))
 
 
-def test_changed_setting_does_not_start_an_empty_environment(shared: Shared) -> None:
+def test_changed_setting_does_not_start_an_empty_environment(shared: SharedDatabase) -> None:
     shared.install_released()
     shared.execute(f"ALTER DATABASE {shared.name} SET search_path = staging")
     with pytest.raises(DBAPIError, match="has an SSO database in the schema public"):
@@ -145,14 +145,14 @@ def test_changed_setting_does_not_start_an_empty_environment(shared: Shared) -> 
         (None, "ALTER SCHEMA public RENAME TO moved; CREATE SCHEMA public", "moved"),
     ],
 )
-def test_released_environment_keeps_its_tables(shared: Shared, path: str | None, later: str, schema: str) -> None:
+def test_released_environment_keeps_its_tables(shared: SharedDatabase, path: str | None, later: str, schema: str) -> None:
     shared.install_released(path)
     shared.execute(later.format(shared.name))
     assert not migrate(shared.url(path))
     assert schema_in_use(shared.url(path)) == schema
 
 
-def test_restored_copy_needs_a_search_path_only_with_several_environments(shared: Shared) -> None:
+def test_restored_copy_needs_a_search_path_only_with_several_environments(shared: SharedDatabase) -> None:
     migrate(shared.url("production"))
     assert schema_in_use(shared.url(), restored=True) == "production"
     assert is_pending(shared.url("staging"), restored=True)
@@ -161,7 +161,7 @@ def test_restored_copy_needs_a_search_path_only_with_several_environments(shared
         schema_in_use(shared.url(), restored=True)
 
 
-def test_search_path_that_a_pooler_drops_is_refused(shared: Shared) -> None:
+def test_search_path_that_a_pooler_drops_is_refused(shared: SharedDatabase) -> None:
     """As behind PgBouncer, the session does not have the options of the URL."""
     with shared.session() as session, pytest.raises(AmbiguousSchema, match="set it for the role"):
         select_schema(session, "-c search_path=staging", restored=False)
@@ -170,7 +170,7 @@ def test_search_path_that_a_pooler_drops_is_refused(shared: Shared) -> None:
         assert select_schema(session, "-c search_path=staging", restored=False) == "staging"
 
 
-def test_migrations_of_another_program_are_left_alone(shared: Shared) -> None:
+def test_migrations_of_another_program_are_left_alone(shared: SharedDatabase) -> None:
     shared.execute("CREATE TABLE alembic_version (version_num varchar(32) PRIMARY KEY)")
     with pytest.raises(SchemaRefused, match="another program"):
         migrate(shared.url())
@@ -179,22 +179,22 @@ def test_migrations_of_another_program_are_left_alone(shared: Shared) -> None:
         assert session.execute("SELECT * FROM public.alembic_version").fetchall() == []
 
 
-def test_migration_blocks_its_own_environment_and_released_versions_only(shared: Shared) -> None:
-    with opened(shared.url("staging")) as staging, staging.transaction() as migrating, shared.session() as released:
+def test_migration_blocks_its_own_environment_and_released_versions_only(shared: SharedDatabase) -> None:
+    with open_database(shared.url("staging")) as staging, staging.transaction() as migrating, shared.session() as released:
         upgrade_in_transaction(migrating)
         assert migrate(shared.url("production"))
         assert released.execute("SELECT pg_try_advisory_xact_lock(%s)", [0x686F6C64]).fetchone() == (False,)
-        with opened(shared.url("staging")) as again, again.engine.connect() as second:
+        with open_database(shared.url("staging")) as again, again.engine.connect() as second:
             second.execute(text("SET lock_timeout = 1"))
             with pytest.raises(DBAPIError, match=r"(?s)lock timeout.*pg_advisory"):
                 upgrade_in_transaction(second)
 
 
-def test_server_hears_its_own_environment_and_released_versions_only(shared: Shared) -> None:
+def test_server_hears_its_own_environment_and_released_versions_only(shared: SharedDatabase) -> None:
     theirs, ours, last = Change("config", "app", "theirs"), Change("config", "app", "ours"), Change("sso")
     with (
-        opened(shared.url("production")) as production,
-        opened(shared.url("staging")) as staging,
+        open_database(shared.url("production")) as production,
+        open_database(shared.url("staging")) as staging,
         closing(PostgresListener(production)) as line,
         shared.session() as released,
     ):
@@ -211,7 +211,7 @@ def test_server_hears_its_own_environment_and_released_versions_only(shared: Sha
     assert heard == [Change("role", "", "old"), ours, last]
 
 
-def test_recovery_moves_the_only_environment_to_public(shared: Shared) -> None:
+def test_recovery_moves_the_only_environment_to_public(shared: SharedDatabase) -> None:
     move = yaml.safe_load((Path(__file__).parents[3] / "roles/recovery/vars/main.yml").read_text())["_sso_move_to_public"]
     migrate(shared.url("production"))
     shared.execute(move)

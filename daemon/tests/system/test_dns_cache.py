@@ -25,14 +25,14 @@ class Resolver:
         return self.found
 
 
-def impatient(resolver: Resolver) -> DnsCache:
+def short_timeout_cache(resolver: Resolver) -> DnsCache:
     return DnsCache(resolver, slow_after=0.2, timeout=0.5)
 
 
 def test_caller_connects_to_the_name_if_the_lookup_is_fast() -> None:
     """`slow` returns no addresses then. The same holds for an address instead of a name."""
     resolver = Resolver()
-    found = impatient(resolver)
+    found = short_timeout_cache(resolver)
     assert found.addresses_if_slow("db") is None
     assert found.addresses_if_slow("192.0.2.7") is None
     resolver.found = []
@@ -43,7 +43,7 @@ def test_caller_connects_to_the_name_if_the_lookup_is_fast() -> None:
 def test_last_result_is_used_while_the_nameserver_is_dead() -> None:
     """After a slow lookup, the last result is used at once. A new result replaces it, and a fast lookup ends this mode."""
     resolver = Resolver()
-    found = impatient(resolver)
+    found = short_timeout_cache(resolver)
     found.addresses_if_slow("db")
     resolver.lets.clear()
     assert found.addresses_if_slow("db") == ["192.0.2.1"]
@@ -56,7 +56,7 @@ def test_lookup_succeeds_for_the_next_caller_after_a_timeout() -> None:
     """The lookup continues after the first caller has given up."""
     resolver = Resolver()
     resolver.lets.clear()
-    found = impatient(resolver)
+    found = short_timeout_cache(resolver)
     with pytest.raises(OSError, match="the nameservers in /etc/resolv"):
         found.addresses_if_slow("db")
     resolver.lets.set()

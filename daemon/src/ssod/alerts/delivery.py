@@ -36,7 +36,7 @@ class DeliveryQueue:
         try:
             self._queue.put_nowait((event, body))
         except asyncio.QueueFull:
-            self._give_up(event, f"{MAX_QUEUED} others wait for it already")
+            self._give_up(event, f"{MAX_QUEUED} other events are already queued")
 
     async def deliver_next(self) -> None:
         event, body = await self._queue.get()
@@ -47,13 +47,13 @@ class DeliveryQueue:
                 if delay is None:
                     self._give_up(event, str(error))
                     return
-                log.warning("an event is sent again", event_name=event, receiver=self._receiver, why=str(error))
+                log.warning("retrying the delivery of an event", event_name=event, receiver=self._receiver, why=str(error))
                 await asyncio.sleep(delay)
             else:
                 self._count(True)
-                log.info("an event was told", event_name=event, receiver=self._receiver)
+                log.info("delivered an event", event_name=event, receiver=self._receiver)
                 return
 
     def _give_up(self, event: str, why: str) -> None:
         self._count(False)
-        log.error("an event could not be told", event_name=event, receiver=self._receiver, why=why)
+        log.error("failed to deliver an event", event_name=event, receiver=self._receiver, why=why)

@@ -22,7 +22,7 @@ class ExecSink:
         self._timeout = timeout
 
     def __call__(self, body: bytes) -> None:
-        """Run the program and wait for its end. Raises NotDelivered if it cannot run, takes too long, or fails.
+        """Run the program and wait for its end. Raises DeliveryFailed if it cannot run, takes too long, or fails.
 
         Its output goes to the journal, like that of ssod.
         """
@@ -52,7 +52,7 @@ def find_unsafe_reason(path: str) -> str | None:
     try:
         real = Path(path).resolve(strict=True)
         if not stat.S_ISREG(real.stat().st_mode) or not os.access(real, os.X_OK):
-            return f"{path} is no file that ssod may run"
+            return f"{path} is not a file that ssod may run"
         for each in {*(real, *real.parents), *Path(path).parents}:
             status = each.stat()
             is_writable_by_others = status.st_mode & (stat.S_IWGRP | stat.S_IWOTH) and not status.st_mode & stat.S_ISVTX

@@ -16,7 +16,7 @@ from ssod.db.environment import Database, read_environment, read_servers
 from ssod.errors import VersionConflict
 from ssod.failover.repository import read_standby_reports
 
-# Delete an event this long after its end (seconds). This must be longer than HOLD_OFF.
+# Delete an event this long after its end (seconds). This must be longer than HOLD_OFF_SECONDS.
 RETENTION_SECONDS = 86_400.0
 
 
@@ -56,7 +56,7 @@ class AlertRepository:
 
     def record_start(self, event: str, subject: str, value: str) -> SentAlert | None:
         """Record the beginning of an event. If this returns an event, the caller must send it. If this returns None, another server
-        sends it, or the same event ended less than HOLD_OFF ago.
+        sends it, or the same event ended less than HOLD_OFF_SECONDS ago.
         """
         same = (t.told_event.c.event == event, t.told_event.c.subject == subject)
         try:

@@ -70,7 +70,7 @@ class AlertService:
         try:
             await self._check_conditions()
         except DatabaseUnavailable:
-            return  # the watcher reports that the database is lost
+            return  # the database poller reports that the database is lost
 
     def _check_database(self) -> bool:
         """Return whether the database is lost. If this server was the master, send a notification when the database is lost, and

@@ -27,7 +27,7 @@ class WebhookSink:
         self._timeout = timeout
 
     async def __call__(self, body: bytes) -> None:
-        """Raises NotDelivered. A redirection is not followed, and counts as a failure."""
+        """Raises DeliveryFailed. A redirection is not followed, and counts as a failure."""
         try:
             async with asyncio.timeout(self._timeout):
                 status = await self._post(body)

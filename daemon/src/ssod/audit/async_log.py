@@ -1,7 +1,7 @@
 """The audit log, as the event loop uses it. A separate thread writes the lines, so that a disk that does not answer blocks no other
 work.
 
-`AuditLog.trouble` says what is wrong with the log. The status, the health and the metrics show it.
+`AuditLog.problem` says what is wrong with the log. The status, the health and the metrics show it.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 # How long a request waits until its line is written (seconds). During a snapshot, a disk does not answer for about a second.
 WRITE_TIMEOUT = 3.0
-# During PATIENCE, check this many times whether the line is written.
+# During WRITE_TIMEOUT, check this many times whether the line is written.
 TIMEOUT_TICKS = 3
 # If several callers check the log within this time, they share one check (seconds).
 CHECK_CACHE_SECONDS = 0.5
@@ -109,7 +109,7 @@ class AuditLog:
         except AuditUnavailable as unavailable:
             error = unavailable
         except Exception as defect:  # otherwise, the requests would wait for ever
-            error = _unavailable(f"ssod made a mistake: {type(defect).__name__}: {defect}")
+            error = _unavailable(f"internal error: {type(defect).__name__}: {defect}")
         self._error = error
         os.eventfd_write(done_fd, 1)
 
@@ -157,7 +157,7 @@ class AuditLog:
             self._on_problem(problem)
 
     async def check(self) -> bool:
-        """Check whether the log can be written. Returns False if the disk has not answered within LOOK_LIMIT."""
+        """Check whether the log can be written. Returns False if the disk has not answered within CHECK_TIMEOUT."""
         if self._check_task is None or (self._check_task.done() and time.monotonic() - self._checked_at > CHECK_CACHE_SECONDS):
             self._check_task = asyncio.create_task(self._check())
         if self.problem != self._timeout_problem:
@@ -179,7 +179,7 @@ class AuditLog:
         await self._call_in_thread(self._file.reopen)
 
     async def verify_head(self, known: Head, source: str) -> str | None:
-        """Like FileAudit.expect. Raises OSError."""
+        """Like AuditWriter.verify_head. Raises OSError."""
         return await self._call_in_thread(partial(self._file.verify_head, known, source))
 
     async def _call_in_thread(self, function: Callable[[], T]) -> T:

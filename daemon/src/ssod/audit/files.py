@@ -44,7 +44,7 @@ _ROTATED = re.compile(r"[-_.][-_.:0-9]*[0-9](\.(gz|bz2|xz|zst))?")
 
 
 def find_log_files(log: Path) -> list[Path]:
-    """The log and its rotated files, oldest first. Raises one of the exceptions in DAMAGED.
+    """The log and its rotated files, oldest first. Raises one of the exceptions in READ_ERRORS.
 
     Finds names such as `audit.log.2.gz` and `audit.log-2026-11-23`. Also finds files with other names, or in directories beside the
     log, if their last line comes right before the first line of a known file.
@@ -85,7 +85,7 @@ def _find_predecessors(known: list[Path], others: list[Path]) -> Iterator[Path]:
 
 def sort_by_sequence(files: list[Path]) -> list[Path]:
     """Sort files by the sequence number in their first line, because their names and times may have been changed. Raises one of
-    the exceptions in DAMAGED.
+    the exceptions in READ_ERRORS.
     """
 
     def place(path: Path) -> tuple[int, float]:
@@ -96,7 +96,7 @@ def sort_by_sequence(files: list[Path]) -> list[Path]:
 
 
 def read_lines(path: Path) -> Iterator[bytes]:
-    """Yield each line with its line end. Lines longer than CHUNK are cut. Raises an exception in DAMAGED."""
+    """Yield each line with its line end. Lines longer than CHUNK_BYTES are cut. Raises an exception in READ_ERRORS."""
     with path.open("rb") as file:
         beginning = file.read(len(_ZSTD) + 2)
         file.seek(0)
@@ -149,14 +149,14 @@ def _read_first_line(path: Path) -> ChainedLine | None:
 
 def read_rotated_head(log: Path) -> Head | None:
     """The number and hash of the last line in the newest rotated file. None if there is no such file or no line. Raises one of the
-    exceptions in DAMAGED.
+    exceptions in READ_ERRORS.
     """
     rotated = [path for path in find_log_files(log) if path != log]
     return read_head(rotated[-1]) if rotated else None
 
 
 def read_head(path: Path) -> Head | None:
-    """The number and hash of the last valid line in a file, or None. Raises an exception in DAMAGED."""
+    """The number and hash of the last valid line in a file, or None. Raises an exception in READ_ERRORS."""
     if not _is_compressed(path):
         return next((entry.head for raw in _read_backwards(path) if (entry := parse_line(raw))), None)
     last = None
@@ -166,7 +166,7 @@ def read_head(path: Path) -> Head | None:
 
 
 def read_recent_lines(log: Path, count: int) -> list[AuditLine]:
-    """The last `count` lines of the log and its rotated files, oldest first. Raises an exception in DAMAGED."""
+    """The last `count` lines of the log and its rotated files, oldest first. Raises an exception in READ_ERRORS."""
     found: list[AuditLine] = []
     for path in _newest_first(log):
         compressed = _is_compressed(path)
@@ -200,7 +200,7 @@ def count_partial_bytes(path: Path) -> int:
 
 
 def _read_backwards(path: Path) -> Iterator[bytes]:
-    """Yield the text between the line ends of a file, starting with the last one. Lines that are longer than CHUNK are cut."""
+    """Yield the text between the line ends of a file, starting with the last one. Lines longer than CHUNK_BYTES are cut."""
     with path.open("rb") as file:
         position = file.seek(0, os.SEEK_END)
         rest = b""

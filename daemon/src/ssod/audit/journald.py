@@ -36,8 +36,8 @@ READ_ACTIONS = frozenset(
 )
 REPEAT_SECONDS = 60.0
 MAX_TRACKED = 10_000
-# Copy at most this many lines at once, and then one line every PAUSE seconds. journald would accept ten times as many before it
-# drops messages of a service.
+# Copy at most this many lines at once, and then one line every RATE_INTERVAL seconds. journald would accept ten times as many
+# before it drops messages of a service.
 RATE_BURST = 1000
 RATE_INTERVAL = 1 / 32
 

@@ -43,10 +43,10 @@ def new_line(call: Call, act: str, subject: str, key_id: str = "", outcome: str 
 
 
 class AuditWriter:
-    """The file of the audit log. All methods may block. Call all of them from the same thread, except `anchor()`.
+    """The file of the audit log. All methods may block. Call all of them from the same thread, except `checkpoint()`.
 
-    The file `anchor` has the number and hash of the last line that is certainly on the disk. `mirror` is called with each line.
-    `warnings` has sentences about problems in the log. The caller reports them and then removes them.
+    The file `checkpoint_path` has the number and hash of the last line that is certainly on the disk. `mirror` is called with each
+    line. `warnings` has sentences about problems in the log. The caller reports them and then removes them.
     """
 
     def __init__(self, path: str, checkpoint_path: Path, mirror: Mirror = no_mirror, reserve: int = RESERVE_BYTES) -> None:

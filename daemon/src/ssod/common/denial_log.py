@@ -10,7 +10,7 @@ from contextlib import suppress
 from ssod.common.ports import AuditRecorder, Call, Clock
 from ssod.errors import AuditUnavailable, Forbidden
 
-# Each caller can cause this many lines at once, and then one line every PAUSE seconds. That is at most 2 MB a day.
+# Each caller can cause this many lines at once, and then one line every RATE_INTERVAL seconds. That is at most 2 MB a day.
 RATE_BURST = 20
 RATE_INTERVAL = 10.0
 # A line contains at most this many characters of the requested path.
@@ -23,8 +23,8 @@ class DenialLog:
     def __init__(self, audit: AuditRecorder, clock: Clock) -> None:
         self._audit = audit
         self._clock = clock
-        # For each caller, this has two values: the time from which the caller can cause AT_ONCE lines at once again, and the number
-        # of refusals that were not written since the last line.
+        # For each caller, this has two values: the time from which the caller can cause RATE_BURST lines at once again, and the
+        # number of refusals that were not written since the last line.
         self._buckets: OrderedDict[str, tuple[float, int]] = OrderedDict()
 
     def record(self, call: Call, refusal: Forbidden, act: str) -> None:
@@ -36,7 +36,7 @@ class DenialLog:
             self._buckets[call.caller.name] = (until, suppressed + 1)
             return
         outcome = f"{refusal.problem}, and {suppressed} more that are not noted" if suppressed else refusal.problem
-        with suppress(AuditUnavailable):  # the log reports this as its `trouble`
+        with suppress(AuditUnavailable):  # the log reports this as its `problem`
             self._audit.record(call, refusal.act or act[:MAX_ACTION_LENGTH], refusal.subject, outcome=outcome)
         self._buckets[call.caller.name] = (until + RATE_INTERVAL, 0)
         if len(self._buckets) > MAX_CALLERS:

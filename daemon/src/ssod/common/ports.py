@@ -1,4 +1,4 @@
-"""Defines what `service` needs from outside: the clock, random numbers, the audit log, and the other servers."""
+"""Defines what the services need from outside: the clock, the audit log, and the other servers."""
 
 from __future__ import annotations
 

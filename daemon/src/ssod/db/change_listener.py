@@ -40,10 +40,12 @@ class ChangeListener(Protocol):
         """Check whether there are new changes. `receive` then returns them."""
 
     def receive(self) -> list[Change]:
-        """Return the changes. Raises LineLost."""
+        """Return the changes. Raises ListenerDisconnected."""
 
     def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
-        """Call this after a transaction of this process. Returns the changes that `receive` will not return. Raises LineLost."""
+        """Call this after a transaction of this process. Returns the changes that `receive` will not return. Raises
+        ListenerDisconnected.
+        """
 
     def close(self) -> None: ...
 
@@ -53,7 +55,7 @@ def open_listener(database: Database) -> ChangeListener:
     try:
         return PostgresListener(database) if database.kind == "postgresql" else SqliteListener(database)
     except (SQLAlchemyError, _driver_error(database), sqlite3.Error) as error:
-        raise DatabaseUnavailable(f"the SSO database does not tell of changes: {describe_error(error)}") from None
+        raise DatabaseUnavailable(f"cannot listen for changes in the SSO database: {describe_error(error)}") from None
 
 
 def _driver_error(database: Database) -> type[Exception]:

@@ -91,12 +91,12 @@ def encode_change(change: Change) -> str:
 
 
 def encode_origin(schema: str, sent: str) -> str:
-    """The payload for ORIGIN. It repeats the announcement, because PostgreSQL drops equal notifications of a transaction."""
+    """The payload for ORIGIN_CHANNEL. It repeats the change, because PostgreSQL drops equal notifications of a transaction."""
     return f"{schema}\n{sent}"
 
 
 def decode_changes(payloads: Iterable[str]) -> list[Change]:
     """Read the changes from the notifications of PostgreSQL. If this version of ssod cannot read a notification, raises one
-    of the exceptions in UNREADABLE.
+    of the exceptions in DECODE_ERRORS.
     """
     return [msgspec.json.decode(each, type=Change) for each in payloads]

@@ -89,7 +89,7 @@ def _set_up_session(dialect: Dialect, options: str, restored: bool, connection: 
 
 
 # If the database's address moves to another host during an attempt to connect, the kernel tries again only after 1, 3 and 7 s. So
-# make a new attempt after KNOCK_PAUSE, and give up after KNOCK_LIMIT (seconds).
+# make a new attempt after PROBE_INTERVAL, and give up after PROBE_TIMEOUT (seconds).
 PROBE_INTERVAL = 0.4
 PROBE_TIMEOUT = 1.0
 
@@ -143,8 +143,8 @@ def _probe_port(dialect: Any, _record: object, _arguments: object, parameters: d
         raise dialect.loaded_dbapi.OperationalError(f"connection to {host} port {port or 5432} failed: {why}")
 
 
-# Wait up to SQLITE_PATIENCE seconds for other processes that write to a SQLite file. If SQLite does not wait itself, try again
-# after SQLITE_PAUSE seconds.
+# Wait up to SQLITE_BUSY_TIMEOUT seconds for other processes that write to a SQLite file. If SQLite does not wait itself, try again
+# after SQLITE_RETRY_DELAY seconds.
 SQLITE_BUSY_TIMEOUT = 5.0
 SQLITE_RETRY_DELAY = 0.01
 

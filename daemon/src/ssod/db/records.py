@@ -11,8 +11,8 @@ from ssod.schemas.applications import ApplicationType, Field, Flags
 
 T = TypeVar("T")
 
-# On a copy of the master's machine, ssod reports every RIVAL_PAUSE seconds that it is running. This ssod counts as gone if it has
-# not reported for RIVAL_SECONDS.
+# On a copy of the master's machine, ssod reports every RIVAL_REPORT_INTERVAL seconds that it is running. This ssod counts as gone
+# if it has not reported for RIVAL_TIMEOUT.
 RIVAL_REPORT_INTERVAL = 10.0
 RIVAL_TIMEOUT = 30.0
 
@@ -151,7 +151,7 @@ ALL_FIELDS = ""
 
 
 class Application(NamedTuple):
-    """`leaving` has the names of fields whose values are being deleted, or EVERYTHING. Nobody can read these values any more."""
+    """`leaving` has the names of fields whose values are being deleted, or ALL_FIELDS. Nobody can read these values any more."""
 
     name: str
     description: str

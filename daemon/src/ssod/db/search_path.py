@@ -62,7 +62,7 @@ class _Session(NamedTuple):
 
 
 def select_schema(connection: Any, options: str, *, restored: bool) -> str:
-    """Reduce the search_path of a new connection to the schema of its environment, and return the schema. Raises SchemaUnclear.
+    """Reduce the search_path of a new connection to the schema of its environment, and return the schema. Raises AmbiguousSchema.
 
     `options` is the parameter of the URL. A `restored` copy needs no search_path if it has only one environment.
     """

@@ -1,8 +1,8 @@
 """Lets each request wait until its audit lines are in the file: before it changes anything, and before it is answered. The
 background loops of `ssod` wait in the same way.
 
-A thread writes the lines of several requests at once, as a *batch* (audit/async_log.py). `Offload` waits before it uses the
-database or the disk, and `transport` waits before it answers. Call `wait_written` yourself only before other actions, for example
+A thread writes the lines of several requests at once, as a *batch* (audit/async_log.py). `BlockingExecutor` waits before it uses
+the database or the disk, and the API waits before it answers. Call `wait_written` yourself only before other actions, for example
 before you ask another server.
 """
 

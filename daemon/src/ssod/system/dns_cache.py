@@ -48,7 +48,7 @@ class DnsCache:
         """If the look-up of the host is slow, return the addresses to connect to. If it is quick, return None: then connect to the
         name itself.
 
-        If the host was found before, this blocks for `self._quick` seconds at most. Raises OSError if the host is not found.
+        If the host was found before, this blocks for `self._slow_after` seconds at most. Raises OSError if the host is not found.
         """
         try:
             ip_address(host)

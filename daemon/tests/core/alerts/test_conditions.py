@@ -33,30 +33,30 @@ from ssod.core.ha.takeover import StandbyReport, Takeover, TakeoverSummary
 
 NOW = datetime(2026, 7, 1, tzinfo=UTC)
 KEY, OTHER = "1" * 32, "2" * 32
-OWN = LocalState("m1", is_enrolled=True, attached=True, is_master=True, lacks_keyring=False, certificate_days=100)
-PLAIN = OWN._replace(server="s1", is_master=False)
+LOCAL_STATE = LocalState("m1", is_enrolled=True, attached=True, is_master=True, lacks_keyring=False, certificate_days=100)
+PLAIN = LOCAL_STATE._replace(server="s1", is_master=False)
 M1 = ServerView("m1", True, KEY, KEY, NOW)
 M2 = ServerView("m2", True, KEY, KEY, NOW)
 S1 = ServerView("s1", False, KEY, None, NOW)
-SEEN = EnvironmentView(NOW.timestamp(), "m1", 3, NOW.timestamp() - 1, KEY, NOW - timedelta(days=10), True, (M1, M2, S1), ())
-ALONE = SEEN._replace(servers=None)
+VIEW = EnvironmentView(NOW.timestamp(), "m1", 3, NOW.timestamp() - 1, KEY, NOW - timedelta(days=10), True, (M1, M2, S1), ())
+ALONE = VIEW._replace(servers=None)
 
 
-def found(own: LocalState, seen: EnvironmentView | None) -> dict[tuple[str, str], Condition]:
+def evaluate(own: LocalState, seen: EnvironmentView | None) -> dict[tuple[str, str], Condition]:
     all_of_them = evaluate_conditions(own, seen, Thresholds())
     by_key = {each.key: each for each in all_of_them}
     assert len(by_key) == len(all_of_them), "one finding an event"
     return by_key
 
 
-def holding(own: LocalState, seen: EnvironmentView | None) -> set[tuple[str, str]]:
-    return {key for key, each in found(own, seen).items() if each.is_active}
+def active_alerts(own: LocalState, seen: EnvironmentView | None) -> set[tuple[str, str]]:
+    return {key for key, each in evaluate(own, seen).items() if each.is_active}
 
 
 def test_healthy_environment_has_no_active_events() -> None:
     """The master reports explicitly that each of its events is inactive."""
-    assert holding(OWN, SEEN) == set()
-    assert set(found(OWN, SEEN)) == {
+    assert active_alerts(LOCAL_STATE, VIEW) == set()
+    assert set(evaluate(LOCAL_STATE, VIEW)) == {
         (NO_KEYRING, "m1"),
         (AUDIT_UNAVAILABLE, "m1"),
         (CERTIFICATE_EXPIRES, "m1"),
@@ -79,10 +79,10 @@ def test_healthy_environment_has_no_active_events() -> None:
 
 def test_takeover_is_reported_for_the_server_that_took_over() -> None:
     """The event names both servers, the time, the reason and the duration."""
-    takeover = Takeover(3, "m1", "m2", "m2 was silent", SEEN.now - 22, SEEN.now - 12, SEEN.now - 11)
-    own = OWN._replace(takeovers=TakeoverSummary(paused=True, replaced=takeover))
-    assert holding(own, SEEN) == {(TAKEOVERS_PAUSED, ""), (MASTER_REPLACED, "m1")}
-    said = found(own, SEEN)[MASTER_REPLACED, "m1"].detail
+    takeover = Takeover(3, "m1", "m2", "m2 was silent", VIEW.now - 22, VIEW.now - 12, VIEW.now - 11)
+    own = LOCAL_STATE._replace(takeovers=TakeoverSummary(paused=True, replaced=takeover))
+    assert active_alerts(own, VIEW) == {(TAKEOVERS_PAUSED, ""), (MASTER_REPLACED, "m1")}
+    said = evaluate(own, VIEW)[MASTER_REPLACED, "m1"].detail
     assert said.startswith("m1 took over from m2 at ")
     assert said.endswith("; it acted 11.0 s after m2 was last heard of.")
 
@@ -101,8 +101,8 @@ def ago(seconds: float) -> datetime:
         ({"servers": (M1, M2, S1._replace(last_seen=None, key_id=None))}, set()),
         ({"servers": (M1, M2._replace(sealed_key_id=OTHER), S1)}, {(NO_STANDBY, "")}),
         ({"servers": (M1._replace(sealed_key_id=None), M2, S1)}, set()),
-        ({"standby_reports": (StandbyReport("m2", 0, None, ("its disk is full",), SEEN.now),)}, {(NO_STANDBY, "")}),
-        ({"standby_reports": (StandbyReport("m2", 0, None, ("its disk is full",), SEEN.now - STALE_AFTER_SECONDS - 1),)}, set()),
+        ({"standby_reports": (StandbyReport("m2", 0, None, ("its disk is full",), VIEW.now),)}, {(NO_STANDBY, "")}),
+        ({"standby_reports": (StandbyReport("m2", 0, None, ("its disk is full",), VIEW.now - STALE_AFTER_SECONDS - 1),)}, set()),
         ({"servers": (M1, S1)}, set()),
         ({"servers": (M1, M2, S1._replace(key_id=OTHER))}, {(KEY_IDS_DIFFER, "")}),
         ({"servers": (M1, M2, S1._replace(key_id=OTHER, last_seen=ago(10_000)))}, {(SERVER_DOWN, "s1")}),
@@ -114,9 +114,11 @@ def ago(seconds: float) -> datetime:
 )
 def test_only_the_master_reports_problems_of_the_environment(changed: dict[str, Any], expected: set[tuple[str, str]]) -> None:
     """Only the master judges other servers and the master secret. All others have none of these findings."""
-    seen = SEEN._replace(**changed)
-    assert holding(OWN, seen) == expected
-    assert not {key for key in found(PLAIN, seen) if key[0] in {SERVER_DOWN, NO_STANDBY, KEY_IDS_DIFFER, NOT_BACKED_UP, SECRET_OLD}}
+    seen = VIEW._replace(**changed)
+    assert active_alerts(LOCAL_STATE, seen) == expected
+    assert not {
+        key for key in evaluate(PLAIN, seen) if key[0] in {SERVER_DOWN, NO_STANDBY, KEY_IDS_DIFFER, NOT_BACKED_UP, SECRET_OLD}
+    }
 
 
 def test_one_missed_report_does_not_make_a_server_count_as_down() -> None:
@@ -126,19 +128,19 @@ def test_one_missed_report_does_not_make_a_server_count_as_down() -> None:
 @pytest.mark.parametrize(
     ("changed", "lost", "held"),
     [
-        ({"confirmed_at": SEEN.now - CONFIRMATION_WINDOW}, False, 0.0),
-        ({"confirmed_at": SEEN.now - CONFIRMATION_WINDOW - 1}, True, CONFIRMATION_WINDOW + 1),
-        ({"confirmed_at": SEEN.now + 3600}, True, 0.0),
+        ({"confirmed_at": VIEW.now - CONFIRMATION_WINDOW}, False, 0.0),
+        ({"confirmed_at": VIEW.now - CONFIRMATION_WINDOW - 1}, True, CONFIRMATION_WINDOW + 1),
+        ({"confirmed_at": VIEW.now + 3600}, True, 0.0),
         ({"confirmed_at": None}, True, 0.0),
         ({"master": None, "confirmed_at": None}, True, 0.0),
         ({"master": None, "confirmed_at": None, "epoch": 0}, False, 0.0),
     ],
     ids=["confirmed", "not confirmed", "the clock was set back", "stepped down", "none is named", "there never was one"],
 )
-@pytest.mark.parametrize("own", [OWN, PLAIN, PLAIN._replace(attached=False)], ids=["master", "attached", "detached"])
+@pytest.mark.parametrize("own", [LOCAL_STATE, PLAIN, PLAIN._replace(attached=False)], ids=["master", "attached", "detached"])
 def test_all_servers_agree_whether_the_master_is_lost(own: LocalState, changed: dict[str, Any], lost: bool, held: float) -> None:
     """This depends on the database's clock, and not on which servers can reach each other."""
-    finding = found(own, ALONE._replace(**changed))[MASTER_LOST, ""]
+    finding = evaluate(own, ALONE._replace(**changed))[MASTER_LOST, ""]
     assert (finding.is_active, finding.active_for) == (lost, pytest.approx(held))
 
 
@@ -156,20 +158,20 @@ def test_detached_server_reports_it_only_while_there_is_a_master(
     own: LocalState, seen: EnvironmentView | None, expected: bool | None
 ) -> None:
     """Without a master, no server is attached, and this is reported only once."""
-    finding = found(own, seen).get((SERVER_DETACHED, "s1"))
+    finding = evaluate(own, seen).get((SERVER_DETACHED, "s1"))
     assert (finding.is_active if finding else None) is expected
 
 
 def test_server_reports_its_own_problems_without_the_database() -> None:
     own = PLAIN._replace(lacks_keyring=True, certificate_days=20, is_unaudited=True)
-    assert holding(own, None) == {(NO_KEYRING, "s1"), (CERTIFICATE_EXPIRES, "s1"), (AUDIT_UNAVAILABLE, "s1")}
-    assert found(own, None)[CERTIFICATE_EXPIRES, "s1"].value == "20"
-    assert holding(own._replace(certificate_days=21, lacks_keyring=False, is_unaudited=False), None) == set()
+    assert active_alerts(own, None) == {(NO_KEYRING, "s1"), (CERTIFICATE_EXPIRES, "s1"), (AUDIT_UNAVAILABLE, "s1")}
+    assert evaluate(own, None)[CERTIFICATE_EXPIRES, "s1"].value == "20"
+    assert active_alerts(own._replace(certificate_days=21, lacks_keyring=False, is_unaudited=False), None) == set()
 
 
 def test_server_that_is_not_enrolled_reports_nothing() -> None:
     """It may be about to be added, or it was removed. Neither is an event."""
-    assert found(PLAIN._replace(is_enrolled=False, certificate_days=-1), None) == {}
+    assert evaluate(PLAIN._replace(is_enrolled=False, certificate_days=-1), None) == {}
 
 
 def test_master_ends_the_events_of_a_removed_server() -> None:
@@ -178,13 +180,13 @@ def test_master_ends_the_events_of_a_removed_server() -> None:
     """
     told = [SentAlert(CERTIFICATE_EXPIRES, name, "3", 1.0, None) for name in ("gone", "s1")]
     told.append(SentAlert("SsoOfANewerVersion", "gone", "", 1.0, None))
-    ended = found(OWN, SEEN._replace(sent=tuple(told)))
+    ended = evaluate(LOCAL_STATE, VIEW._replace(sent=tuple(told)))
     assert ("SsoOfANewerVersion", "gone") not in ended
     assert not ended[CERTIFICATE_EXPIRES, "gone"].is_active
     assert (CERTIFICATE_EXPIRES, "s1") not in ended
 
 
 def test_master_reports_a_rollback_with_what_is_lost() -> None:
-    own = OWN._replace(rollback="it has lost a rotation")
-    assert holding(own, SEEN) == {(ROLLED_BACK, "")}
-    assert found(own, SEEN)[ROLLED_BACK, ""].detail == "it has lost a rotation."
+    own = LOCAL_STATE._replace(rollback="it has lost a rotation")
+    assert active_alerts(own, VIEW) == {(ROLLED_BACK, "")}
+    assert evaluate(own, VIEW)[ROLLED_BACK, ""].detail == "it has lost a rotation."

@@ -27,7 +27,7 @@ from ssod.core.alerts.kinds import (
 
 ROLE = Path(__file__).parents[4] / "roles" / "monitoring"
 NOW = 1_000_000.0
-HOLDS, OVER = Condition(MASTER_LOST, "", True), Condition(MASTER_LOST, "", False)
+ACTIVE, RESOLVED = Condition(MASTER_LOST, "", True), Condition(MASTER_LOST, "", False)
 OPEN = SentAlert(MASTER_LOST, "", "", NOW - 100, None)
 
 
@@ -71,40 +71,40 @@ def test_events_match_the_prometheus_alerts() -> None:
     )
 
 
-def ripe(since: ActiveSince, finding: Condition, now: float) -> tuple[ActiveSince, bool]:
+def stable_conditions(since: ActiveSince, finding: Condition, now: float) -> tuple[ActiveSince, bool]:
     after, found = debounce(since, [finding], now, Thresholds())
     return after, bool(found)
 
 
 def test_event_starts_after_its_condition_has_lasted_long_enough() -> None:
     """For a lost master, this is 15 s. The end of an event counts at once."""
-    since, counts = ripe({}, HOLDS, 10.0)
+    since, counts = stable_conditions({}, ACTIVE, 10.0)
     assert not counts
-    since, counts = ripe(since, HOLDS, 24.9)
+    since, counts = stable_conditions(since, ACTIVE, 24.9)
     assert not counts
-    since, counts = ripe(since, HOLDS, 25.0)
+    since, counts = stable_conditions(since, ACTIVE, 25.0)
     assert counts
-    assert ripe(since, OVER, 26.0) == ({}, True)
+    assert stable_conditions(since, RESOLVED, 26.0) == ({}, True)
 
 
-@pytest.mark.parametrize("broken", [[OVER], []], ids=["it did not hold", "it was not known"])
+@pytest.mark.parametrize("broken", [[RESOLVED], []], ids=["it did not hold", "it was not known"])
 def test_waiting_time_restarts_after_an_interruption(broken: list[Condition]) -> None:
     """As in Prometheus, a condition must hold without interruption."""
-    since, _ = ripe({}, HOLDS, 10.0)
+    since, _ = stable_conditions({}, ACTIVE, 10.0)
     since, _ = debounce(since, broken, 20.0, Thresholds())
-    since, counts = ripe(since, HOLDS, 24.0)
+    since, counts = stable_conditions(since, ACTIVE, 24.0)
     assert not counts
-    assert ripe(since, HOLDS, 39.0)[1]
+    assert stable_conditions(since, ACTIVE, 39.0)[1]
 
 
 def test_event_starts_sooner_if_its_condition_is_known_to_be_old() -> None:
     """An event never starts at the first check. After a database outage, the master may confirm itself again at any moment."""
-    known = HOLDS._replace(active_for=1000.0)
-    since, counts = ripe({}, known, 10.0)
+    known = ACTIVE._replace(active_for=1000.0)
+    since, counts = stable_conditions({}, known, 10.0)
     assert not counts
-    assert ripe(since, known, 10.1)[1]
-    assert not ripe({HOLDS.key: 10.0}, HOLDS._replace(active_for=14.9), 15.0)[1]
-    assert ripe({HOLDS.key: 10.0}, HOLDS._replace(active_for=15.0), 15.0)[1]
+    assert stable_conditions(since, known, 10.1)[1]
+    assert not stable_conditions({ACTIVE.key: 10.0}, ACTIVE._replace(active_for=14.9), 15.0)[1]
+    assert stable_conditions({ACTIVE.key: 10.0}, ACTIVE._replace(active_for=15.0), 15.0)[1]
 
 
 def test_waiting_time_is_measured_for_each_server() -> None:
@@ -116,7 +116,7 @@ def test_waiting_time_is_measured_for_each_server() -> None:
 
 def test_waiting_time_for_a_lost_master_is_configurable() -> None:
     for seconds_held, expected in ((15.9, 0), (16.0, 1)):
-        _, counting = debounce({HOLDS.key: 0.0}, [HOLDS], seconds_held, Thresholds(master_lost_after=16))
+        _, counting = debounce({ACTIVE.key: 0.0}, [ACTIVE], seconds_held, Thresholds(master_lost_after=16))
         assert len(counting) == expected
     assert Thresholds(master_lost_after=16).min_duration(SECRET_OLD) == 3600
 
@@ -124,15 +124,15 @@ def test_waiting_time_for_a_lost_master_is_configurable() -> None:
 @pytest.mark.parametrize(
     ("finding", "told", "is_due", "settled"),
     [
-        (HOLDS, None, True, False),
-        (OVER, None, False, True),
-        (HOLDS, OPEN, False, True),
-        (OVER, OPEN, True, False),
-        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS + 0.1), False, False),
-        (HOLDS, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS), True, False),
-        (OVER, OPEN._replace(ended_at=NOW - 1), False, True),
-        (HOLDS._replace(subject="m1"), OPEN, True, False),
-        (OVER._replace(event=SECRET_OLD), OPEN, False, True),
+        (ACTIVE, None, True, False),
+        (RESOLVED, None, False, True),
+        (ACTIVE, OPEN, False, True),
+        (RESOLVED, OPEN, True, False),
+        (ACTIVE, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS + 0.1), False, False),
+        (ACTIVE, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS), True, False),
+        (RESOLVED, OPEN._replace(ended_at=NOW - 1), False, True),
+        (ACTIVE._replace(subject="m1"), OPEN, True, False),
+        (RESOLVED._replace(event=SECRET_OLD), OPEN, False, True),
     ],
 )
 def test_event_is_reported_when_it_begins_and_ends(finding: Condition, told: SentAlert | None, is_due: bool, settled: bool) -> None:

@@ -41,14 +41,14 @@ DOCUMENTED_ALERT = {
 RFC3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z")
 
 
-def said(event: str, subject: str = "", *, value: str = "", ended: datetime | None = None) -> Any:
+def decode_message(event: str, subject: str = "", *, value: str = "", ended: datetime | None = None) -> Any:
     return json.loads(encode_message(AlertEvent(event, subject, value, BEGAN, ended), ORIGIN))
 
 
 @pytest.mark.parametrize("ended", [None, ENDED], ids=["firing", "resolved"])
 @pytest.mark.parametrize("event", KINDS)
 def test_message_has_exactly_the_documented_fields(event: str, ended: datetime | None) -> None:
-    document = said(event, "m1", value="3", ended=ended)
+    document = decode_message(event, "m1", value="3", ended=ended)
     assert {name: type(value) for name, value in document.items()} == DOCUMENTED
     (alert,) = document["alerts"]
     assert {name: type(value) for name, value in alert.items()} == DOCUMENTED_ALERT
@@ -65,7 +65,7 @@ def test_message_has_exactly_the_documented_fields(event: str, ended: datetime |
 
 
 def test_message_names_a_server_only_if_the_event_is_about_one() -> None:
-    document = said("SsoCertificateExpires", "m1", value="3")
+    document = decode_message("SsoCertificateExpires", "m1", value="3")
     assert document["commonLabels"] == {
         "alertname": "SsoCertificateExpires",
         "environment": "prod",
@@ -77,12 +77,12 @@ def test_message_names_a_server_only_if_the_event_is_about_one() -> None:
         "runbook_url": "https://wiki.example/runbooks/certificate-expires.md",
         "summary": "the certificate of m1 of prod expires in 3 days",
     }
-    assert "server" not in said("SsoMasterLost")["commonLabels"]
+    assert "server" not in decode_message("SsoMasterLost")["commonLabels"]
 
 
 def test_active_event_has_no_end_time() -> None:
     """The end has the value that Go writes for an unknown time."""
-    (holds,), (over,) = said("SsoMasterLost")["alerts"], said("SsoMasterLost", ended=ENDED)["alerts"]
+    (holds,), (over,) = decode_message("SsoMasterLost")["alerts"], decode_message("SsoMasterLost", ended=ENDED)["alerts"]
     assert (holds["startsAt"], holds["endsAt"]) == ("2026-01-02T03:04:05.600000Z", "0001-01-01T00:00:00Z")
     assert over["endsAt"] == "2026-01-02T03:05:00.000000Z"
     assert holds["fingerprint"] == over["fingerprint"]

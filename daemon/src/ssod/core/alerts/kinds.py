@@ -20,8 +20,8 @@ class Severity(StrEnum):
 
 
 class AlertKind(NamedTuple):
-    """`held` is how many seconds the event must be active before it is sent. `summary` may contain {environment}, {server} and
-    {value}.
+    """`min_duration` is how many seconds the event must be active before it is sent. `summary` may contain {environment}, {server}
+    and {value}.
     """
 
     severity: Severity
@@ -176,8 +176,8 @@ AlertKey = tuple[str, str]
 class Condition(NamedTuple):
     """Whether an event is active now (`is_active`). If a server cannot know this, it makes no finding.
 
-    `held` is how many seconds the event has certainly been active. `value` is for the summary, and `detail` is a sentence for the
-    description.
+    `active_for` is how many seconds the event has certainly been active. `value` is for the summary, and `detail` is a sentence for
+    the description.
     """
 
     event: str
@@ -254,6 +254,6 @@ def due_notifications(stable: Iterable[Condition], sent: Iterable[SentAlert], no
 
 
 def is_settled(stable: Iterable[Condition], sent: Iterable[SentAlert]) -> bool:
-    """Whether nothing is left to send, now or after HOLD_OFF."""
+    """Whether nothing is left to send, now or after HOLD_OFF_SECONDS."""
     known = {each.key for each in sent if each.ended_at is None}
     return all(condition.is_active == (condition.key in known) for condition in stable)
