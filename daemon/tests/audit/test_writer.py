@@ -311,7 +311,7 @@ def test_old_log_without_a_chain_continues_with_one(open_writer: OpenWriter, log
     log.write_bytes(b'{"time":1,"tracking_id":"","caller":"","act":"","subject":"","key_id":"","outcome":""}\n')
     audit = open_writer()
     record(audit)
-    assert verify_log(log) == ["audit.log:1: this is no line of ssod's"]
+    assert verify_log(log) == ["audit.log:1: this line was not written by ssod"]
     audit.close()
 
 
@@ -365,6 +365,8 @@ def test_file_without_line_ends_is_read_in_small_pieces(open_writer: OpenWriter,
     finally:
         tracemalloc.stop()
 
-    assert checked == [f"{next(log.parent.glob('audit.log*')).name if compressed else log.name}:3: this is no line of ssod's"]
+    assert checked == [
+        f"{next(log.parent.glob('audit.log*')).name if compressed else log.name}:3: this line was not written by ssod"
+    ]
     assert [line.act for line in audit.recent_lines] == ["encrypt", "encrypt"] + ([] if compressed else [LOG_TORN_ACTION])
     assert peak < 4 << 20

@@ -136,14 +136,14 @@ def test_verify_only_warns_about_an_incomplete_last_line(fake: FakeSsod, ssoctl:
     assert finished.code == 0
     assert f"warning: {log.file}:11: the beginning of a line" in finished.err
     log.older[1].write_bytes(log.older[1].read_bytes() + b'{"sequ')
-    assert f"{log.older[1]}:11: this is no line of ssod's" in ssoctl("audit", "verify", "--config", log.config).err
+    assert f"{log.older[1]}:11: this line was not written by ssod" in ssoctl("audit", "verify", "--config", log.config).err
 
 
 def test_verify_lists_at_most_100_problems(ssoctl: Ssoctl, tmp_path: Path) -> None:
     (tmp_path / "junk").write_bytes(b"junk\n" * 1000)
     finished = ssoctl("audit", "verify", tmp_path / "junk")
     assert finished.code == 1
-    assert finished.err.count("this is no line of ssod's") == 100
+    assert finished.err.count("this line was not written by ssod") == 100
     assert "  - and 900 more\n" in finished.err
 
 

@@ -82,7 +82,7 @@ def test_removed_lines_are_found(at: int, count: int) -> None:
 def test_inserted_line_is_found(at: int) -> None:
     """This includes a line with a correct chain value, because the following line depends on the one before it."""
     lines = [*GOOD[:at], forge(at + 1, ENTRIES[at - 1].chain), *GOOD[at:]]
-    assert check(lines) == [f"{at + 2}: this line belongs right after {at}: what stands between was put in or moved"]
+    assert check(lines) == [f"{at + 2}: this line belongs right after {at}: the lines in between were inserted or moved"]
     lines[at] = forge(at + 1, "1" * 64)
     assert check(lines)[0] == f"{at + 1}: this line was edited"
     assert len(check(lines)) == 2
@@ -92,15 +92,15 @@ def test_swapped_lines_are_found() -> None:
     lines = [*GOOD[:3], GOOD[4], GOOD[3], *GOOD[5:]]
     assert check(lines) == [
         "4: before it line 4 is missing",
-        "5: this line belongs right after 3: what stands between was put in or moved",
-        "6: this line belongs right after 4: what stands between was put in or moved",
+        "5: this line belongs right after 3: the lines in between were inserted or moved",
+        "6: this line belongs right after 4: the lines in between were inserted or moved",
     ]
 
 
 def test_duplicated_line_is_found() -> None:
     assert check([*GOOD[:6], GOOD[2], *GOOD[6:]]) == [
-        "7: this line belongs right after 2: what stands between was put in or moved",
-        "8: this line belongs right after 6: what stands between was put in or moved",
+        "7: this line belongs right after 2: the lines in between were inserted or moved",
+        "8: this line belongs right after 6: the lines in between were inserted or moved",
     ]
 
 
@@ -136,7 +136,7 @@ def test_first_line_is_checked_after_older_files_were_deleted() -> None:
 
 @pytest.mark.parametrize("junk", [b"", b"{}", b"null", b"junk", b'{"chain":"' + b"0" * 64 + b'"}', GOOD[3][:-1], GOOD[3] + b" "])
 def test_invalid_line_is_reported_and_the_rest_still_checked(junk: bytes) -> None:
-    assert check([*GOOD[:4], junk, *GOOD[4:]]) == ["5: this is no line of ssod's"]
+    assert check([*GOOD[:4], junk, *GOOD[4:]]) == ["5: this line was not written by ssod"]
 
 
 @given(st.lists(st.one_of(st.binary(max_size=300), st.sampled_from(GOOD)), max_size=20))

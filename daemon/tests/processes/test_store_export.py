@@ -145,7 +145,7 @@ def altered(exported: dict[str, Any], section: str, number: int, **members: Any)
         ("applications", 2, {"contact": "x"}, "application store already exists and is different"),
         ("roles", 0, {"members": []}, "role sso_auditor already exists and is different"),
         ("roles", 0, {"role": "king"}, "there is no role king"),
-        ("roles", 0, {"members": ["alice"]}, "role sso_auditor: 'alice' names nobody"),
+        ("roles", 0, {"members": ["alice"]}, "role sso_auditor: 'alice' is not a valid principal"),
         ("configs", 0, {"ciphertexts": {}}, "configuration store/in.a already exists and is different"),
         ("configs", 0, {"application": "gone"}, "configuration gone/in.a: there is no such application"),
         ("configs", 0, {"ciphertexts": {"port": "hf1.AAAA"}}, "configuration store/in.a: the application has no field port"),
@@ -161,7 +161,7 @@ def altered(exported: dict[str, Any], section: str, number: int, **members: Any)
         ("mappings", 1, {"principal": "user:bob"}, "mapping gateway/user:bob is there 2 times"),
         ("disabled_by_user", 0, {"principal": "user:eve"}, "mapping gateway/user:eve is disabled by its user, and is not among"),
         ("unit_credentials", 0, {"field": "host"}, "credential pw of unit web@.service already exists and is different"),
-        ("unit_credentials", 0, {"unit": "web"}, "credential pw of unit web: 'web' is no unit"),
+        ("unit_credentials", 0, {"unit": "web"}, "credential pw of unit web: 'web' is not a unit"),
     ],
 )
 def test_invalid_entry_is_reported_and_nothing_is_imported(

@@ -454,7 +454,7 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
         for dry_run in (True, False):
             found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=dry_run)
             assert found.pruned == []
-            assert found.kept[0].reason.startswith("s1 cannot be asked" if who == "cut off" else "s1 uses")
+            assert found.kept[0].reason.startswith("s1 cannot be asked" if who == "cut off" else "s1 still uses")
         assert len(m1.node.held_key_ids) == 2
 
     async def nothing() -> None:

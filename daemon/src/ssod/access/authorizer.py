@@ -170,7 +170,7 @@ class Authorizer:
         if revocation is not None:
             raise CertificateRevoked(
                 f"the certificate of {revocation.name} has been revoked since {revocation.revoked_at:%Y-%m-%dT%H:%M:%SZ}",
-                next_step="if it is a server that is to come back, add it with add_server.yml, which gives it a new one",
+                next_step="to bring this server back, run add_server.yml, which gives it a new certificate",
             )
 
     async def ensure_loaded(self) -> None:

@@ -89,6 +89,6 @@ def _require_other_certificate(connection: Connection, name: str, key: str) -> N
     shown = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key == key)
     if connection.execute(shown).scalar_one() and not connection.execute(others).scalar_one():
         raise LastCertificate(
-            f"{name} is an enrolled server, and this is the only certificate that is known of it",
+            f"{name} is an enrolled server, and this is its only known certificate",
             next_step=f"remove the server (remove_server.yml, or `ssoctl servers remove {name}`), which revokes it too",
         )

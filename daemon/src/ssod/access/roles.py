@@ -65,7 +65,7 @@ class RoleService:
         if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authority.configured_grants):
             raise WouldLockOut(
                 f"{caller.name} would not be an SSO administrator any more, and could not undo this",
-                next_step="leave a principal of your own among them, or let another SSO administrator do it",
+                next_step="keep one of your own principals among the members, or let another SSO administrator do it",
             )
 
     def _role_members(self, role: str, members: frozenset[str]) -> RoleMembers:

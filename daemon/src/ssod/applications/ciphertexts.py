@@ -1,20 +1,45 @@
-"""Decrypts values that a caller sends as ciphertexts, for example from an export. After that, they are treated like values in plain
-text.
-"""
+"""Encrypts, decrypts and compares the values of a configuration or mapping, field by field."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring
+from ssod.core.crypto.keyring import Keyring, RandomBytes
+
+FieldPlace = Callable[[str], Place]
+
+
+class Changes(NamedTuple):
+    """What a new version changes: the names of fields, never values."""
+
+    added: list[str]
+    changed: list[str]
+    removed: list[str]
+
+    def __bool__(self) -> bool:
+        return any((self.added, self.changed, self.removed))
 
 
 class Ciphertexts(NamedTuple):
+    """Values that a caller sends encrypted, for example from an export."""
+
     texts: dict[str, str]
 
-    def decrypt(self, keyring: Keyring, place: Callable[[str], Place]) -> dict[str, str]:
+    def decrypt(self, keyring: Keyring, place: FieldPlace) -> dict[str, str]:
         """The decrypted values by field. Raises CiphertextRejected, UnknownKeyId."""
         return {field: keyring.open(place(field), envelope.from_text(text)).decode() for field, text in self.texts.items()}
+
+
+def encrypt_fields(keyring: Keyring, place: FieldPlace, values: Mapping[str, str], random: RandomBytes) -> dict[str, bytes]:
+    return {field: keyring.seal(place(field), value.encode(), random) for field, value in values.items()}
+
+
+def compare_fields(keyring: Keyring, place: FieldPlace, stored: Mapping[str, bytes], desired: Mapping[str, str]) -> Changes:
+    """The result shows whether a guessed value is right, so audit this like a disclosure."""
+    changed = [
+        field for field in stored.keys() & desired.keys() if keyring.open(place(field), stored[field]) != desired[field].encode()
+    ]
+    return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))

@@ -12,16 +12,16 @@ from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Ciphertexts
+from ssod.applications.ciphertexts import Changes, Ciphertexts, compare_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
-from ssod.applications.repository import ApplicationRepository, add_field_hint
+from ssod.applications.repository import ApplicationRepository, check_version, require_fields
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.names import check_name
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
-from ssod.errors import ConfigNotFound, InvalidValue, VersionConflict
+from ssod.errors import ConfigNotFound
 from ssod.node.context import Component, Context
 
 CACHE_ENTRIES = 2000
@@ -29,17 +29,6 @@ CACHE_BYTES = 32 << 20
 
 # The right for a read, which is also its action in the audit log, by `reveal`.
 _READ_ACTION = {False: "read configuration", True: "reveal configuration"}
-
-
-class Changes(NamedTuple):
-    """What a new version of a configuration changes: the names of fields, never values."""
-
-    added: list[str]
-    changed: list[str]
-    removed: list[str]
-
-    def __bool__(self) -> bool:
-        return any((self.added, self.changed, self.removed))
 
 
 class Configuration(NamedTuple):
@@ -75,8 +64,8 @@ class _SealedResponse(NamedTuple):
 
 
 class _CachedConfig(NamedTuple):
-    """A stored configuration, and the encrypted answers that were made from it. `answers[True]` contains the masked values,
-    `answers[False]` does not. To repeat an answer, `ssod` only decrypts it.
+    """A stored configuration, and the encrypted answers that were made from it. `responses[True]` contains the masked values,
+    `responses[False]` does not. To repeat an answer, `ssod` only decrypts it.
     """
 
     record: ConfigRecord
@@ -179,8 +168,8 @@ class ConfigService(Component):
         *,
         reveal: bool,
     ) -> ConfigResponse:
-        """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `known`, the caller
-        already has this answer, and gets no body.
+        """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `client_etags`, the
+        caller already has this answer, and gets no body.
         """
         application = await self._authority.get_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
@@ -189,13 +178,13 @@ class ConfigService(Component):
         etag = _etag(application, cached.record, reveal=reveal)
         if etag in client_etags:
             return ConfigResponse(etag, None)
-        found = self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
-        body = serialize(found)
+        config = self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
+        body = serialize(config)
         if cached_at is None and self._cache.get_fresh(key) is cached:
             keyring = self._node.keyring_for_decryption()
             sealed = keyring.seal(_response_place(application.name, name, reveal=reveal), body, self._random)
             before = cached.responses.get(reveal)
-            cached.responses[reveal] = _SealedResponse(application, keyring, etag, found.key_id, sealed)
+            cached.responses[reveal] = _SealedResponse(application, keyring, etag, config.key_id, sealed)
             self._cache.grow(key, len(sealed) - (len(before.body) if before else 0))
         return ConfigResponse(etag, body)
 
@@ -248,26 +237,26 @@ class ConfigService(Component):
         application = await self._authority.get_application(application_name)
         permit = self._authority.authorize(call, "change configuration", application, audit="later")
         check_name("configuration", name)
+        subject, place = f"{application.name}/{name}", partial(config_place, application.name, name)
         if isinstance(values, Ciphertexts):
-            values = values.decrypt(self._node.keyring_for_decryption(), partial(config_place, application.name, name))
-        properties = values
-        self._check_fields(application, properties)
+            values = values.decrypt(self._node.keyring_for_decryption(), place)
+        require_fields(application, values)
         before = await self._find(application.name, name)
-        found = before.version if before else 0
-        if if_version is not None and if_version != found:
-            raise VersionConflict(
-                f"configuration {application.name}/{name} is at version {found}, and version {if_version} was expected",
-                next_step="read it again and repeat the change",
-            )
-        changes = self._compare(permit, application.name, name, before, properties)
+        version = before.version if before else 0
+        check_version(f"configuration {subject}", version, if_version)
+        changes = Changes(sorted(values), [], [])
+        if before is not None and before.envelopes:
+            keyring = self._node.keyring_for_decryption()
+            permit.audit("compare configuration", subject, _format_key_ids(before.envelopes))
+            changes = compare_fields(keyring, place, before.envelopes, values)
         if dry_run or (before is not None and not changes):
-            return found, changes
+            return version, changes
 
         async def write(keyring: Keyring) -> int:
-            permit.audit("change configuration", f"{application.name}/{name}", keyring.current.id.hex())
-            sealed = self._encrypt(keyring, application.name, name, properties)
-            record = ConfigRecord(application.name, name, found, self._node.clock.now().utc, sealed)
-            return await self._offload(self._repository.put_config, record, keyring.current.id, found)
+            permit.audit("change configuration", subject, keyring.current.id.hex())
+            sealed = encrypt_fields(keyring, place, values, self._random)
+            record = ConfigRecord(application.name, name, version, self._node.clock.now().utc, sealed)
+            return await self._offload(self._repository.put_config, record, keyring.current.id, version)
 
         return await self._encryption.with_current_keyring(write), changes
 
@@ -284,34 +273,3 @@ class ConfigService(Component):
             return await self._offload(self._repository.get_config, application, name)
         except ConfigNotFound:
             return None
-
-    @staticmethod
-    def _check_fields(application: Application, properties: dict[str, str]) -> None:
-        unknown = sorted(set(properties) - {field.name for field in application.fields})
-        if unknown:
-            raise InvalidValue(
-                f"application {application.name} has no field {', '.join(unknown)}",
-                next_step=add_field_hint(application.name),
-            )
-
-    def _encrypt(self, keyring: Keyring, application: str, name: str, properties: dict[str, str]) -> dict[str, bytes]:
-        return {
-            field: keyring.seal(config_place(application, name, field), value.encode(), self._random)
-            for field, value in properties.items()
-        }
-
-    def _compare(
-        self, permit: Permit, application: str, name: str, before: ConfigRecord | None, desired: dict[str, str]
-    ) -> Changes:
-        stored = before.envelopes if before else {}
-        changed = []
-        if stored:
-            keyring = self._node.keyring_for_decryption()
-            # The answer shows whether a guessed value is right, so audit it like a disclosure.
-            permit.audit("compare configuration", f"{application}/{name}", _format_key_ids(stored))
-            changed = [
-                field
-                for field in stored.keys() & desired.keys()
-                if keyring.open(config_place(application, name, field), stored[field]) != desired[field].encode()
-            ]
-        return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))

@@ -16,8 +16,8 @@ from ssod.db.records import Application
 from ssod.errors import MasterLost, SsodError, StaleKey
 from ssod.node.context import Component, Context
 
-# If the master seems lost, a request to encrypt first tries to reach it, for up to PROBE_LIMIT seconds. If this fails, other
-# requests are refused at once during the next PROBE_PAUSE seconds.
+# If the master seems lost, a request to encrypt first tries to reach it, for up to PROBE_TIMEOUT seconds. If this fails, other
+# requests are refused at once during the next PROBE_INTERVAL seconds.
 PROBE_TIMEOUT = 1.5
 PROBE_INTERVAL = 0.25
 
@@ -63,7 +63,7 @@ class EncryptionService(Component):
             raise
 
     async def keyring_for_encryption(self) -> Keyring:
-        """Like Node.for_encryption, but if the master seems lost, first try to reach it.
+        """Like Node.keyring_for_encryption, but if the master seems lost, first try to reach it.
 
         So encryption works again as soon as the master is back.
         """

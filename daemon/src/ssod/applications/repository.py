@@ -64,12 +64,29 @@ def read_live_application(connection: Connection, name: str) -> Application:
     return application
 
 
+def check_version(label: str, actual: int, expected: int | None) -> None:
+    if expected is not None and actual != expected:
+        raise VersionConflict(
+            f"{label} is at version {actual}, and version {expected} was expected",
+            next_step="read it again and repeat the change",
+        )
+
+
+def lock_for_write(connection: Connection, key_id: bytes | None) -> None:
+    """Lock the environment. Raises StaleKey if the values to write were encrypted with a secret that is no longer the current one.
+    `key_id` is that secret, or None if there are no values.
+    """
+    current = read_environment(connection, lock=True).current_key_id
+    if key_id is not None and current != key_id:
+        raise StaleKey("the master secret was changed while these values were being encrypted", next_step="repeat it")
+
+
 def removed_fields(before: Application, desired: Application) -> list[str]:
     return sorted({field.name for field in before.fields} - {field.name for field in desired.fields})
 
 
 def _fields_to_delete(before: Application, desired: Application) -> set[str]:
-    """The fields whose data this change removes, and those whose data is already being deleted. EVERYTHING means all data."""
+    """The fields whose data this change removes, and those whose data is already being deleted. ALL_FIELDS means all data."""
     everything = {ALL_FIELDS} if before.type != desired.type else set()
     return everything | set(removed_fields(before, desired)) | set(before.leaving)
 
@@ -123,24 +140,21 @@ def _delete_fields(connection: Connection, name: str, fields: list[str]) -> None
     announce(connection, *(Change(kind, name) for kind in APPLICATION_KINDS))
 
 
-def add_field_hint(application: str) -> str:
-    return (
-        f"add the field to `fields` in the output of `ssoctl application show {application} --json`, and give that to"
-        f" `ssoctl application put {application} FILE`"
-    )
+def require_fields(application: Application, fields: Iterable[str]) -> None:
+    name = application.name
+    if unknown := sorted(set(fields) - {field.name for field in application.fields}):
+        raise InvalidValue(
+            f"application {name} has no field {', '.join(unknown)}",
+            next_step=f"add the field to `fields` in the output of `ssoctl application show {name} --json`, and give that to"
+            f" `ssoctl application put {name} FILE`",
+        )
 
 
-def _validate_config(application: Application, desired: ConfigRecord) -> None:
+def require_config_store(application: Application) -> None:
     if application.type is not ApplicationType.CONFIG_STORE:
         raise InvalidValue(
             f"application {application.name} is of the type {application.type} and keeps no configuration",
-            next_step="put it into an application of the type config_store",
-        )
-    unknown = sorted(desired.envelopes.keys() - {field.name for field in application.fields})
-    if unknown:
-        raise InvalidValue(
-            f"application {application.name} has no field {', '.join(unknown)}",
-            next_step=add_field_hint(application.name),
+            next_step="use an application of the type config_store",
         )
 
 
@@ -149,14 +163,6 @@ def _config_not_found(application: str, name: str) -> ConfigNotFound:
         f"application {application} has no configuration {name!r}",
         next_step=f"list those that exist with `ssoctl config list {application}`",
     )
-
-
-def _check_version(what: str, found: int, expected: int | None) -> None:
-    if expected is not None and found != expected:
-        raise VersionConflict(
-            f"{what} is at version {found}, and version {expected} was expected",
-            next_step="read it again and repeat the change",
-        )
 
 
 class ApplicationRepository:
@@ -204,7 +210,7 @@ class ApplicationRepository:
                 select(t.application).where(t.application.c.name == desired.name).with_for_update()
             ).one_or_none()
             found = 0 if row is None else row.version
-            _check_version(f"application {desired.name}", found, if_version)
+            check_version(f"application {desired.name}", found, if_version)
             before = None if row is None else application_from_row(row)
             if before is not None and before._replace(version=0) == desired._replace(version=0):
                 return before
@@ -304,14 +310,14 @@ class ApplicationRepository:
         InvalidValue if the application cannot have these values.
         """
         with self._database.transaction() as connection:
-            current = read_environment(connection, lock=True).current_key_id
-            if current != key_id:
-                raise StaleKey("the master secret was changed while this value was being encrypted", next_step="repeat it")
-            _validate_config(read_live_application(connection, desired.application), desired)
+            lock_for_write(connection, key_id)
+            application = read_live_application(connection, desired.application)
+            require_config_store(application)
+            require_fields(application, desired.envelopes)
             condition = (t.config.c.application == desired.application) & (t.config.c.name == desired.name)
             row = connection.execute(select(t.config).where(condition).with_for_update()).one_or_none()
             found = 0 if row is None else row.version
-            _check_version(f"configuration {desired.application}/{desired.name}", found, if_version)
+            check_version(f"configuration {desired.application}/{desired.name}", found, if_version)
             key = {"application": desired.application, "name": desired.name}
             stamp: dict[str, int | datetime] = {"version": found + 1, "updated_at": desired.updated_at}
             if row is None:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from ssod.applications.batch_delete import START, Cursor
 from ssod.applications.plan import ApplicationSpec, Plan, describe_deletions, incomplete_reasons, plan_change
-from ssod.applications.repository import ApplicationRepository, removed_fields, require_unused
+from ssod.applications.repository import ApplicationRepository, check_version, removed_fields, require_unused
 from ssod.common.ports import Call
 from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import check_name
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
-from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue, VersionConflict
+from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue
 from ssod.node.context import Component, Context
 
 
@@ -44,11 +44,7 @@ class ApplicationService(Component):
         right = "change application users" if only_users else "change application"
         permit = self._authority.authorize(call, right, before, audit="later")
         version = before.version if before else 0
-        if if_version is not None and if_version != version:
-            raise VersionConflict(
-                f"application {after.name} is at version {version}, and version {if_version} was expected",
-                next_step="read it again and repeat the change",
-            )
+        check_version(f"application {after.name}", version, if_version)
         self._validate(after)
         known = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in known)

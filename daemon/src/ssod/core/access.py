@@ -115,7 +115,9 @@ def check_principal(principal: str) -> str:
     if has_control_character(principal):
         raise InvalidValue(f"{principal!r} has a control character", next_step=r"write \\ for a backslash")
     if kind not in {"group", "user", "certificate"} or not name or name != name.strip() or not name.isprintable():
-        raise InvalidValue(f"{principal!r} names nobody", next_step="write group:UNIX-GROUP, user:UNIX-USER or certificate:NAME")
+        raise InvalidValue(
+            f"{principal!r} is not a valid principal", next_step="write group:UNIX-GROUP, user:UNIX-USER or certificate:NAME"
+        )
     return principal
 
 
@@ -173,7 +175,7 @@ def require_right(act: str, caller: Caller, caller_roles: frozenset[Role], what:
         return
     needed = ", ".join(role for role in Role if role in allowed)
     raise Forbidden(
-        f"{caller.name} may not {act}{f' of {what}' if what else ''}: that takes one of {needed}",
+        f"{caller.name} may not {act}{f' of {what}' if what else ''}: that requires one of {needed}",
         next_step="ask an SSO administrator for a group that has this role; root has no special rights",
         act=act,
         subject=what,

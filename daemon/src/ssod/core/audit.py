@@ -135,7 +135,7 @@ class ChainVerifier:
         self.line_count += 1
         entry = parse_line(raw)
         if entry is None:
-            return [f"{location}: this is no line of ssod's"]
+            return [f"{location}: this line was not written by ssod"]
         problems = self._check_position(location, entry)
         if entry.line.act == LOG_CUT_ACTION and (problems or not self._is_gap_restored(entry.line)):
             problems.append(f"{location}: ssod found lines missing: {entry.line.subject}")
@@ -168,12 +168,12 @@ class ChainVerifier:
             return []
         chain, other = self._recent.get(sequence - 1, ("", ""))
         if other != self._location and entry.follows(chain):
-            return [f"{location}: this line belongs right after {other}: what stands between was put in or moved"]
+            return [f"{location}: this line belongs right after {other}: the lines in between were inserted or moved"]
         if sequence == before.sequence + 1:
             return [f"{location}: this line was edited"]
         if sequence > before.sequence:
             return [f"{location}: before it {_format_line_range(before.sequence + 1, sequence - 1)} missing"]
-        return [f"{location}: line {sequence} stands after line {before.sequence}: it was put in or moved"]
+        return [f"{location}: line {sequence} comes after line {before.sequence}: it was inserted or moved"]
 
     def check_end(self) -> list[str]:
         return [

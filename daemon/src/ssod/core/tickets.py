@@ -75,7 +75,7 @@ def validate(ticket: Ticket, now: float, sender: str | None, *, validated: bool)
     if sender is None and validated:
         raise TicketRejected(
             "the application's tickets are validated, and no sender was named",
-            next_step="name who sent the message that the ticket came with",
+            next_step="name the sender of the message that contained the ticket",
         )
     if sender is not None and sender != ticket.caller:
         raise TicketRejected("the ticket was not issued to this sender")

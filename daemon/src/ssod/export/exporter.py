@@ -40,5 +40,5 @@ def _parse_cursor(text: str) -> Cursor:
         cursor = None
     # In the first two sections, a key has one part. In the others, it has two (export/export_repository.py).
     if cursor is None or not 0 <= cursor.section < SECTION_COUNT or len(cursor.key) != (1 if cursor.section < 2 else 2):
-        raise InvalidValue("`after` is no place in an export", next_step="give the `next` of the page before")
+        raise InvalidValue("`after` is not a valid position in an export", next_step="give the `next` of the page before")
     return cursor

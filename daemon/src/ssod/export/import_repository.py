@@ -11,15 +11,15 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, Table, insert, select
 
 from ssod.access.repository import read_members
-from ssod.applications.repository import application_to_row
+from ssod.applications.repository import application_to_row, lock_for_write
 from ssod.core.mappings import has_unique_accounts
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.environment import Database, as_utc
 from ssod.db.pagination import Key, index_scan_transaction
 from ssod.db.records import Application, ConfigRecord, SealedMapping, UnitCredential
-from ssod.errors import StaleKey, VersionConflict
+from ssod.errors import VersionConflict
 from ssod.mappings.repository import mapping_from_row, mapping_to_row
 from ssod.schemas.applications import ApplicationType
 
@@ -130,9 +130,7 @@ class ImportRepository:
         row with the same name exists now, or if an application has changed.
         """
         with self._database.transaction() as connection:
-            current = read_environment(connection, lock=True).current_key_id
-            if key_id is not None and current != key_id:
-                raise StaleKey("the master secret was changed while these values were being encrypted", next_step="repeat it")
+            lock_for_write(connection, key_id)
             applications = read_applications(connection, rows.application_names())
             _require_unchanged(rows, applications, checked_applications)
             types = {application.name: application.type for application in (*applications, *rows.applications)}

@@ -6,17 +6,17 @@ Entries that exist with the same content stay as they are. So an interrupted imp
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from functools import partial
 
 from ssod.access.authorizer import Permit
+from ssod.applications.ciphertexts import FieldPlace
 from ssod.applications.configs import config_place
 from ssod.applications.encryption import EncryptionService
+from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
 from ssod.core.crypto import envelope
-from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.mappings import has_unique_accounts
 from ssod.db.records import Application
@@ -25,16 +25,12 @@ from ssod.errors import ImportRefused, Rejected
 from ssod.export.document import Store
 from ssod.export.import_repository import ImportRepository, Rows
 from ssod.export.rows import config_label, count_rows, find_errors, mapping_label, row_labels, to_rows, unit_label
-from ssod.mappings.service import credential_place as mapping_place
+from ssod.mappings.service import credential_place
 from ssod.node.context import Component, Context
 from ssod.schemas.export import Counts, Imported
 
-# Other requests wait while values are decrypted. So let them run after this many entries.
-YIELD_EVERY = 50
 # An error lists at most this many conditions, and says how many more there are.
 MAX_CONDITIONS = 100
-
-_PlaceOfField = Callable[[str], Place]
 
 
 class Importer(Component):
@@ -93,7 +89,7 @@ class Importer(Component):
     async def _re_encrypt(self, keyring: Keyring, new: Rows) -> Rows:
         """Return the same rows, with all values encrypted with the current secret."""
 
-        def re_encrypted(place: _PlaceOfField, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
+        def re_encrypted(place: FieldPlace, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
             return {
                 field: each
                 if envelope.read_key_id(each) == keyring.current.id
@@ -103,11 +99,13 @@ class Importer(Component):
 
         configs, mappings = [], []
         for number, config in enumerate(new.configs):
-            await _yield_periodically(number)
-            configs.append(config._replace(envelopes=re_encrypted(_in_config(config.application, config.name), config.envelopes)))
+            await yield_periodically(number)
+            configs.append(
+                config._replace(envelopes=re_encrypted(partial(config_place, config.application, config.name), config.envelopes))
+            )
         for number, owned in enumerate(new.mappings):
-            await _yield_periodically(number)
-            place = _in_mapping(owned.application, owned.sealed.mapping.principal)
+            await yield_periodically(number)
+            place = partial(credential_place, owned.application, owned.sealed.mapping.principal)
             mappings.append(owned._replace(sealed=owned.sealed._replace(envelopes=re_encrypted(place, owned.sealed.envelopes))))
         return new._replace(configs=configs, mappings=mappings)
 
@@ -146,16 +144,16 @@ class _Comparison:
         )
         configs = {(each.application, each.name): each for each in existing.configs}
         for number, config in enumerate(imported.configs):
-            await _yield_periodically(number)
-            label, place = config_label(config.application, config.name), _in_config(config.application, config.name)
+            await yield_periodically(number)
+            label, place = config_label(config.application, config.name), partial(config_place, config.application, config.name)
             opened, stored = self._decrypt(label, place, config.envelopes), configs.get((config.application, config.name))
             if self._is_new("configs", label, stored and self._decrypt(label, place, stored.envelopes), opened):
                 new.configs.append(config)
         mappings = {(owned.application, owned.sealed.mapping.principal): owned.sealed for owned in existing.mappings}
         for number, owned in enumerate(imported.mappings):
-            await _yield_periodically(number)
+            await yield_periodically(number)
             (mapping, envelopes), key = owned.sealed, (owned.application, owned.sealed.mapping.principal)
-            label, place, found = mapping_label(*key), _in_mapping(*key), mappings.get(key)
+            label, place, found = mapping_label(*key), partial(credential_place, *key), mappings.get(key)
             entry = (_attributes(mapping), self._decrypt(label, place, envelopes))
             present = found and (_attributes(found.mapping), self._decrypt(label, place, found.envelopes))
             if self._is_new("mappings", label, present, entry):
@@ -170,7 +168,7 @@ class _Comparison:
             self._conditions.append(f"{label} already exists and is different")
         return False
 
-    def _decrypt(self, label: str, place: _PlaceOfField, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
+    def _decrypt(self, label: str, place: FieldPlace, envelopes: Mapping[str, bytes]) -> dict[str, bytes]:
         """Return the decrypted values. A value that cannot be decrypted prevents the import."""
         values = {}
         for field, each in envelopes.items():
@@ -199,16 +197,3 @@ def _has_values(rows: Rows) -> bool:
 
 def _attributes(mapping: MappingRecord) -> tuple[object, ...]:
     return (mapping.external_id, mapping.position, mapping.disabled_by_user, mapping.disabled_by_administrator)
-
-
-def _in_config(application: str, name: str) -> _PlaceOfField:
-    return lambda field: config_place(application, name, field)
-
-
-def _in_mapping(application: str, principal: str) -> _PlaceOfField:
-    return lambda field: mapping_place(application, principal, field)
-
-
-async def _yield_periodically(number: int) -> None:
-    if number % YIELD_EVERY == YIELD_EVERY - 1:
-        await asyncio.sleep(0)  # let other requests run

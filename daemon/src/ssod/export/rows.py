@@ -1,4 +1,4 @@
-"""Converts rows of the database to an exported store (see store_document.py), and back. Also finds mistakes in an exported store.
+"""Converts rows of the database to an exported store (see document.py), and back. Also finds mistakes in an exported store.
 Nothing here decrypts a value.
 """
 

@@ -118,5 +118,5 @@ def _check_usable(application: Application, mapping: Mapping) -> None:
     if not mapping.key_ids and application.fields:
         raise NoCredentials(
             f"the mapping of {mapping.principal} in application {application.name} has no credentials",
-            next_step="set them: its user, or an administrator of the application",
+            next_step="its user or an administrator of the application can set them",
         )

@@ -8,14 +8,14 @@ from typing import Any
 
 from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, insert, literal, select, true, update
 
-from ssod.applications.repository import read_live_application
+from ssod.applications.repository import lock_for_write, read_live_application
 from ssod.core.mappings import has_unique_accounts, mapping_problem
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.environment import Database, as_utc
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Mapping, MappingChange, SealedMapping
-from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, StaleKey, VersionConflict
+from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
 
 _m, _v = t.mapping.c, t.mapping_value.c
 _VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
@@ -144,9 +144,7 @@ class MappingRepository:
         with self._database.transaction() as connection:
             # Lock the environment. So nobody can change or delete the application in the meantime, and no other request writes
             # mappings.
-            current = read_environment(connection, lock=True).current_key_id
-            if key_id is not None and current != key_id:
-                raise StaleKey("the master secret was changed while these values were being encrypted", next_step="repeat it")
+            lock_for_write(connection, key_id)
             exclusive = self._check_application(connection, application, changes)
             self._check_versions(connection, application, changes)
             if exclusive:

@@ -4,28 +4,27 @@ account. Nothing here returns credentials.
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
 from collections.abc import Container, Iterable, Sequence
 from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Ciphertexts
-from ssod.applications.configs import Changes
+from ssod.applications.ciphertexts import Changes, Ciphertexts, compare_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
+from ssod.applications.repository import check_version
+from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
 from ssod.core.access import normalize_principal
 from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.mappings import account_problem, has_unique_accounts, mapping_problem, strip_account, supports_mappings
 from ssod.db.records import Application, Mapping, MappingChange, SealedMapping
-from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound, VersionConflict
+from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound
 from ssod.mappings.repository import MappingRepository
 from ssod.node.context import Component, Context
 
-# Other requests wait while mappings are encrypted or compared. So let them run after this many mappings.
-YIELD_EVERY = 50
+_ATTRIBUTES = ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
 
 
 class MappingSpec(NamedTuple):
@@ -116,12 +115,7 @@ class MappingService(Component):
         stored = await self._offload(self._repository.find, application.name, _spellings([desired.principal]))
         desired = _normalize(desired, stored)
         before = stored.get(desired.principal)
-        found = before.mapping.version if before else 0
-        if if_version is not None and if_version != found:
-            raise VersionConflict(
-                f"the mapping of {desired.principal} is at version {found}, and version {if_version} was expected",
-                next_step="read it again and repeat the change",
-            )
+        check_version(f"the mapping of {desired.principal}", before.mapping.version if before else 0, if_version)
         if desired.disabled_by_administrator is None:
             desired = desired._replace(disabled_by_administrator=_disabled_by_default(before, desired))
         return await self._put(permit, application, before, desired, dry_run=dry_run)
@@ -137,12 +131,11 @@ class MappingService(Component):
         counts = Counter(each.principal for each in desired)
         duplicates = [f"{principal}: it is there {times} times" for principal, times in counts.items() if times > 1]
         if duplicates:
-            raise InvalidValue(f"a principal is there more than once: {duplicates[0]}", conditions=duplicates)
+            raise InvalidValue(f"a principal occurs more than once: {duplicates[0]}", conditions=duplicates)
         self._validate(application, desired, stored)
         outcomes = []
         for number, each in enumerate(desired):
-            if number % YIELD_EVERY == YIELD_EVERY - 1:
-                await asyncio.sleep(0)  # let other requests run
+            await yield_periodically(number)
             before = stored.get(each.principal)
             each = each._replace(disabled_by_administrator=_disabled_by_default(before, each))  # noqa: PLW2901
             outcomes.append((self._compare(permit, application, before, each), each))
@@ -200,7 +193,7 @@ class MappingService(Component):
         if mapping.disabled_by_administrator:
             # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
             raise MappingDisabled(
-                f"the mapping of {mapping.principal} is disabled by an administrator, and so not yours to delete",
+                f"the mapping of {mapping.principal} is disabled by an administrator, so you cannot delete it",
                 next_step="ask an administrator of the application",
             )
         if not dry_run:
@@ -208,13 +201,13 @@ class MappingService(Component):
         return mapping.version
 
     async def _get_stored(self, application: Application, principal: str) -> SealedMapping:
-        found = await self._offload(self._repository.find, application.name, _spellings([principal]))
-        if not found:
+        stored = await self._offload(self._repository.find, application.name, _spellings([principal]))
+        if not stored:
             raise MappingNotFound(
                 f"application {application.name} has no mapping of {principal}",
                 next_step=f"list them with `ssoctl mapping list {application.name}`",
             )
-        return found.get(principal) or found[normalize_principal(principal)]
+        return stored.get(principal) or stored[normalize_principal(principal)]
 
     async def _delete(self, permit: Permit, application: Application, mapping: Mapping) -> None:
         permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
@@ -225,7 +218,7 @@ class MappingService(Component):
     ) -> MappingResult:
         self._validate(application, [desired], {desired.principal: before} if before else {})
         if before is None and desired.external_id is None:
-            raise InvalidValue("a new mapping needs an external_id", next_step="say which account outside it is")
+            raise InvalidValue("a new mapping needs an external_id", next_step="name the account in the other system")
         result = self._compare(permit, application, before, desired)
         if dry_run or not result.changed:
             return result
@@ -243,19 +236,12 @@ class MappingService(Component):
                 next_step="make it individual, group or host_group",
             )
         fields = {field.name for field in application.fields}
-        problems = [
-            (
-                each.principal,
-                mapping_problem(
-                    application.type, fields, each.principal, each.credentials or (), is_new=each.principal not in stored
-                )
-                or account_problem(
-                    each.external_id, before.mapping.external_id if (before := stored.get(each.principal)) else None
-                ),
-            )
-            for each in desired
-        ]
-        conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
+        conditions = []
+        for spec in desired:
+            before = stored.get(spec.principal)
+            problem = mapping_problem(application.type, fields, spec.principal, spec.credentials or (), is_new=before is None)
+            if problem := problem or account_problem(spec.external_id, before.mapping.external_id if before else None):
+                conditions.append(f"{spec.principal}: {problem}")
         if conditions:
             raise InvalidValue(f"application {application.name} cannot keep {conditions[0]}", conditions=conditions)
 
@@ -264,18 +250,8 @@ class MappingService(Component):
     ) -> MappingResult:
         """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
         old = before.mapping if before else Mapping(desired.principal, "", 0, False, False, 0, None, {})
-        new = old._replace(
-            **{
-                name: value
-                for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
-                if (value := getattr(desired, name)) is not None
-            }
-        )
-        attributes = [
-            name
-            for name in ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
-            if before is None or getattr(old, name) != getattr(new, name)
-        ]
+        new = old._replace(**{name: value for name in _ATTRIBUTES if (value := getattr(desired, name)) is not None})
+        attributes = [name for name in _ATTRIBUTES if before is None or getattr(old, name) != getattr(new, name)]
         return MappingResult(new, self._compare_values(permit, application, before, desired), attributes)
 
     def _compare_values(
@@ -283,30 +259,19 @@ class MappingService(Component):
     ) -> Changes:
         if desired.credentials is None:
             return Changes([], [], [])
-        stored = before.envelopes if before else {}
-        changed = []
-        if before is not None and stored:
-            keyring = self._node.keyring_for_decryption()
-            # Administrators can set credentials, but not read them. Here they learn whether a new value is the same as the stored
-            # one, so they could test a guess. Audit this like a disclosure.
-            subject = f"{application.name}/{desired.principal}"
-            permit.audit("compare credentials", subject, format_key_ids(before.mapping))
-            changed = [
-                field
-                for field in stored.keys() & desired.credentials.keys()
-                if keyring.open(credential_place(application.name, desired.principal, field), stored[field])
-                != desired.credentials[field].encode()
-            ]
-        return Changes(
-            sorted(desired.credentials.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.credentials.keys())
-        )
+        if before is None or not before.envelopes:
+            return Changes(sorted(desired.credentials), [], [])
+        keyring = self._node.keyring_for_decryption()
+        permit.audit("compare credentials", f"{application.name}/{desired.principal}", format_key_ids(before.mapping))
+        place = partial(credential_place, application.name, desired.principal)
+        return compare_fields(keyring, place, before.envelopes, desired.credentials)
 
     async def _write(
         self, permit: Permit, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]]
     ) -> list[Mapping]:
         """Encrypt the new values, and store all changes or none. Returns the mappings as stored."""
         # Without new credentials, there is nothing to encrypt. So this also works while the master is lost.
-        if any(each.changes and each_wanted.credentials for each, each_wanted in desired):
+        if any(result.changes and spec.credentials for result, spec in desired):
             return await self._encryption.with_current_keyring(partial(self._store, permit, application, desired))
         return await self._store(permit, application, desired, None)
 
@@ -320,8 +285,7 @@ class MappingService(Component):
         key_id = keyring.current.id if keyring else None
         changes = []
         for number, (result, each) in enumerate(desired):
-            if number % YIELD_EVERY == YIELD_EVERY - 1:
-                await asyncio.sleep(0)  # let other requests run
+            await yield_periodically(number)
             subject = f"{application.name}/{each.principal}"
             permit.audit("change mapping", subject, key_id.hex() if key_id and result.changes else "")
             changes.append(self._build_change(keyring, application, result, each))
@@ -334,13 +298,11 @@ class MappingService(Component):
     ) -> MappingChange:
         if not result.changes or desired.credentials is None:
             return MappingChange(result.mapping, None)
-        envelopes = {}
-        if keyring is not None:  # `_write` gives no keyring if there are no values to encrypt
-            envelopes = {
-                field: keyring.seal(credential_place(application.name, desired.principal, field), value.encode(), self._random)
-                for field, value in desired.credentials.items()
-            }
-        key_ids = dict.fromkeys(envelopes, keyring.current.id) if keyring is not None else {}
+        if keyring is None:  # `_write` gives no keyring if there are no values to encrypt
+            return MappingChange(result.mapping._replace(key_ids={}), {})
+        place = partial(credential_place, application.name, desired.principal)
+        envelopes = encrypt_fields(keyring, place, desired.credentials, self._random)
+        key_ids = dict.fromkeys(envelopes, keyring.current.id)
         return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
 
 

@@ -73,7 +73,9 @@ class TicketService(Component):
         self._credentials.require_available(application)
         sealed, cached_at = await self._credentials.find_mapping(application, ticket.holder, ticket.server)
         if application.flags.tickets_single_use and not await self._mark_redeemed(ticket, now):
-            raise TicketRejected("the ticket has been redeemed already", next_step="issue a new one: it counts once")
+            raise TicketRejected(
+                "the ticket has been redeemed already", next_step="issue a new one: each ticket can be used only once"
+            )
         # Write the audit line only after the check for a second use. Otherwise, the log would say that the second use was allowed.
         try:
             permit.audit("redeem ticket", f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
@@ -93,7 +95,7 @@ class TicketService(Component):
             raise TicketRejected(f"the ticket does not open here: {error.detail}", next_step="issue a new one") from None
         except CiphertextRejected:
             raise TicketRejected(
-                f"this is no ticket of application {application.name}: it is another application's, or was altered",
+                f"this is not a ticket of application {application.name}: it belongs to another application, or was altered",
                 next_step="pass the ticket on unchanged and complete",
             ) from None
         return tickets.decode(plaintext)
@@ -108,6 +110,4 @@ class TicketService(Component):
     @staticmethod
     def _require_tickets_allowed(application: Application) -> None:
         if not application.flags.tickets_allowed:
-            raise TicketsNotAllowed(
-                f"application {application.name} has no tickets", next_step="allow them: its flag tickets_allowed"
-            )
+            raise TicketsNotAllowed(f"application {application.name} has no tickets", next_step="set its flag tickets_allowed")

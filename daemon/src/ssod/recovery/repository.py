@@ -95,7 +95,7 @@ class RecoveryRepository:
             environment = read_environment(connection, lock=True)
             epoch = max(environment.epoch, known_epoch) + EPOCH_GAP
             if epoch > MAX_EPOCH:
-                raise RestoreRefused("there is no epoch left above those that were given out")
+                raise RestoreRefused("the epoch cannot be raised any further")
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
             for server in servers:
                 revoke_certificates(connection, server, now)

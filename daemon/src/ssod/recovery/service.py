@@ -96,7 +96,7 @@ def verify_pair(repository: RecoveryRepository, revision: str, servers: int, key
 def _matching_keyring(environment: Environment, keyring: Keyring, used_key_ids: set[bytes]) -> Keyring:
     """Return the keyring, with the database's current secret as its current one. Raises BackupTooOld if a secret is missing."""
     if environment.current_key_id is None:
-        raise NoSecret("the database is that of an environment without a master secret", next_step="take another dump")
+        raise NoSecret("the database belongs to an environment without a master secret", next_step="take another dump")
     if keyring.environment != environment.id:
         raise BackupOfAnotherEnvironment(
             f"the two do not belong together: the backup is of environment {keyring.environment}, the database of {environment.id}",
@@ -125,7 +125,10 @@ def take_over(
     for before, after in renamed.items():
         check_principal(before)
         if check_principal(after).partition(":")[0] != before.partition(":")[0]:
-            raise InvalidValue(f"{before} cannot become {after}", next_step="a group becomes a group, a user a user")
+            raise InvalidValue(
+                f"{before} cannot become {after}",
+                next_step="keep the kind of the principal: rename a group to a group, a user to a user",
+            )
     environment = repository.read()
     matching = _matching_keyring(environment, keyring, {group.key_id for group in repository.value_groups()})
 
@@ -135,7 +138,7 @@ def take_over(
         except Rejected:
             raise RestoreRefused(
                 f"the value {'/'.join(before)} does not open, and cannot be sealed for {after.owner}",
-                next_step="leave this principal its name",
+                next_step="do not rename this principal",
             ) from None
 
     return repository.take_over(keyring.epoch, renamed, reseal, now)

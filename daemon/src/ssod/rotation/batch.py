@@ -10,7 +10,7 @@ from ssod.applications.configs import config_place
 from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.errors import Rejected
-from ssod.mappings.service import credential_place as mapping_place
+from ssod.mappings.service import credential_place
 from ssod.rotation.repository import RotationRepository, ValuePlace
 
 
@@ -27,7 +27,7 @@ class BatchResult(NamedTuple):
 
 
 def envelope_place(value: ValuePlace) -> Place:
-    place = config_place if value.kind == "config" else mapping_place
+    place = config_place if value.kind == "config" else credential_place
     return place(value.application, value.owner, value.field)
 
 

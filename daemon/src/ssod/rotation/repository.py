@@ -65,7 +65,7 @@ class RotationRepository:
             key = environment.next_key
             if environment.current_key_id != current or key is None or key.key_id != next_key_id or key.backup is None:
                 raise VersionConflict(
-                    "the rotation is not as it was", next_step="look at `ssoctl secret rotation`, and run it again"
+                    "the rotation was changed meanwhile", next_step="look at `ssoctl secret rotation`, and run it again"
                 )
             connection.execute(insert(t.master_key).values(key_id=key.key_id, canary=key.canary, created_at=key.created_at))
             connection.execute(update(t.master_key).where(t.master_key.c.key_id == current).values(retired_at=now))

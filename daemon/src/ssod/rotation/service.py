@@ -121,7 +121,7 @@ class RotationService(Component):
         environment, keyring = self._node.view.environment, self._node.keyring
         if environment is None:
             raise DatabaseUnavailable(
-                f"a rotation is written down in the SSO database, which cannot be reached: {self._node.state.database_error}",
+                f"a rotation is recorded in the SSO database, which cannot be reached: {self._node.state.database_error}",
                 next_step=f"{self._node.health.detached_hint}. Then run this again to continue",
             )
         if keyring is None or environment.current_key_id is None:
@@ -221,7 +221,7 @@ class RotationService(Component):
             elif key_id not in each.held_key_ids:
                 failed.append(f"{each.name} does not hold it{f': {each.detail}' if each.detail else ''}")
             elif self._node.view.enrolled[each.name].may_become_master and each.sealed_key_id is None:
-                failed.append(f"{each.name} may become master, and has no whole sealed copy of its keyring")
+                failed.append(f"{each.name} may become master, and has no complete sealed copy of its keyring")
         return failed
 
     async def _find_outdated_server(self, current: bytes) -> str | None:
@@ -230,7 +230,7 @@ class RotationService(Component):
             if not each.reachable:
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
-                return f"{each.name} uses {each.key_id or 'no secret'} still: see `ssoctl status` there"
+                return f"{each.name} still uses {each.key_id or 'no secret'}: see `ssoctl status` there"
         return None
 
     async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> BatchResult:
@@ -300,7 +300,7 @@ def _select_prunable(
         elif number < count:
             kept.append(RetainedSecret(key, f"it is one of the {count} that were retired last"))
         elif retired_at[key] > before:
-            kept.append(RetainedSecret(key, f"it is retired since {format_timestamp(retired_at[key])} only"))
+            kept.append(RetainedSecret(key, f"it was retired only at {format_timestamp(retired_at[key])}"))
         else:
             pruned.append(key)
     return pruned, kept

@@ -1,4 +1,4 @@
-"""Starts the process that re-encrypts values (re_encryption_process.py), sends it the batches, and ends it after the last one."""
+"""Starts the process that re-encrypts values (worker.py), sends it the batches, and ends it after the last one."""
 
 from __future__ import annotations
 

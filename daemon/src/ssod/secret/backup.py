@@ -84,7 +84,7 @@ async def decrypt_backup(content: bytes, opener: BackupKey) -> Keyring:
     if answer.failure == "wrong-passphrase":
         raise WrongPassphrase(
             "the backup does not open with this passphrase or identity",
-            next_step="read the reminder in FILE.about.json; the file itself is complete as far as can be told",
+            next_step="read the reminder in FILE.about.json; the file itself seems to be intact",
         )
     if answer.failure == "too-slow":
         raise InvalidValue(

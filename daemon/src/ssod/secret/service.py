@@ -115,7 +115,7 @@ class SecretService(Component):
         keyring = self._require_keyring()
         if passphrase is not None and reminder is not None and passphrase in reminder:
             raise InvalidValue(
-                "the reminder holds the passphrase", next_step="the reminder is readable by everyone: hint, do not tell"
+                "the reminder contains the passphrase", next_step="everyone can read the reminder, so give only a hint"
             )
         permit.audit("backup secret", "", keyring.current.id.hex())
         content, identity = await backups.encrypt_backup(keyring, passphrase, recipients)

@@ -56,11 +56,11 @@ class RevocationService(Component):
 
 def _validate(certificate: Certificate, now: datetime) -> Certificate:
     if not re.fullmatch("[0-9a-f]{64}", certificate.key):
-        raise InvalidValue("the key is no SHA-256 of a public key in hex", next_step="use `ssoctl servers revoke FILE`")
+        raise InvalidValue("the key is not the SHA-256 of a public key in hex", next_step="use `ssoctl servers revoke FILE`")
     try:
         expires_at = certificate.expires_at.astimezone(UTC)
     except OverflowError:
-        raise InvalidValue("no certificate expires then", next_step="give the time that the certificate names") from None
+        raise InvalidValue("the expiry time is out of range", next_step="give the time that the certificate names") from None
     if expires_at <= now:
         raise InvalidValue("the certificate has expired", next_step="nothing needs to be done: TLS refuses it by itself")
     return certificate._replace(name=check_name("certificate", certificate.name), expires_at=expires_at)

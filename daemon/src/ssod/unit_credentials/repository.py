@@ -41,7 +41,7 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
     if taken is not None:
         raise UnitCredentialTaken(
             f"unit {taken} is given credential {grant.credential} by another application",
-            next_step="choose another name for it here, or have it taken away there",
+            next_step="choose another name for the credential, or delete the other application's grant",
         )
 
 

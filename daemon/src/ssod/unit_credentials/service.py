@@ -10,7 +10,7 @@ import re
 
 from ssod.access.authorizer import NO_ROLE
 from ssod.applications.configs import ConfigService
-from ssod.applications.repository import add_field_hint
+from ssod.applications.repository import require_config_store, require_fields
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.limits import UNIT_CHARACTERS
@@ -19,7 +19,6 @@ from ssod.core.units import UNIT_NAME, template_name
 from ssod.db.records import UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.node.context import Component, Context
-from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 CACHE_ENTRIES = 2000
@@ -32,7 +31,7 @@ def check_unit_names(unit: str, credential: str) -> None:
     """Raises InvalidValue if systemd does not accept these names, or if they are too long."""
     if not UNIT_NAME.fullmatch(unit):
         raise InvalidValue(
-            f"{unit!r} is no unit that starts processes",
+            f"{unit!r} is not a unit that starts processes",
             next_step="write its whole name: job.service, or job@.service for a template",
         )
     if not CREDENTIAL_NAME.fullmatch(credential):
@@ -40,7 +39,7 @@ def check_unit_names(unit: str, credential: str) -> None:
     if len(unit) + len(credential) > UNIT_CHARACTERS:
         raise InvalidValue(
             f"{unit} and {credential} have {len(unit) + len(credential)} characters together, "
-            f"and systemd can ask with {UNIT_CHARACTERS}",
+            f"and systemd allows at most {UNIT_CHARACTERS}",
             next_step="choose a shorter name for the credential",
         )
 
@@ -78,18 +77,12 @@ class UnitCredentialService(Component):
         permit = self._authority.authorize(call, "manage unit credentials", application, audit="later")
         check_unit_names(grant.unit, grant.credential)
         check_name("configuration", grant.config)
-        if application.type is not ApplicationType.CONFIG_STORE:
-            raise InvalidValue(
-                f"application {application.name} is of the type {application.type} and keeps no configuration",
-                next_step="give units values of an application of the type config_store",
-            )
-        if grant.field not in {field.name for field in application.fields}:
-            raise InvalidValue(
-                f"application {application.name} has no field {grant.field}",
-                next_step=add_field_hint(application.name),
-            )
+        require_config_store(application)
+        require_fields(application, [grant.field])
         if not dry_run:
-            permit.audit("change unit credential", self._audit_subject(grant))
+            permit.audit(
+                "change unit credential", f"{grant.application}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}"
+            )
         return await self._offload(self._repository.put, grant, dry_run=dry_run)
 
     async def delete(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
@@ -123,7 +116,3 @@ class UnitCredentialService(Component):
         key = ("", tuple(f"{each}/{credential}" for each in units))
         grant, _ = await self._cache.read(key, lambda: self._offload(self._repository.find, units, credential))
         return grant
-
-    @staticmethod
-    def _audit_subject(grant: UnitCredential) -> str:
-        return f"{grant.application}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}"

@@ -43,10 +43,10 @@ def test_each_split_creates_different_shares() -> None:
 def test_shares_from_different_splits_are_refused() -> None:
     """This includes two splits of the same secret, whose mixed shares would give another secret."""
     first, other = split(SECRET, 2, HOLDERS), split(SECRET[::-1], 2, HOLDERS)
-    with pytest.raises(SharesRefused, match="the shares of bob are of another identity than that of alice"):
+    with pytest.raises(SharesRefused, match="the shares of bob belong to a different identity than the share of alice"):
         join([first[0], other[1]])
     again = split(SECRET, 2, HOLDERS)
-    with pytest.raises(SharesRefused, match="do not make the identity that they name"):
+    with pytest.raises(SharesRefused, match="do not combine to the identity that they name"):
         join([first[0], again[1]])
 
 

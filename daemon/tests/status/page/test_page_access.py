@@ -55,7 +55,7 @@ def test_page_on_localhost_identifies_the_reader_by_unix_user(healthy: Fleet) ->
     _, page = ask(healthy["m1"], "/v1/page", uid=NOBODY)
     assert page["acts"] is None
     assert page["reader"]["name"] == "user:nobody"
-    assert page["reader"]["refusal"] == "user:nobody may not read audit: that takes one of SSO Administrator, SSO Auditor"
+    assert page["reader"]["refusal"] == "user:nobody may not read audit: that requires one of SSO Administrator, SSO Auditor"
     status, answer = ask(healthy["m1"], "/v1/page", uid=54321)
     assert (status, answer["type"]) == (403, "urn:holdfast:problem:unknown-caller")
 

@@ -60,7 +60,7 @@ def seal(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, pla
 def read_key_id(envelope: bytes) -> bytes:
     """The key id in an envelope. Raises CiphertextRejected if this is not an envelope."""
     if len(envelope) < MIN_BYTES:
-        raise CiphertextRejected("the ciphertext is cut off: it is shorter than an empty value's")
+        raise CiphertextRejected("the ciphertext is cut off: it is shorter than that of an empty value")
     if envelope[0] != VERSION:
         raise CiphertextRejected(f"the ciphertext has version {envelope[0]}; this server reads version {VERSION}")
     return envelope[1:HEADER_BYTES]

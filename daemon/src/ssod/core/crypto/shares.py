@@ -77,8 +77,8 @@ def join(texts: Sequence[str | bytes]) -> bytes:
     first = shares[0]
     if others := [share.holder for share in shares if _split_parameters(share) != _split_parameters(first)]:
         raise SharesRefused(
-            f"the shares of {', '.join(others)} are of another identity than that of {first.holder}",
-            next_step="shares of one making belong together: their member `identity` is the same",
+            f"the shares of {', '.join(others)} belong to a different identity than the share of {first.holder}",
+            next_step="use shares that were made together: they have the same `identity`",
         )
     by_number = {share.number: share for share in shares}
     if len(by_number) < first.threshold:
@@ -92,7 +92,7 @@ def join(texts: Sequence[str | bytes]) -> bytes:
     padded = b"".join(Shamir.combine([(s.number, s.value[at : at + BLOCK_BYTES]) for s in chosen], ssss=False) for at in blocks)
     secret = padded.rstrip(b"\n")
     if fingerprint(secret) != first.identity:
-        raise SharesRefused("the shares do not make the identity that they name", next_step="take another copy of each")
+        raise SharesRefused("the shares do not combine to the identity that they name", next_step="take another copy of each")
     return secret
 
 
