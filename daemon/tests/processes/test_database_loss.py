@@ -60,7 +60,7 @@ def check_what_goes_on(server: Server, ciphertext: str) -> None:
     # Existing programs read the same copy.
     secret = server.ok("GET", "/v1/secret/data/app/read")
     assert secret["data"]["data"] == {"host": "read", "password": "p"}
-    assert secret["warnings"] == [f"the SSO database cannot be reached; this was right at {found['cached_at']}"]
+    assert secret["warnings"] == [f"the SSO database cannot be reached; this was current at {found['cached_at']}"]
     status = wait_for(lambda: unreachable(server), "the status says that the database cannot be reached")
     assert status["environment"] is None
     assert status["servers"] is None

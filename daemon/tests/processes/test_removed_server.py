@@ -174,5 +174,5 @@ def test_servers_reject_a_master_with_a_revoked_certificate(fleet: Fleet) -> Non
         file.write_bytes(content)
     m1.stop(signal.SIGKILL)  # otherwise s1 would keep its connection. After an orderly stop, it would also encrypt for 10 s
     m1.start()
-    wait_for(lambda: "not believed" in s1.ok("POST", "/v1/refresh", {})["server"]["sentence"], "s1 does not believe it", target=10)
+    wait_for(lambda: "not trusted" in s1.ok("POST", "/v1/refresh", {})["server"]["sentence"], "s1 does not believe it", target=10)
     assert not s1.status()["can_encrypt"]

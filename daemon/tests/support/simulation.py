@@ -207,7 +207,7 @@ class Network:
         if one in self.hosts[other].authority.revoked_keys:
             raise PeerRefused(f"{other} answered 403: the certificate is revoked")
         if other in self.hosts[one].authority.revoked_keys:
-            raise PeerFailed(f"{other} is not believed")
+            raise PeerFailed(f"{other} is not trusted")
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
         if server.name in self.cut:

@@ -80,7 +80,7 @@ class Request(NamedTuple):
         """A query parameter that is `true` or `false`. Without it, false."""
         value = self.query.get(name, "false")
         if value not in {"true", "false"}:
-            raise Malformed(f"{name} is true or false")
+            raise Malformed(f"{name} must be true or false")
         return value == "true"
 
     def seconds(self, name: str, maximum: float) -> float:
@@ -90,7 +90,7 @@ class Request(NamedTuple):
         except ValueError:
             value = -1.0
         if not value >= 0:  # this also refuses NaN
-            raise Malformed(f"{name} is a number of seconds")
+            raise Malformed(f"{name} must be a number of seconds")
         return min(value, maximum)
 
     def header(self, name: bytes) -> bytes | None:
@@ -142,7 +142,8 @@ class Route(NamedTuple):
     """In `path`, `{name}` matches any one part between slashes. `cancel_on_disconnect`: the handler is cancelled when the client
     disconnects.
 
-    `prompt`: a GET or POST whose handler usually answers without waiting. It then runs without its own task (protocol.py).
+    `fast`: a GET or POST whose handler usually answers without waiting, and never with None. It then runs without its own task
+    (protocol.py).
     """
 
     method: str
@@ -182,7 +183,7 @@ class App:
 
     def __init__(self, routes: list[Route], context: AppContext) -> None:
         self._callers = context.callers
-        self._uploads = BodyBudget(context.admit)
+        self._body_budget = BodyBudget(context.admit)
         self._prefixes = {_path_prefix(route.path) for route in routes}
         self._exact_routes: dict[str, dict[str, Route]] = {}
         self._pattern_routes: list[tuple[tuple[str, ...], dict[str, Route]]] = []
@@ -198,7 +199,7 @@ class App:
             methods[route.method] = route
         # If two paths differ in one segment, try the path with a fixed name there before the path with `{name}`.
         self._pattern_routes.sort(key=lambda known: [part == WILDCARD for part in known[0]])
-        # The route of each cached URL. None if that route cannot answer promptly.
+        # The route of each cached URL. None if that route has no fast path.
         self._url_cache: dict[tuple[bytes, bytes], FastRoute | None] = {}
         self._tracking_prefix = context.tracking_prefix
         self._denials = context.denials
@@ -206,11 +207,11 @@ class App:
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
         tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
-        upload = BodyReader(scope["headers"], receive, self.check_content_type)
+        body_reader = BodyReader(scope["headers"], receive, self.check_content_type)
         audit_barrier.begin()
         try:
             try:
-                response = await self._respond(scope, upload, tracking_id)
+                response = await self._respond(scope, body_reader, tracking_id)
             finally:
                 await audit_barrier.wait_written()
             self._observe(scope["path"], None)
@@ -218,7 +219,7 @@ class App:
             response = self._handle_error(scope["method"], scope["path"], scope["peer"], tracking_id, error)
             with suppress(AuditUnavailable):  # send the refusal even if it cannot be logged
                 await audit_barrier.wait_written()
-        headers, has_unread_body = response_headers(response), upload.is_incomplete
+        headers, has_unread_body = response_headers(response), body_reader.is_incomplete
         if has_unread_body:
             headers.append((b"connection", b"close"))
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
@@ -232,7 +233,7 @@ class App:
             body = b""
         await send({"type": "http.response.body", "body": body, "more_body": has_unread_body})
         if has_unread_body:
-            await upload.discard()
+            await body_reader.discard()
             await send({"type": "http.response.body"})
 
     def _handle_error(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
@@ -244,7 +245,7 @@ class App:
         # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in
         # the journal.
         log.internal_error(tracking_id, error)
-        internal_error = SsodError("ssod made a mistake", next_step=f"look in the journal for {tracking_id}")
+        internal_error = SsodError("an unexpected error occurred in ssod", next_step=f"look in the journal for {tracking_id}")
         return self.error_response(internal_error, tracking_id)
 
     def _audit_caller(self, peer: Peer) -> Caller:
@@ -264,17 +265,17 @@ class App:
         return _path_prefix(path) in self._prefixes
 
     def find_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
-        """The route that may answer this request without waiting. None if uvicorn must handle the request."""
+        """The route that may answer this request on the fast path. None if uvicorn must handle the request."""
         try:
             return self._url_cache[method, url]
         except KeyError:
             pass
         if len(self._url_cache) >= URL_CACHE_SIZE:
             self._url_cache.clear()
-        found = self._resolve_fast_route(method, url)
+        fast_route = self._resolve_fast_route(method, url)
         if len(url) <= MAX_CACHED_URL_BYTES:
-            self._url_cache[method, url] = found
-        return found
+            self._url_cache[method, url] = fast_route
+        return fast_route
 
     def _resolve_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
         try:
@@ -317,18 +318,15 @@ class App:
             send(serialize_response(response))
             return True
 
-        def answer(batch: Batch) -> None:
+        def send_when_logged(batch: Batch) -> None:
             unavailable = batch.result()
             if unavailable is None or send_unlogged:
                 send(serialize_response(response))
             else:
-                send(
-                    serialize_response(
-                        self._handle_error(fast_route.route.method, fast_route.url_path, peer, tracking_id, unavailable)
-                    )
-                )
+                refusal = self._handle_error(fast_route.route.method, fast_route.url_path, peer, tracking_id, unavailable)
+                send(serialize_response(refusal))
 
-        lines[0].add_done_callback(answer)  # one is enough, because all lines of this request are written together
+        lines[0].add_done_callback(send_when_logged)  # one is enough: all lines of this request are written together
         return True
 
     def reject_request(self, peer: Peer, error: SsodError) -> bytes:
@@ -337,8 +335,8 @@ class App:
         refusal = self._handle_error("", "", peer, tracking_id, error)
         return serialize_response(refusal._replace(headers=((b"connection", b"close"),)))
 
-    async def _respond(self, scope: dict[str, Any], upload: BodyReader, tracking_id: str) -> Response:
-        await upload.read_small()
+    async def _respond(self, scope: dict[str, Any], body_reader: BodyReader, tracking_id: str) -> Response:
+        await body_reader.read_small()
         caller = await identify(self._callers, scope["peer"])
         if scope["method"] == "OPTIONS" and scope["path"] == "*":
             return Response(b"", 204)  # some proxies send `OPTIONS *` to check a server (RFC 9110, 9.3.7)
@@ -347,27 +345,27 @@ class App:
         if route.is_mutating:
             _refuse_preconditions(headers)
         query = self._parse_query(scope["query_string"], route) if scope["query_string"] else {}
-        reserved = await self._uploads.read(upload, caller, route.description)
+        reserved = await self._body_budget.read(body_reader, caller, route.description)
         try:
-            request = Request(Call(caller, tracking_id), scope["peer"], path, query, headers, upload.take(), self._callers)
+            request = Request(Call(caller, tracking_id), scope["peer"], path, query, headers, body_reader.take(), self._callers)
             outcome = route.handler(request)
             if isawaitable(outcome):
-                outcome = await (_cancel_on_disconnect(outcome, upload.receive) if route.cancel_on_disconnect else outcome)
+                outcome = await (_cancel_on_disconnect(outcome, body_reader.receive) if route.cancel_on_disconnect else outcome)
             if isinstance(outcome, msgspec.Struct):
                 return json_response(outcome)
             return outcome or Response(b"", 204)
         finally:
-            self._uploads.release(reserved)
+            self._body_budget.release(reserved)
 
     def _find_route(self, method: str, path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
         methods = self._exact_routes.get(path)
-        found: tuple[str, ...] = ()
+        parameters: tuple[str, ...] = ()
         if methods is None:
-            methods, found = self._match_pattern(raw_path)
+            methods, parameters = self._match_pattern(raw_path)
         route = methods.get("GET" if method == "HEAD" else method)
         if route is None:
             raise MethodNotAllowed(path, [*methods, *(["HEAD"] if "GET" in methods else [])])
-        return route, found
+        return route, parameters
 
     def _match_pattern(self, raw_path: bytes) -> tuple[dict[str, Route], tuple[str, ...]]:
         # Split the raw path before unquoting it, because a name may contain an escaped slash.
@@ -376,7 +374,7 @@ class App:
         except UnicodeDecodeError:
             raise Malformed("the path is not UTF-8") from None
         if any("\0" in part for part in parts):
-            raise Malformed("a NUL is in no name")  # PostgreSQL cannot even search for it
+            raise Malformed("a name must not contain a NUL character")  # PostgreSQL cannot even search for it
         for pattern, methods in self._pattern_routes:
             if len(pattern) == len(parts) and all(p in (WILDCARD, part) for p, part in zip(pattern, parts, strict=True)):
                 return methods, tuple(part for p, part in zip(pattern, parts, strict=True) if p == WILDCARD)
@@ -391,7 +389,7 @@ class App:
         # Refuse unknown and repeated parameters. Otherwise, a request with a misspelled dry_run would carry out the change.
         known = {query.name for query in route.description.query}
         if not parsed.keys() <= known:
-            raise Malformed(f"this path takes {', '.join(sorted(known)) or 'nothing'} in its query, and something else was given")
+            raise Malformed(f"unknown query parameter; this path accepts {', '.join(sorted(known)) or 'none'}")
         if any(len(values) > 1 for values in parsed.values()):
             raise Malformed("a query parameter is given twice")
         return {name: value for name, (value,) in parsed.items()}
@@ -404,7 +402,9 @@ def _path_prefix(path: str) -> str:
 def _refuse_preconditions(headers: list[tuple[bytes, bytes]]) -> None:
     """Raises PreconditionNotTaken for If-Match and similar headers. A change that ignored them could overwrite somebody's work."""
     if any(name in _PRECONDITIONS for name, _ in headers):
-        raise PreconditionNotSupported("a change takes no If-Match and no If-None-Match", next_step="give `if_version` in the body")
+        raise PreconditionNotSupported(
+            "If-Match and If-None-Match are not supported for changes", next_step="give `if_version` in the body"
+        )
 
 
 async def _cancel_on_disconnect(outcome: Awaitable[Result], receive: Any) -> Result:
@@ -414,7 +414,7 @@ async def _cancel_on_disconnect(outcome: Awaitable[Result], receive: Any) -> Res
     try:
         await asyncio.wait({work, disconnected}, return_when=asyncio.FIRST_COMPLETED)
         if not work.done():
-            raise Malformed("the client went away")
+            raise Malformed("the client disconnected")
         return work.result()
     finally:
         for task in (work, disconnected):

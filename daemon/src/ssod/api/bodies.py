@@ -30,7 +30,7 @@ def body_decoder(kind: type[T]) -> Callable[[bytes], T]:
             return decoder.decode(body)
         except msgspec.ValidationError as error:
             reason = explain_validation_error(str(error), _decode_untyped(body) if "[...]" in str(error) else None, kind)
-            raise Malformed(f"the body is not what this path takes: {reason}", next_step="see docs/reference/api.md") from None
+            raise Malformed(f"the request body is invalid: {reason}", next_step="see docs/reference/api.md") from None
         except DECODE_ERRORS:
             raise Malformed("the body is not JSON") from None
 

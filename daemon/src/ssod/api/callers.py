@@ -48,7 +48,7 @@ class CacheEntry(NamedTuple):
 
 
 class CallerNotCached(Exception):
-    """The caller must be looked up first: use `Callers.ask`."""
+    """The caller must be looked up first: use `CallerResolver.resolve`."""
 
 
 def look_up_user(uid: int, gid: int | None, process_groups: frozenset[int], previous: Mapping[int, str]) -> UserGroups | None:
@@ -91,8 +91,8 @@ class CallerResolver:
         self._left_groups: dict[int, dict[int, float]] = {}
 
     def resolve_cached(self, peer: Peer) -> Caller:
-        """Identify the peer without waiting. Raises NotAtHand if the user must be looked up first, UnknownCaller for a certificate
-        without a name, and CertificateRevoked.
+        """Identify the peer without waiting. Raises CallerNotCached if the user must be looked up first, UnknownCaller for a
+        certificate without a name, and CertificateRevoked.
         """
         if isinstance(peer, TlsPeer):
             self._refuse_revoked(peer.key)
@@ -154,7 +154,7 @@ class CallerResolver:
             self._cache.pop(key, None)
             raise UnknownCaller(
                 f"uid {uid} has no name on this host",
-                next_step="call as a user that this host knows; where they come from a directory such as LDAP, see that it answers",
+                next_step="call as a user that this host knows; if users come from a directory such as LDAP, check that it answers",
             )
         self._update_memberships(uid, gid, user_groups.member_groups)
         principals = {

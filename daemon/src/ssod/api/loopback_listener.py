@@ -1,7 +1,7 @@
 """A listener on a loopback address over plain HTTP, for browsers and other programs that cannot use a unix socket.
 
-loopback.py identifies the caller. A request is refused if its Host header is not `localhost` or a loopback address, because a web
-site could have sent it (DNS rebinding).
+loopback_peer.py identifies the caller. A request is refused if its Host header is not `localhost` or a loopback address, because a
+web site could have sent it (DNS rebinding).
 """
 
 from __future__ import annotations
@@ -31,16 +31,16 @@ _ESTABLISHED = b"\x01"
 class LoopbackApp(App):
     """An App that answers only requests for loopback names. It waits until the caller is identified."""
 
-    wrong_host_message = "the status page is served to localhost alone"
+    wrong_host_message = "the status page is served only to localhost"
     wrong_host_hint = "open it as http://localhost:PORT/, also through `ssh -L`"
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
         scope["peer"] = await asyncio.shield(scope["identified"])  # later requests on this connection use the same result
         await super().__call__(scope, receive, send)
 
-    async def _respond(self, scope: dict[str, Any], upload: BodyReader, tracking_id: str) -> Response:
+    async def _respond(self, scope: dict[str, Any], body_reader: BodyReader, tracking_id: str) -> Response:
         self.check_origin(scope["path"], scope["headers"], scope["peer"])
-        return await super()._respond(scope, upload, tracking_id)
+        return await super()._respond(scope, body_reader, tracking_id)
 
     def handle_fast(self, fast_route: FastRoute, headers: Headers, body: bytes, peer: Peer, send: Send) -> bool:
         try:
@@ -81,7 +81,7 @@ class LoopbackProtocol(PeerProtocol):
         return peer
 
     def _find_fast_route(self) -> Any:
-        """Before the caller is identified, no request can be answered at once."""
+        """Before the caller is identified, no request can take the fast path."""
         return super()._find_fast_route() if self._peer_lookup.done() else None
 
     def on_message_begin(self) -> None:

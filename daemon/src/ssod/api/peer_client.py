@@ -134,7 +134,7 @@ class PeerClient:
         try:
             self._refuse_revoked(peer_key_hash(response.extensions["network_stream"].get_extra_info("ssl_object")))
         except CertificateRevoked as error:  # its answer must not be trusted
-            raise PeerFailed(f"{server.name} ({server.address}) is not believed: {error.detail}") from None
+            raise PeerFailed(f"{server.name} ({server.address}) is not trusted: {error.detail}") from None
         if response.status in (200, 304):
             return response
         problem = _decode_problem(response.content)
@@ -154,7 +154,7 @@ class PeerClient:
             epoch = int(headers[b"holdfast-epoch"])
             keyring = Keyring.from_document(response.content) if response.status == 200 else None
         except (KeyError, ValueError, InvalidKeyring) as error:
-            raise PeerFailed(f"{master.name} answered with no keyring: {error}") from None
+            raise PeerFailed(f"{master.name} sent an invalid keyring: {error}") from None
         return KeyringResponse(epoch, keyring, headers.get(b"holdfast-ledger", b"").decode("latin-1") or None)
 
     async def _post(self, server: ServerRecord, path: str, seconds: float, body: object) -> bytes:
@@ -168,7 +168,7 @@ class PeerClient:
         except (PeerFailed, CertificateRenewed, *DECODE_ERRORS) as error:
             return NoticeResult(server.name, False, False, None, None, time.monotonic() - started, str(error))
         elapsed = time.monotonic() - started
-        detail = None if reply.attached else f"{server.name} was told, and is not attached"
+        detail = None if reply.attached else f"{server.name} was notified, but is not attached"
         return NoticeResult(
             server.name, True, reply.attached, reply.key_id, reply.epoch, elapsed, detail, reply.held_key_ids, reply.sealed_key_id
         )
@@ -190,7 +190,7 @@ class PeerClient:
             return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
         except (InvalidKeyring, *DECODE_ERRORS):
             # The decoder's message can quote secrets from the answer, so drop it.
-            raise PeerFailed(f"{server.name} gave no ledger that can be read") from None
+            raise PeerFailed(f"{server.name} sent a ledger that cannot be read") from None
 
 
 def decode_notice_answer(content: bytes) -> NoticeAnswer:

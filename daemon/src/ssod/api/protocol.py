@@ -1,5 +1,5 @@
 """uvicorn's HTTP protocol with three additions. It identifies the peer. It limits the memory and time for an incomplete request.
-And it answers some requests at once, without an ASGI message, a task, or a turn of the event loop. These requests encrypt or
+And it has a fast path for some requests, without an ASGI message, a task, or a turn of the event loop. These requests encrypt or
 decrypt one value, or read a cached configuration.
 
 See docs/internals/adr/0002-http-stack.md. `scope["peer"]` is a UnixPeer or a TlsPeer, determined once for each connection.
@@ -25,7 +25,7 @@ from ssod.errors import HeadTooLarge, Malformed, RequestStalled, SsodError
 from ssod.system.peer_process import get_peer_groups, get_start_time
 from ssod.system.tls import peer_certificate
 
-# A request is answered at once only if its Content-Length has at most this many digits (under 10 kB). So it blocks other requests
+# A request takes the fast path only if its Content-Length has at most this many digits (under 10 kB). So it blocks other requests
 # only briefly.
 FAST_PATH_LENGTH_DIGITS: Final = 4
 # The Host header: a name or address, perhaps with a port. Programs that use a unix socket may leave it empty.
@@ -45,14 +45,14 @@ _UPGRADE_SUBSTITUTE: Final = b"\r\nx-offer:"
 _FRAMING_HEADERS: Final = frozenset({b"transfer-encoding", b"upgrade"})
 _BODY_HEADERS: Final = frozenset({b"transfer-encoding", b"content-length"})
 
-HEAD_TOO_LARGE: Final = HeadTooLarge(f"the path and the headers have more than {format_size(HEAD_BYTES)}", next_step="send less")
+HEAD_TOO_LARGE: Final = HeadTooLarge(f"the path and the headers are larger than {format_size(HEAD_BYTES)}", next_step="send less")
 
 _PEER_CREDENTIALS = struct.Struct("3i")
 
 
 class UnixPeer(NamedTuple):
     """The process that connected, as identified by the kernel. `groups` are its supplementary groups, such as those of
-    `SupplementaryGroups=`. `began` is its start time by CLOCK_BOOTTIME.
+    `SupplementaryGroups=`. `started_at` is its start time by CLOCK_BOOTTIME.
     """
 
     uid: int
@@ -115,9 +115,9 @@ class PeerProtocol(HttpToolsProtocol):
     is_last_request = False
     deadline: asyncio.TimerHandle | None = None
     # For a request that is answered as soon as it is complete: its route, and its body so far. None for all others.
-    fast_route: Any = None  # ssod.api.app.Prompt
+    fast_route: Any = None  # ssod.api.app.FastRoute
     fast_body: bytes = b""
-    handled_fast = False  # whether the data just received had a request that is answered at once
+    handled_fast = False  # whether the data just received had a request for the fast path
     is_list_request = False  # the request began with LIST
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
@@ -175,7 +175,7 @@ class PeerProtocol(HttpToolsProtocol):
         elif self.is_receiving:
             self._refuse(
                 RequestStalled(
-                    f"neither the end of the request nor {format_size(STALL_BYTES)} came within {STALL_SECONDS} s",
+                    f"the request is incomplete, and less than {format_size(STALL_BYTES)} arrived within {STALL_SECONDS} s",
                     next_step="send it faster, or in several smaller requests",
                 )
             )
@@ -215,14 +215,14 @@ class PeerProtocol(HttpToolsProtocol):
         if self.parsed_bytes + self.chunk_bytes > HEAD_BYTES and self._head_bytes() > HEAD_BYTES:
             return HEAD_TOO_LARGE
         if self.parser.should_upgrade() and any(name in _BODY_HEADERS and value != b"0" for name, value in self.headers):
-            return Malformed("a request with a body cannot change the protocol", next_step="let the client use HTTP/1.1 alone")
+            return Malformed("a request with a body cannot change the protocol", next_step="let the client use only HTTP/1.1")
         hosts = [value for name, value in self.headers if name == b"host"]
         if hosts == self.previous_hosts:
             return None
         if len(hosts) > 1 or (not hosts and self.parser.get_http_version() != "1.0"):
             return Malformed(f"the request has {len(hosts) or 'no'} Host headers, and must have one")
         if hosts and _HOST.fullmatch(hosts[0]) is None:
-            return Malformed("the request's Host is no name of a host")
+            return Malformed("the Host header is not a valid host name")
         self.previous_hosts = hosts or None
         return None
 
@@ -240,8 +240,8 @@ class PeerProtocol(HttpToolsProtocol):
             super().shutdown()
 
     def _find_fast_route(self) -> Any:
-        """The route that can answer this request at once. The request must be small, and nothing else may be running on this
-        connection.
+        """The route that can answer this request on the fast path. The request must be small, and nothing else may be running on
+        this connection.
         """
         method = self.parser.get_method()
         fast_route = self.app.find_fast_route(method, self.url)
@@ -263,7 +263,7 @@ class PeerProtocol(HttpToolsProtocol):
 
     def send_400_response(self, _msg: str) -> None:
         """Refuse data that is not HTTP. The answer is a problem document, as for every other refusal."""
-        self._refuse(self.head_error or Malformed("this is no request of HTTP/1.1"))
+        self._refuse(self.head_error or Malformed("this is not an HTTP/1.1 request"))
 
     def on_body(self, body: bytes) -> None:
         self.parsed_bytes = self.chunk_bytes = 0

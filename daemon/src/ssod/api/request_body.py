@@ -46,7 +46,7 @@ def _check_encoding(encoding: bytes) -> None:
 
 
 def body_too_large(limit: int) -> BodyTooLarge:
-    return BodyTooLarge(f"the body has more than {format_size(limit)}, which is the limit here", next_step="send less")
+    return BodyTooLarge(f"the body is larger than the limit of {format_size(limit)}", next_step="send less")
 
 
 class BodyReader:
@@ -114,7 +114,7 @@ class BodyReader:
     async def _receive_chunk(self) -> None:
         message = await self.receive()
         if message["type"] == "http.disconnect":
-            raise Malformed("the client went away before its request was whole")
+            raise Malformed("the client disconnected before its request was complete")
         self._is_complete = not message.get("more_body", False)
         part = message.get("body", b"")
         if part:
@@ -130,7 +130,7 @@ class BodyBudget:
         self._free_bytes = room
         self._freed = asyncio.Event()
 
-    async def read(self, upload: BodyReader, caller: Caller, spec: RouteSpec) -> int:
+    async def read(self, reader: BodyReader, caller: Caller, spec: RouteSpec) -> int:
         """Read the rest of a body. Returns how many bytes of memory are reserved for it. Pass this number to `release` after the
         request.
 
@@ -138,17 +138,17 @@ class BodyBudget:
         """
         # Allow a large body only on routes that require a role. No other route needs one.
         limit = spec.max_body_bytes if spec.body is not None and spec.action in RIGHTS else SMALL_BODY_BYTES
-        upload.check_size(limit)
-        if not upload.is_incomplete:
+        reader.check_size(limit)
+        if not reader.is_incomplete:
             return 0
         await self._admit(caller, spec.action)
-        size = limit if upload.content_length is None else upload.content_length
+        size = limit if reader.content_length is None else reader.content_length
         if self._free_bytes < size:
             await self._wait_for_memory(size)
         self._free_bytes -= size
         try:
-            await upload.read(limit)
-            upload.check_size(limit)
+            await reader.read(limit)
+            reader.check_size(limit)
         except BaseException:
             self.release(size)
             raise

@@ -1,6 +1,6 @@
 """The published description of a route: who may use it, its input and its answers. Every route needs one.
 
-openapi.py creates the OpenAPI document from it. app.py refuses query parameters that are not in it.
+daemon/openapi.py creates the OpenAPI document from it. app.py refuses query parameters that are not in it.
 """
 
 from __future__ import annotations
@@ -89,7 +89,7 @@ WAIT: Final = QueryParameter("wait", Annotated[float, msgspec.Meta(ge=0)], "Seco
 class RouteSpec:
     """The description of one route.
 
-    `action`: the act of core.access.RIGHTS that the caller must be allowed to do, or ANYBODY, or ENROLLED. `answer`: the type of
+    `action`: the action in core.access.RIGHTS that the caller must be allowed to do, or ANYBODY, or ENROLLED. `answer`: the type of
     the content if the status is 200, for example `str` for text or `Html` for a page. None means status 204, without content.
     `problems`: its refusals, besides those that `all_problems` adds. `conditional`: it accepts If-None-Match, and answers with an
     ETag or 304. `other_answers`: the content of answers with another status, such as 503, if it is not a problem document.
@@ -109,7 +109,7 @@ class RouteSpec:
 
     def __post_init__(self) -> None:
         if self.action not in {*RIGHTS, ANYBODY, ENROLLED}:
-            raise ValueError(f"{self.summary!r}: {self.action!r} is no act of core.access.RIGHTS")
+            raise ValueError(f"{self.summary!r}: {self.action!r} is not an action in core.access.RIGHTS")
 
     @property
     def all_problems(self) -> Problems:

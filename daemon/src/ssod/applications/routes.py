@@ -226,7 +226,7 @@ class ApplicationRoutes(Component, RouteGroup):
         application, name = request.path
         values = get_ciphertexts(request, body.ciphertexts, "properties", body.properties) or body.properties
         if values is None:
-            raise InvalidValue("the body holds neither properties nor ciphertexts", next_step="give one of them")
+            raise InvalidValue("the body has neither properties nor ciphertexts", next_step="give one of them")
         version, changes = await self._configurations.put(
             request.call, application, name, values, body.if_version, dry_run=request.flag("dry_run")
         )
@@ -295,5 +295,5 @@ def get_ciphertexts(
             raise body_too_large(BODY_BYTES)
         return None
     if values is not None:
-        raise InvalidValue(f"the body holds {name} and ciphertexts", next_step="give one of them")
+        raise InvalidValue(f"the body has both {name} and ciphertexts", next_step="give one of them")
     return Ciphertexts(ciphertexts)

@@ -235,5 +235,5 @@ class MappingRoutes(RouteGroup):
 
 def _parse_limit(text: str) -> int:
     if not (text.isascii() and text.isdecimal() and len(text) <= 4 and 1 <= int(text) <= BATCH):
-        raise Malformed(f"limit is a number from 1 to {BATCH}")
+        raise Malformed(f"limit must be a number from 1 to {BATCH}")
     return int(text)

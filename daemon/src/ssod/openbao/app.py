@@ -1,6 +1,6 @@
 """Adapts ssod to the OpenBao API: how its clients write a request, and how they read a refusal.
 
-The routes are in routes/openbao_*.py. They form a separate App on the same listeners, so that ssod's own API need not
+The routes are in kv.py, system.py and transit.py. They form a separate App on the same listeners, so that ssod's own API need not
 accept such requests.
 """
 
@@ -73,7 +73,7 @@ def check_headers(headers: list[tuple[bytes, bytes]]) -> None:
     """Raises NotSupported if a header requests a feature that ssod does not have, and Forbidden for a page in a browser."""
     for name, value in headers:
         if name == b"origin":
-            raise Forbidden("a web site may not use this API", next_step="use a program that is no browser")
+            raise Forbidden("a web site may not use this API", next_step="use a program other than a browser")
         if name == b"x-vault-namespace" and value.strip(b"/ ") not in {b"", b"root"}:
             raise NotSupported("there are no namespaces here", next_step="leave the namespace out")
         if name == b"x-vault-wrap-ttl" and value.strip(b" 0smh"):
@@ -129,10 +129,10 @@ class OpenBaoApp(App):
                 return super()._match_pattern(b"/".join([*parts[: length - 1], b"%2F".join(parts[length - 1 :])]))
         if parts[2:3] in ([b"kv"], [b"secret"]):
             raise NotSupported(
-                "of a KV engine there is only `data` and `metadata`, as in version 2, and only the newest version of a secret",
+                "the KV engine supports only `data` and `metadata` of version 2, and only the newest version of a secret",
                 next_step=f"if the client uses version 1 of the engine, let it use version 2; {DOCS_HINT}",
             )
-        raise NotSupported("ssod answers a part of the OpenBao API, and this path is not in it", next_step=DOCS_HINT)
+        raise NotSupported("ssod supports only a part of the OpenBao API, and not this path", next_step=DOCS_HINT)
 
     @staticmethod
     def _parse_query(text: bytes, route: Route) -> dict[str, str]:

@@ -201,7 +201,7 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
 
     @route("GET", "/v1/secret/data/{application}", "Always absent: an application is a folder", ANYBODY, problems=(ConfigNotFound,))
     def read_application(self, request: Request) -> schemas.Answer[schemas.KvSecret]:
-        raise ConfigNotFound(f"{request.path[0]} is no configuration", next_step="read secret/APPLICATION/CONFIGURATION")
+        raise ConfigNotFound(f"{request.path[0]} is not a configuration", next_step="read secret/APPLICATION/CONFIGURATION")
 
     async def _find_entry(self, request: Request) -> ConfigEntry:
         application, name = request.path
@@ -223,7 +223,7 @@ def _requested_version(request: Request) -> int:
     except ValueError:
         version = -1
     if version < 0:
-        raise Malformed("version is a number, and not negative")
+        raise Malformed("version must be a number that is not negative")
     return version
 
 
@@ -233,10 +233,10 @@ def _secret_answer(request: Request, body: bytes, version: int) -> schemas.Answe
         raise ConfigNotFound(f"there is no version {version} yet", next_step="read the newest one")
     if version not in {0, config.version}:
         raise NotSupported(
-            f"version {version} is not there any more: ssod keeps the newest one alone, which is {config.version}",
+            f"version {version} no longer exists: ssod keeps only the newest version, which is {config.version}",
             next_step="read it without a version",
         )
-    warnings = [f"the SSO database cannot be reached; this was right at {config.cached_at}"] if config.cached_at else None
+    warnings = [f"the SSO database cannot be reached; this was current at {config.cached_at}"] if config.cached_at else None
     secret = schemas.KvSecret(cast("dict[str, str]", config.properties), schemas.Metadata(config.version, config.updated_at))
     return schemas.Answer(request_id=request.call.tracking_id, data=secret, lease_duration=AGENT_SECONDS, warnings=warnings)
 

@@ -21,13 +21,13 @@ _PROXY_HEADERS = (b"x-forwarded-", b"forwarded", b"via", b"x-real-ip")
 class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
     """For programs that run as a user of this host."""
 
-    wrong_host_message = "this port answers to loopback addresses alone"
+    wrong_host_message = "this port answers only requests for loopback addresses"
     wrong_host_hint = "use http://127.0.0.1:PORT as the address"
 
     def check_origin(self, path: str, headers: Headers, peer: Peer) -> None:
         """Also raises Forbidden if a web site or a proxy may have sent the request, and UnknownCaller if its user is not known."""
         super().check_origin(path, headers, peer)
-        path = path.replace("//", "/")  # see _ROOTS in openbao.py
+        path = path.replace("//", "/")  # see _OPENBAO_PATH in app.py
         if path in _PROBE_PATHS:
             return
         names = {name for name, _ in headers}
@@ -44,5 +44,5 @@ class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
         if peer == LoopbackPeer(None):
             raise UnknownCaller(
                 "the kernel does not say which user made this connection",
-                next_step="keep the connection open until the answer is there, or use the unix socket",
+                next_step="keep the connection open until the answer arrives, or use the unix socket",
             )

@@ -139,5 +139,5 @@ def _requested_status(request: Request, name: str, default: int) -> int:
     """The HTTP status that the caller wants, from the query parameter `name`. Without this parameter, `default`."""
     text = request.query.get(name, str(default))
     if re.fullmatch(_CODE, text) is None:
-        raise Malformed(f"{name} is a status of HTTP with a body")
+        raise Malformed(f"{name} must be an HTTP status that allows a body")
     return int(text)

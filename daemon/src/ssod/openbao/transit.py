@@ -122,14 +122,14 @@ def _check_options(item: schemas.Item) -> None:
     if unsupported:
         raise NotSupported(
             f"{', '.join(unsupported)} cannot be given with a value",
-            next_step="the name of the key is what a ciphertext is bound to",
+            next_step="a ciphertext is bound to the name of the key",
         )
 
 
 def _read_plaintext(item: schemas.PlainItem) -> bytes:
     _check_options(item)
     if item.plaintext is None:
-        raise Malformed("there is no plaintext", next_step="send it as base64")
+        raise Malformed("plaintext is missing", next_step="send it as base64")
     try:
         return msgspec.convert(item.plaintext.replace("\n", "").replace("\r", ""), bytes)
     except msgspec.ValidationError:
@@ -139,7 +139,7 @@ def _read_plaintext(item: schemas.PlainItem) -> bytes:
 def _read_ciphertext(item: schemas.SealedItem) -> str:
     _check_options(item)
     if item.ciphertext is None:
-        raise Malformed("there is no ciphertext")
+        raise Malformed("ciphertext is missing")
     return item.ciphertext.removeprefix(PREFIX)
 
 
