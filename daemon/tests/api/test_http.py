@@ -165,7 +165,7 @@ def test_oversized_body_is_refused_without_100_continue(m1: Server, tmp_path: Pa
 def test_client_can_read_the_error_after_sending_an_oversized_body(m1: Server, face: Files | None) -> None:
     """http.client reads an answer only after it has sent everything. So do urllib and requests."""
     response, answer = m1.exchange("POST", "/v1/encrypt", bytes(40 << 20), {"Content-Type": "application/json"}, files=face)
-    assert (response.status, json.loads(answer)["detail"][:31]) == (413, "the body is larger than the limit of 16 MiB")
+    assert (response.status, json.loads(answer)["detail"]) == (413, "the body is larger than the limit of 16 MiB")
 
 
 @pytest.mark.parametrize(("size", "ends"), [(1 << 10, False), (1 << 20, True)])

@@ -71,6 +71,6 @@ def test_unusual_name_in_a_path_gets_a_described_answer(m1: Server, description:
 
 def test_route_description_with_an_unknown_action_is_refused() -> None:
     """A typing error in an action's name is found when the route is created."""
-    with pytest.raises(ValueError, match="no act"):
+    with pytest.raises(ValueError, match="not an action"):
         RouteSpec("Do it", "no such act", dict)
     assert RouteSpec("Do it", ANYBODY, dict).all_problems

@@ -22,7 +22,7 @@ from ssod.api.protocol import PeerProtocol, UnixPeer
 from ssod.api.request_body import MEMORY_WAIT_SECONDS, BodyBudget, BodyReader
 from ssod.api.response import Response
 from ssod.api.route_spec import ENROLLED, RouteSpec
-from ssod.applications.routes import get_ciphertexts
+from ssod.applications.config_routes import get_ciphertexts
 from ssod.core.access import Caller
 from ssod.core.limits import BODY_BYTES, LARGE_BODIES_BYTES, SMALL_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import BodyTooLarge, Busy, Forbidden, Malformed, SsodError

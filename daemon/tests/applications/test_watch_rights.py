@@ -12,7 +12,7 @@ from simulation import ADMIN, Host, World
 
 from ssod.api.app import App
 from ssod.api.protocol import UnixPeer
-from ssod.applications.routes import ApplicationRoutes
+from ssod.applications.config_routes import ConfigRoutes
 from ssod.applications.watch_routes import WatchRoutes
 from ssod.common.denial_log import DenialLog
 from ssod.core.access import Caller
@@ -37,8 +37,8 @@ class Groups:
 
 
 def edge(host: Host, groups: Groups) -> App:
-    data = ApplicationRoutes(host.context, host.encryption, host.applications, host.configs)
-    routes = [*data.routes(), *WatchRoutes(host.context).routes()]
+    configs = ConfigRoutes(host.context, host.configs)
+    routes = [*configs.routes(), *WatchRoutes(host.context).routes()]
     denials = DenialLog(host.audit, host.node.clock)
     return create_app(routes, groups, denials=denials, admit=host.authority.precheck)
 

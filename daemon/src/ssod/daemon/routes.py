@@ -7,12 +7,15 @@ from typing import NamedTuple
 
 from ssod.access.routes import RoleRoutes
 from ssod.api.app import Route
+from ssod.applications.config_routes import ConfigRoutes
+from ssod.applications.encryption_routes import EncryptionRoutes
 from ssod.applications.routes import ApplicationRoutes
 from ssod.applications.watch_routes import WatchRoutes
 from ssod.daemon.openapi_routes import OpenApiRoutes
 from ssod.daemon.wiring import Services
 from ssod.db.environment import ServerRepository
 from ssod.export.routes import ExportRoutes
+from ssod.failover.keyring_routes import KeyringRoutes
 from ssod.failover.rollback_routes import RollbackRoutes
 from ssod.failover.routes import MasterRoutes
 from ssod.failover.takeover_routes import TakeoverRoutes
@@ -24,10 +27,12 @@ from ssod.openbao.transit import OpenBaoTransitRoutes
 from ssod.rotation.routes import RotationRoutes
 from ssod.secret.routes import SecretRoutes
 from ssod.servers.revocation_routes import RevocationRoutes
+from ssod.servers.routes import ServerRoutes
 from ssod.status.audit_routes import AuditRoutes
 from ssod.status.page import StatusPage
 from ssod.status.page_routes import PageRoutes
 from ssod.status.peer_routes import PeerStatusRoutes
+from ssod.status.reporter import StatusReporter
 from ssod.status.routes import StatusRoutes
 from ssod.system.tls import Identity
 from ssod.unit_credentials.routes import UnitCredentialRoutes
@@ -43,20 +48,14 @@ class RouteTables(NamedTuple):
 
 def create_routes(context: Context, services: Services, identity: Callable[[], Identity]) -> RouteTables:
     """`identity` returns this server's present certificate."""
-    status = StatusRoutes(
-        context,
-        services.encryption,
-        services.eligibility,
-        identity,
-        services.metrics.render,
-        services.auto_takeover.refresh_state,
-        services.pauses,
-    )
-    page = PageRoutes(context, StatusPage(context), status, services.pauses).routes()
+    reporter = StatusReporter(context, services.eligibility, services.pauses, identity, services.auto_takeover.refresh_state)
+    page = PageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
     api = [
-        *status.routes(),
+        *StatusRoutes(context, reporter, services.encryption, services.eligibility, services.metrics).routes(),
         *page,
-        *ApplicationRoutes(context, services.encryption, services.applications, services.configs).routes(),
+        *EncryptionRoutes(context, services.encryption).routes(),
+        *ApplicationRoutes(services.applications).routes(),
+        *ConfigRoutes(context, services.configs).routes(),
         *RoleRoutes(services.roles, services.sso).routes(),
         *UnitCredentialRoutes(services.unit_credentials).routes(),
         *MappingRoutes(services.mappings, services.credentials, services.tickets).routes(),
@@ -66,7 +65,9 @@ def create_routes(context: Context, services: Services, identity: Callable[[], I
         *RotationRoutes(services.rotation).routes(),
         *AuditRoutes(context).routes(),
         *RevocationRoutes(services.revocations).routes(),
-        *MasterRoutes(context, services.mastership, services.repair, ServerRepository(context.database)).routes(),
+        *MasterRoutes(context, services.mastership, services.repair).routes(),
+        *ServerRoutes(context, ServerRepository(context.database)).routes(),
+        *KeyringRoutes(context, services.mastership).routes(),
         *RollbackRoutes(context, services.repair).routes(),
         *PeerStatusRoutes(context, services.peer_status).routes(),
         *TakeoverRoutes(services.pauses).routes(),

@@ -16,9 +16,9 @@ AFTER = QueryParameter("after", str, "The `next` of the page before; the first p
 
 
 class ExportRoutes(RouteGroup):
-    def __init__(self, store_export: Exporter, store_import: Importer) -> None:
-        self._export = store_export
-        self._import = store_import
+    def __init__(self, exporter: Exporter, importer: Importer) -> None:
+        self._exporter = exporter
+        self._importer = importer
 
     @route(
         "GET",
@@ -29,7 +29,7 @@ class ExportRoutes(RouteGroup):
         problems=(InvalidValue,),
     )
     async def export(self, request: Request) -> StorePage:
-        return await self._export.export_page(request.call, request.query.get("after"))
+        return await self._exporter.export_page(request.call, request.query.get("after"))
 
     @route(
         "POST",
@@ -41,4 +41,4 @@ class ExportRoutes(RouteGroup):
         max_body_bytes=SEALED_BODY_BYTES,
     )
     async def import_store(self, request: Request, body: Store) -> Imported:
-        return await self._import.import_store(request.call, body, dry_run=request.flag("dry_run"))
+        return await self._importer.import_store(request.call, body, dry_run=request.flag("dry_run"))

@@ -25,7 +25,7 @@ class RollbackRoutes(Component, RouteGroup):
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
         self._repair = repair
-        self._enrolled = PeerAuthenticator(context)
+        self._peer_auth = PeerAuthenticator(context)
 
     @route(
         "POST",
@@ -47,7 +47,7 @@ class RollbackRoutes(Component, RouteGroup):
         problems=(AuditUnavailable,),
     )
     async def ledger(self, request: Request) -> PeerLedger:
-        name = await self._enrolled.authenticate(request)
+        name = await self._peer_auth.authenticate(request)
         pull = LedgerRequest(**msgspec.structs.asdict(request.decode(LedgerBody)))
         permit = self._authority.authorize(request.call, NO_ROLE, audit="later")
         ledger, keyring = self._ledger_sync.handle_pull(permit, name, pull)

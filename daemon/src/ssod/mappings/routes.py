@@ -10,7 +10,7 @@ from ssod.api.app import Request
 from ssod.api.requests import BATCH, Empty, LoadBody, MappingBody, OwnMappingBody, RedeemBody
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
-from ssod.applications.routes import get_ciphertexts
+from ssod.applications.config_routes import get_ciphertexts
 from ssod.core.limits import SEALED_BODY_BYTES
 from ssod.db.records import Mapping
 from ssod.errors import (

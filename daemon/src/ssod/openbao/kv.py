@@ -14,8 +14,8 @@ import msgspec
 from ssod.api.app import Request, Route
 from ssod.api.route_spec import ANYBODY, APPLICATION_ERRORS, DECRYPT_ERRORS, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import route
+from ssod.applications.config_routes import encode_config
 from ssod.applications.configs import ConfigService
-from ssod.applications.routes import encode_config
 from ssod.applications.service import ApplicationService
 from ssod.core.limits import AGENT_SECONDS
 from ssod.db.records import ConfigEntry

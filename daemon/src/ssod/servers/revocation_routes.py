@@ -14,12 +14,12 @@ from ssod.servers.revocations import RevocationService
 
 
 class RevocationRoutes(RouteGroup):
-    def __init__(self, certificates: RevocationService) -> None:
-        self._certificates = certificates
+    def __init__(self, revocations: RevocationService) -> None:
+        self._revocations = revocations
 
     @route("GET", "/v1/revocations", "List the certificates that this server refuses now", "manage servers")
     def list_revocations(self, request: Request) -> Revocations:
-        return Revocations(revocations=[revocation_answer(each) for each in self._certificates.list_revocations(request.call)])
+        return Revocations(revocations=[revocation_answer(each) for each in self._revocations.list_revocations(request.call)])
 
     @route(
         "PUT",
@@ -30,10 +30,10 @@ class RevocationRoutes(RouteGroup):
     )
     async def revoke(self, request: Request, body: RevocationBody) -> Nothing:
         certificate = Certificate(body.name, request.path[0], body.serial, body.expires_at)
-        await self._certificates.revoke(request.call, certificate)
+        await self._revocations.revoke(request.call, certificate)
         return Nothing()
 
     @route("DELETE", "/v1/revocations/{key}", "Undo a revocation", "manage servers", problems=(RevocationNotFound,))
     async def restore(self, request: Request) -> Nothing:
-        await self._certificates.restore(request.call, request.path[0])
+        await self._revocations.restore(request.call, request.path[0])
         return Nothing()

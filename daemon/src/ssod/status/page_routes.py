@@ -14,16 +14,16 @@ from ssod.schemas import page as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
 from ssod.status.assets import HEADERS, PAGE
 from ssod.status.page import LastKnown, StatusPage
-from ssod.status.routes import StatusRoutes
+from ssod.status.reporter import StatusReporter
 
 
 class PageRoutes(Component, RouteGroup):
     """The status page. Everybody can see it, but only callers who may read the audit log see its last lines there."""
 
-    def __init__(self, context: Context, page: StatusPage, status: StatusRoutes, pauses: PauseService) -> None:
+    def __init__(self, context: Context, page: StatusPage, reporter: StatusReporter, pauses: PauseService) -> None:
         super().__init__(context)
         self._page = page
-        self._status = status
+        self._reporter = reporter
         self._pauses = pauses
 
     @route("GET", "/", "The status page", ANYBODY, answer=Html, problems=(WrongHost,))
@@ -32,7 +32,7 @@ class PageRoutes(Component, RouteGroup):
 
     @route("GET", "/v1/page", "What the status page shows", ANYBODY, problems=(WrongHost,))
     async def page_data(self, request: Request) -> schemas.Page:
-        status = await self._status.read_status()
+        status = await self._reporter.read_status()
         page, caller = self._page, request.call.caller
         audit_lines, refusal = page.recent_audit_lines(request.call)
         # Browsers ask every two seconds, so query the database only if there are candidates.
@@ -63,8 +63,8 @@ class PageRoutes(Component, RouteGroup):
     def _last_known_answer(self, last_known: LastKnown | None) -> schemas.Remembered | None:
         return last_known and schemas.Remembered(
             at=format_timestamp(last_known.at),
-            environment=self._status.environment_answer(last_known.environment),
-            servers=self._status.server_answers(),
+            environment=self._reporter.environment_answer(last_known.environment),
+            servers=self._reporter.server_answers(),
         )
 
 

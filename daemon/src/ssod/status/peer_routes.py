@@ -13,17 +13,17 @@ from ssod.status.peer_status import PeerStatusCollector
 
 
 class PeerStatusRoutes(Component, RouteGroup):
-    def __init__(self, context: Context, looks: PeerStatusCollector) -> None:
+    def __init__(self, context: Context, collector: PeerStatusCollector) -> None:
         super().__init__(context)
-        self._looks = looks
-        self._enrolled = PeerAuthenticator(context)
+        self._collector = collector
+        self._peer_auth = PeerAuthenticator(context)
 
     @route("POST", "/v1/look", "Ask every enrolled server for its state", "manage servers", body=LookBody)
     async def list_statuses(self, request: Request) -> schemas.Looks:
         self._authority.authorize(request.call, "manage servers", audit="never")
-        return schemas.Looks(await self._looks.collect(request.call, selftest=request.decode(LookBody).selftest))
+        return schemas.Looks(await self._collector.collect(request.call, selftest=request.decode(LookBody).selftest))
 
     @route("POST", "/v1/peer/look", "Show the state of this server to another one", ENROLLED, body=LookBody)
     async def local_status(self, request: Request) -> schemas.PeerLook:
-        await self._enrolled.authenticate(request)
-        return await self._looks.get_local(request.call, selftest=request.decode(LookBody).selftest)
+        await self._peer_auth.authenticate(request)
+        return await self._collector.get_local(request.call, selftest=request.decode(LookBody).selftest)

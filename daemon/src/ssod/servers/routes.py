@@ -1,0 +1,72 @@
+"""Routes that list, enrol and remove servers."""
+
+from __future__ import annotations
+
+from ssod.api.app import Request
+from ssod.api.requests import ServerBody
+from ssod.api.routing import RouteGroup, route
+from ssod.core.names import check_name
+from ssod.db.environment import ServerRepository
+from ssod.db.records import ServerRecord
+from ssod.errors import (
+    InvalidValue,
+    ServerIsMaster,
+    ServerNotFound,
+    VersionConflict,
+)
+from ssod.node.context import Component, Context
+from ssod.schemas.servers import Server, ServerRemoved, Servers
+from ssod.servers.answers import revocation_answer, server_answer
+from ssod.servers.removal import remove_server
+from ssod.servers.states import ServerStates
+
+
+class ServerRoutes(Component, RouteGroup):
+    def __init__(self, context: Context, servers: ServerRepository) -> None:
+        super().__init__(context)
+        self._servers = servers
+        self._ha = context.ha
+
+    @route("GET", "/v1/servers", "List the enrolled servers", "manage servers")
+    async def list_servers(self, request: Request) -> Servers:
+        self._authority.authorize(request.call, "manage servers", audit="never")
+        servers = await self._offload(self._servers.all)
+        return Servers(servers=[self._server_answer(each) for each in servers])
+
+    @route(
+        "PUT",
+        "/v1/servers/{server}",
+        "Enrol a server. Only enrolled servers get the keyring",
+        "manage servers",
+        body=ServerBody,
+        problems=(VersionConflict, InvalidValue),
+    )
+    async def enrol(self, request: Request) -> Server:
+        permit = self._authority.authorize(request.call, "manage servers", audit="later")
+        body, name = request.decode(ServerBody), check_name("server", request.path[0])
+        permit.audit("enrol server", name)
+        server = await self._offload(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
+        await self._ha.heartbeat.force_report()
+        await self._ha.fetcher.refresh()
+        return self._server_answer(server)
+
+    @route(
+        "DELETE",
+        "/v1/servers/{server}",
+        "Remove a server, and revoke its certificates",
+        "manage servers",
+        problems=(ServerNotFound, ServerIsMaster),
+    )
+    async def remove(self, request: Request) -> ServerRemoved:
+        permit = self._authority.authorize(request.call, "manage servers", audit="later")
+        name = request.path[0]
+        permit.audit("remove server", name)
+        await remove_server(name, self._ha, self._servers, self._offload, self._random)
+        await self._authority.reload()
+        revoked = [revocation_answer(each) for each in self._authority.revocations if each.name == name]
+        return ServerRemoved(revoked=revoked)
+
+    def _server_answer(self, server: ServerRecord) -> Server:
+        return server_answer(
+            self._node.view.to_local_time(server), ServerStates(self._node, self._ha.followers), self._node.clock.now().utc
+        )

@@ -1,0 +1,175 @@
+"""Builds the answer of `GET /v1/status`: this server, the database, and the environment as far as this server knows it."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import cast
+
+from ssod import __version__
+from ssod.core.ha.health_messages import days_left
+from ssod.core.ha.state import Mastership
+from ssod.db.records import Environment
+from ssod.failover.eligibility import MAX_READ_AGE, EligibilityChecker
+from ssod.failover.pauses import PauseService
+from ssod.failover.takeover_routes import candidate_answer, takeovers_answer
+from ssod.node.context import Component, Context
+from ssod.node.state import Node
+from ssod.schemas import status as schemas
+from ssod.schemas.base import format_timestamp, format_unix_time
+from ssod.schemas.master import Candidate, Promotion
+from ssod.schemas.rollback import Rollback
+from ssod.schemas.servers import Server
+from ssod.servers.answers import server_answer
+from ssod.servers.states import ServerStates
+from ssod.system.tls import Identity
+
+
+class StatusReporter(Component):
+    def __init__(
+        self,
+        context: Context,
+        eligibility: EligibilityChecker,
+        pauses: PauseService,
+        identity: Callable[[], Identity],
+        refresh_takeovers: Callable[[], Awaitable[None]],
+    ) -> None:
+        super().__init__(context)
+        self._eligibility = eligibility
+        self._pauses = pauses
+        self._identity = identity
+        self._refresh_takeovers = refresh_takeovers
+        self._keyring_store = context.ha.keyring_store
+        self._audit = context.audit
+        self._database_kind = context.database.kind
+        self._server_states = ServerStates(context.node, context.ha.followers)
+        self._started_at = context.node.clock.monotonic()
+
+    async def read_status(self) -> schemas.Status:
+        # Read the database now: people assume that the status is current, even if it is seconds old.
+        await self._node_sync.sync_if_stale(reports=True)
+        if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
+            await self._refresh_takeovers()
+        return await self.build_status()
+
+    async def build_status(self) -> schemas.Status:
+        await self._audit.check()
+        unfit = await self._eligibility.takeover_problems() if self._node.settings.may_become_master else []
+        standbys = await self._standbys()
+        node, state, environment = self._node, self._node.state, self._node.view.environment
+        return schemas.Status(
+            server=schemas.ThisServer(
+                name=state.server,
+                version=__version__,
+                state=node.attachment,
+                since=format_timestamp(node.health.since.utc),
+                sentence=node.health.summary(),
+                next=node.health.next_step,
+                key_id=node.key_id,
+                sealed_key_id=node.seal.key_id,
+                sealing=self._sealing(),
+                held_key_ids=node.held_key_ids,
+                epoch=state.epoch,
+                master=state.master,
+                mastership=node.mastership,
+                managed_by=node.settings.mandate.managed_by,
+                promotion=promotion_mode(node),
+                mandate=node.has_mandate,
+                may_become_master=node.settings.may_become_master,
+                unfit=unfit,
+                can_encrypt=node.health.can_encrypt,
+                can_decrypt=node.health.can_decrypt,
+                audit_problem=node.health.audit_problem.message if node.health.audit_problem is not None else "",
+                certificate_expires_at=format_timestamp(self._identity().expiry.at),
+                certificate=self._certificate_status(),
+                uptime_seconds=round(node.clock.monotonic() - self._started_at),
+            ),
+            database=schemas.Database(
+                reachable=state.database_error is None and environment is not None,
+                kind=cast("schemas.DatabaseKind", self._database_kind),
+                detail=state.database_error,
+            ),
+            environment=environment and self.environment_answer(environment),
+            servers=self.server_answers() if environment else None,
+            servers_read_at=format_timestamp(self._server_states.read_at()) if environment and self._node.view.enrolled else None,
+            standbys=standbys,
+            takeovers=takeovers_answer(node),
+            rollback=self._rollback(),
+        )
+
+    def server_answers(self) -> list[Server]:
+        return [
+            server_answer(each, self._server_states, self._server_states.read_at()) for each in self._node.view.enrolled.values()
+        ]
+
+    def environment_answer(self, environment: Environment) -> schemas.Environment:
+        backup = environment.backup
+        return schemas.Environment(
+            id=environment.id,
+            master=environment.master,
+            epoch=environment.epoch,
+            epoch_since=format_timestamp(environment.epoch_since),
+            master_confirmed_seconds=self._master_confirmed_seconds(environment),
+            current_key_id=environment.current_key_id.hex() if environment.current_key_id else None,
+            backup_verified_at=format_timestamp(backup.verified_at) if backup else None,
+            backup_place=backup.place if backup else None,
+            disabled_at=format_timestamp(self._authority.disabled_at),
+        )
+
+    def _rollback(self) -> Rollback | None:
+        rollback, keyring = self._node.view.rollback, self._node.keyring
+        sentence = rollback.describe(keyring)
+        return (
+            Rollback(lost=rollback.loss_descriptions, missing_key_ids=rollback.missing_key_ids(keyring), sentence=sentence)
+            if sentence
+            else None
+        )
+
+    async def _standbys(self) -> list[Candidate] | None:
+        """Only the master judges the standbys. If it could not read their reports a moment ago, it does not wait for them again."""
+        node = self._node
+        is_fresh = node.view.environment is not None and node.clock.monotonic() - self._node.view.reports_read_at <= MAX_READ_AGE
+        candidates = await self._pauses.standbys() if is_fresh and node.mastership is Mastership.ACTIVE else None
+        return (
+            None if candidates is None else [candidate_answer(each) for each in self._server_states.mark_silent_unfit(candidates)]
+        )
+
+    def _master_confirmed_seconds(self, environment: Environment) -> float | None:
+        """How many seconds ago the master last confirmed its mastership, by the database's clock. None if it has stepped down."""
+        if environment.confirmed_ago is None:
+            return None
+        return round(environment.confirmed_ago + self._node.clock.monotonic() - self._node.view.synced_at, 3)
+
+    def _sealing(self) -> schemas.Sealing:
+        node, sealing = self._node, self._keyring_store
+        cache = sealing.cache
+        return schemas.Sealing(
+            key=sealing.sealing_key_name,
+            sealed_under=node.seal.sealing_key,
+            problem=node.seal.problem,
+            cache=None
+            if cache is None
+            else schemas.Cache(
+                max_age_seconds=cache.max_age,
+                vouched_at=format_unix_time(cache.last_confirmed.at) if cache.last_confirmed else None,
+                used_until=format_timestamp(node.keyring_holder.cached_until),
+                refusal=node.keyring_holder.cache_problem,
+            ),
+        )
+
+    def _certificate_status(self) -> schemas.Certificate:
+        certificate = self._identity()
+        expires, authority = certificate.expiry
+        return schemas.Certificate(
+            key=certificate.key,
+            serial=certificate.serial,
+            expires_at=format_timestamp(expires),
+            days_left=days_left(expires, self._node.clock.now()),
+            expiring_authority=authority or "",
+            issuer=certificate.issuer,
+            authorities=list(certificate.authorities),
+            revoked=self._node.certificate.removal_message is not None,
+        )
+
+
+def promotion_mode(node: Node) -> Promotion:
+    return "automatic" if node.settings.promotion.is_automatic else "manual"
