@@ -23,15 +23,15 @@ T = TypeVar("T")
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-class Counted(AccessRepository):
+class CountingRepository(AccessRepository):
     """Counts the applications that are read."""
 
     read_ones = 0
 
     def read(self, names: Collection[str] | None = None) -> AccessPolicy:
-        standing = super().read(names)
-        self.read_ones += len(standing.applications)
-        return standing
+        policy = super().read(names)
+        self.read_ones += len(policy.applications)
+        return policy
 
 
 def test_changing_an_application_reads_no_other_application(run: Run) -> None:
@@ -39,9 +39,9 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
     none.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
-        reads, offload = Counted(m1.database), BlockingExecutor(1)
+        reads, offload = CountingRepository(m1.database), BlockingExecutor(1)
         authority = Authorizer(reads, offload, Grants(frozenset({"group:admins"})), m1.audit)
         await authority.reload()
         use, before = (
@@ -50,8 +50,8 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
         )
         for contact in ("x", "y"):
             for number in range(20):
-                wanted = ApplicationSpec(f"a{number}", "", contact, ("user:a",), (), (), True, None, {})
-                await use.put(ADMIN, wanted, None, accept_loss=False, dry_run=False)
+                spec = ApplicationSpec(f"a{number}", "", contact, ("user:a",), (), (), True, None, {})
+                await use.put(ADMIN, spec, None, accept_loss=False, dry_run=False)
         assert reads.read_ones - before == 40
         m1.application_repository.put(Application("theirs", "", "", True, (), (), (), 0), None)
         assert (await authority.get_application("theirs")).enabled
@@ -64,37 +64,37 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
         assert (await authority.get_application("a1")).contact == "y"
         offload.close()
 
-    run(story)
+    run(scenario)
 
 
-class Slow(BlockingExecutor):
+class DelayedExecutor(BlockingExecutor):
     """Reads at once, but returns each answer only when its event is set."""
 
     def __init__(self) -> None:
         self.reads: asyncio.Queue[asyncio.Event] = asyncio.Queue()
 
-    async def __call__(self, function: Callable[..., T], *arguments: object, **named: object) -> T:
-        found, told = function(*arguments, **named), asyncio.Event()
-        self.reads.put_nowait(told)
-        await told.wait()
-        return found
+    async def __call__(self, function: Callable[..., T], *arguments: object, **keywords: object) -> T:
+        policy_read, policies = function(*arguments, **keywords), asyncio.Event()
+        self.reads.put_nowait(policies)
+        await policies.wait()
+        return policy_read
 
 
 @pytest.mark.parametrize(("first", "second"), [(None, ["app"]), (["app"], None), (["app"], ["app"])])
 def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | None, second: list[str] | None) -> None:
     """This also holds if one of the two reads covers everything. An application that was deleted meanwhile does not reappear."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.application_repository.put(Application("app", "", "", True, (), (), (), 0), None)
-        offload = Slow()
+        offload = DelayedExecutor()
         authority = Authorizer(m1.standing, offload, Grants(), m1.audit)
 
         async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
             return asyncio.create_task(authority.reload(names)), await offload.reads.get()
 
-        async def end(task: asyncio.Task[None], told: asyncio.Event) -> None:
-            told.set()
+        async def end(task: asyncio.Task[None], policies: asyncio.Event) -> None:
+            policies.set()
             await task
 
         await end(*await begin(None))
@@ -106,4 +106,4 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         await end(*earlier)
         assert authority.cached_application("app") is None
 
-    run(story)
+    run(scenario)

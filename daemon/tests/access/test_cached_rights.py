@@ -22,7 +22,7 @@ def shape(found: Configuration) -> bytes:
 def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Run, reveal: bool) -> None:
     """Every way of reading refuses, and does not even confirm an ETag."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.application_repository.put(APP._replace(fields=(Field("host"),)), 1)
         await m1.authority.reload()
@@ -37,4 +37,4 @@ def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Ru
         with pytest.raises(Forbidden):
             await configurations.get(NOBODY, "app", "in", reveal=reveal)
 
-    run(story)
+    run(scenario)

@@ -29,7 +29,7 @@ class World:
         self.standing = AccessRepository(database)
         self.servers.enrol("s1", "s1:1", False, NOW)
 
-    def refused(self) -> list[tuple[str, str]]:
+    def revocations(self) -> list[tuple[str, str]]:
         return [(each.key[0], each.serial) for each in self.standing.read().revoked]
 
 
@@ -40,9 +40,9 @@ def world(database: Database) -> World:
 
 def test_removing_a_server_revokes_its_certificates(world: World) -> None:
     """This happens in the same transaction, for all certificates that the server has ever used. The list contains their dates."""
-    for shown in (FIRST, RENEWED, FIRST):
-        world.certificates.record(shown, NOW)
-    assert world.refused() == []
+    for certificate in (FIRST, RENEWED, FIRST):
+        world.certificates.record(certificate, NOW)
+    assert world.revocations() == []
     world.servers.remove("s1", NOW)
     assert world.standing.read().revoked == (Revocation(*FIRST, revoked_at=NOW), Revocation(*RENEWED, revoked_at=NOW))
 
@@ -53,7 +53,7 @@ def test_new_server_may_have_the_name_of_a_removed_one(world: World) -> None:
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
     world.certificates.record(REPLACED, NOW)
-    assert world.refused() == [("a", "1")]
+    assert world.revocations() == [("a", "1")]
     world.servers.remove("s1", NOW + timedelta(days=1))
     assert [(each.key[0], each.revoked_at) for each in world.standing.read().revoked] == [
         ("a", NOW),
@@ -66,7 +66,7 @@ def test_renewed_certificate_is_refused_if_its_key_is_revoked(world: World) -> N
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
     world.certificates.record(RENEWED, NOW + timedelta(hours=1))
-    assert world.refused() == [("a", "1"), ("a", "2")]
+    assert world.revocations() == [("a", "1"), ("a", "2")]
 
 
 def test_certificates_are_recorded_only_for_enrolled_servers(world: World) -> None:
@@ -74,7 +74,7 @@ def test_certificates_are_recorded_only_for_enrolled_servers(world: World) -> No
     world.servers.enrol("stranger", "stranger:1", False, NOW)
     world.servers.remove("stranger", NOW)  # this would revoke a recorded certificate
     world.certificates.revoke(Certificate("job", "c" * 64, "9", LATER), NOW)
-    assert world.refused() == [("c", "9")]
+    assert world.revocations() == [("c", "9")]
 
 
 def test_expired_certificates_are_removed_from_the_revocation_list(world: World) -> None:
@@ -83,7 +83,7 @@ def test_expired_certificates_are_removed_from_the_revocation_list(world: World)
     world.servers.remove("s1", NOW)
     world.servers.enrol("s1", "s1:1", False, NOW)
     world.certificates.record(REPLACED, NOW + timedelta(days=1))
-    assert world.refused() == []
+    assert world.revocations() == []
 
 
 def test_revocation_stays_when_clock_of_another_server_is_ahead(world: World) -> None:
@@ -93,7 +93,7 @@ def test_revocation_stays_when_clock_of_another_server_is_ahead(world: World) ->
     today = datetime.now(UTC)
     world.certificates.revoke(Certificate("job", "c" * 64, "9", today + timedelta(days=1)), today)
     world.certificates.record(REPLACED, today + timedelta(days=2))
-    assert world.refused() == [("c", "9")]
+    assert world.revocations() == [("c", "9")]
 
 
 def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
@@ -102,7 +102,7 @@ def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
         world.certificates.revoke(job, moment)
     assert world.standing.read().revoked == (Revocation(*job, revoked_at=NOW),)
     world.certificates.restore(job.name, job.key, {})
-    assert world.refused() == []
+    assert world.revocations() == []
 
 
 def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) -> None:
@@ -112,10 +112,10 @@ def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) 
         world.certificates.revoke(FIRST, NOW)
     with pytest.raises(LastCertificate, match="s1"):
         world.certificates.revoke(Certificate("another", FIRST.key, "7", LATER), NOW)
-    assert world.refused() == []
+    assert world.revocations() == []
     world.certificates.record(REPLACED, NOW)
     world.certificates.revoke(FIRST, NOW)
-    assert world.refused() == [("a", "1")]
+    assert world.revocations() == [("a", "1")]
 
 
 def test_certificate_recorded_many_times_at_once_is_stored_once(open_database: Callable[[], Database], world: World) -> None:
@@ -123,4 +123,4 @@ def test_certificate_recorded_many_times_at_once_is_stored_once(open_database: C
     outcomes = at_once(notes)
     assert outcomes == [None] * 6
     world.servers.remove("s1", NOW)
-    assert world.refused() == [("a", "1")]
+    assert world.revocations() == [("a", "1")]

@@ -24,7 +24,7 @@ async def put(host: Host, role: str, *members: str, call: Call = ADMIN, dry_run:
 def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None:
     """Another server gets the change with its next check. Removing a member works in the same way."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         with pytest.raises(Forbidden):
             s1.authority.authorize(ALICE, "read roles", audit="never")
@@ -39,11 +39,11 @@ def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None
         with pytest.raises(Forbidden):
             s1.authority.authorize(ALICE, "read roles", audit="never")
 
-    run(story)
+    run(scenario)
 
 
 def test_role_list_shows_members_from_the_file_and_the_database(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_administrator", "user:alice")
         assert await m1.roles.list_roles(ALICE) == [
@@ -54,7 +54,7 @@ def test_role_list_shows_members_from_the_file_and_the_database(run: Run) -> Non
         with pytest.raises(Forbidden):
             await m1.roles.list_roles(NOBODY)
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("members", [[], ["user:bob"]])
@@ -63,7 +63,7 @@ def test_administrators_cannot_remove_their_own_role(run: Run, members: Sequence
     the list.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_administrator", "user:alice")
         for dry_run in (True, False):
@@ -73,13 +73,13 @@ def test_administrators_cannot_remove_their_own_role(run: Run, members: Sequence
         await put(m1, "sso_administrator", *members)
         m1.authority.authorize(ADMIN, "manage roles", audit="never")
 
-    run(story)
+    run(scenario)
 
 
 def test_changed_configuration_file_keeps_role_members_of_the_database(run: Run) -> None:
     """The members in the file take effect at once."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
         m1.authority.configure(Grants(frozenset({"user:root"})))
@@ -87,7 +87,7 @@ def test_changed_configuration_file_keeps_role_members_of_the_database(run: Run)
         with pytest.raises(Forbidden):
             m1.authority.authorize(ADMIN, "manage roles", audit="never")
 
-    run(story)
+    run(scenario)
 
 
 def test_administrators_from_the_file_can_manage_a_foreign_database(run: Run) -> None:
@@ -95,19 +95,19 @@ def test_administrators_from_the_file_can_manage_a_foreign_database(run: Run) ->
     not exist on this host.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.standing.put_members("sso_administrator", ["group:administrators-of-the-lost-site"])
         changed = await put(m2, "sso_administrator", "group:administrators-here")
         assert changed == MemberChanges(["group:administrators-here"], ["group:administrators-of-the-lost-site"])
 
-    run(story)
+    run(scenario)
 
 
 def test_unknown_roles_and_invalid_members_are_refused(run: Run) -> None:
     """The database does not change. Callers without the role only learn that they may not do this."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         with pytest.raises(RoleNotFound):
             await put(m1, "root", "user:alice")
@@ -117,24 +117,24 @@ def test_unknown_roles_and_invalid_members_are_refused(run: Run) -> None:
             await put(m1, "root", "alice", call=ALICE)
         assert m1.standing.read().members == {}
 
-    run(story)
+    run(scenario)
 
 
 def test_several_members_in_one_text_are_refused_unless_they_are_stored(run: Run) -> None:
     """An earlier version has stored them, and they must not prevent other changes."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         with pytest.raises(InvalidValue):
             await put(m1, "sso_auditor", "user:a,user:b")
         m1.standing.put_members("sso_auditor", ["user:a,user:b"])
         assert await put(m1, "sso_auditor", "user:a,user:b", "user:c") == MemberChanges(["user:c"], [])
 
-    run(story)
+    run(scenario)
 
 
 def test_repeated_request_and_dry_run_change_no_role_members(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
         lines = len(m1.audit.lines)
@@ -143,13 +143,13 @@ def test_repeated_request_and_dry_run_change_no_role_members(run: Run) -> None:
         assert m1.standing.read().members == {"sso_auditor": {"user:alice"}}
         assert len(m1.audit.lines) == lines
 
-    run(story)
+    run(scenario)
 
 
 def test_roles_stay_in_effect_while_the_database_is_lost(run: Run) -> None:
     """The last known members count."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
         m1.database.lost = True
@@ -157,7 +157,7 @@ def test_roles_stay_in_effect_while_the_database_is_lost(run: Run) -> None:
             await m1.authority.reload()
         m1.authority.authorize(ALICE, "read audit", audit="never")
 
-    run(story)
+    run(scenario)
 
 
 def test_every_server_refuses_requests_for_values_while_sso_is_disabled(run: Run) -> None:
@@ -165,7 +165,7 @@ def test_every_server_refuses_requests_for_values_while_sso_is_disabled(run: Run
     again.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         (ciphertext,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         with pytest.raises(Forbidden):
@@ -187,4 +187,4 @@ def test_every_server_refuses_requests_for_values_while_sso_is_disabled(run: Run
         assert await m1.sso.set_enabled(ADMIN, enabled=True) is None
         assert m1.encryption.decrypt(ADMIN, APP, "c", [ciphertext]) == [b"value"]
 
-    run(story)
+    run(scenario)

@@ -12,29 +12,29 @@ from ssod.schemas.applications import ApplicationType, Field, Flags
 
 FIELDS = (Field("host"), Field("password", masked=True))
 APP = Application("app", "d", "c", True, ("group:owners",), ("group:users",), FIELDS, 3)
-NOTHING = ApplicationUsage(UsageCounts(0, 0, 0), {})
+NO_USAGE = ApplicationUsage(UsageCounts(0, 0, 0), {})
 
 
 def test_new_application_is_disabled_by_default() -> None:
-    wanted = ApplicationSpec("new", "", "", (), (), (), None, None, {}).apply_to(None)
-    assert wanted == Application("new", "", "", False, (), (), (), 0)
-    assert plan_change(None, wanted, NOTHING) == Plan(["application new of the type config_store is created, disabled"], [])
+    desired = ApplicationSpec("new", "", "", (), (), (), None, None, {}).apply_to(None)
+    assert desired == Application("new", "", "", False, (), (), (), 0)
+    assert plan_change(None, desired, NO_USAGE) == Plan(["application new of the type config_store is created, disabled"], [])
 
 
 def test_omitted_settings_stay_unchanged() -> None:
     """This includes `enabled`, the type, and each flag."""
     before = APP._replace(type=ApplicationType.GROUP, flags=Flags(tickets_allowed=True, ticket_timeout=60))
-    wanted = ApplicationSpec("app", "d", "c", APP.administrators, APP.users, FIELDS, None, None, {"ticket_timeout": 90}).apply_to(
+    desired = ApplicationSpec("app", "d", "c", APP.administrators, APP.users, FIELDS, None, None, {"ticket_timeout": 90}).apply_to(
         before
     )
-    assert wanted == before._replace(flags=Flags(tickets_allowed=True, ticket_timeout=90))
+    assert desired == before._replace(flags=Flags(tickets_allowed=True, ticket_timeout=90))
 
 
 def test_order_and_duplicates_of_users_do_not_matter() -> None:
     before = APP._replace(users=("user:a", "user:b"))
-    wanted = ApplicationSpec("app", "d", "c", APP.administrators, ("user:b", "user:a", "user:b"), FIELDS, None, None, {})
-    assert wanted.apply_to(before) == before
-    assert plan_change(before, before, NOTHING) == Plan([], [])
+    desired = ApplicationSpec("app", "d", "c", APP.administrators, ("user:b", "user:a", "user:b"), FIELDS, None, None, {})
+    assert desired.apply_to(before) == before
+    assert plan_change(before, before, NO_USAGE) == Plan([], [])
 
 
 @pytest.mark.parametrize(
@@ -60,20 +60,20 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
         ({"flags": Flags(ticket_timeout=60)}, "ticket_timeout changes from 120 to 60"),
     ],
 )
-def test_plan_describes_each_change(changed: dict[str, Any], told: str) -> None:
+def test_plan_describes_each_change(changed: dict[str, Any], expected: str) -> None:
     """Each change has one sentence. Without stored data, no loss is reported."""
-    assert plan_change(APP, APP._replace(**changed), NOTHING) == Plan([told], [])
+    assert plan_change(APP, APP._replace(**changed), NO_USAGE) == Plan([expected], [])
 
 
 def test_plan_counts_the_data_lost_with_a_removed_field() -> None:
-    stored = ApplicationUsage(UsageCounts(9, 9, 9), {"password": UsageCounts(1, 2, 0)})
-    told = plan_change(APP, APP._replace(fields=FIELDS[:1]), stored)
-    assert told.destroys == ["field password is deleted from 1 configuration", "field password is deleted from 2 mappings"]
+    usage = ApplicationUsage(UsageCounts(9, 9, 9), {"password": UsageCounts(1, 2, 0)})
+    expected = plan_change(APP, APP._replace(fields=FIELDS[:1]), usage)
+    assert expected.destroys == ["field password is deleted from 1 configuration", "field password is deleted from 2 mappings"]
 
 
 def test_plan_counts_the_data_lost_with_a_type_change() -> None:
-    told = plan_change(APP, APP._replace(type=ApplicationType.GROUP), ApplicationUsage(UsageCounts(3, 0, 1), {}))
-    assert told.destroys == ["3 configurations are deleted", "1 unit credential is deleted"]
+    expected = plan_change(APP, APP._replace(type=ApplicationType.GROUP), ApplicationUsage(UsageCounts(3, 0, 1), {}))
+    assert expected.destroys == ["3 configurations are deleted", "1 unit credential is deleted"]
 
 
 @pytest.mark.parametrize("type_", ApplicationType)

@@ -46,9 +46,9 @@ def with_secret(database: Database) -> Database:
 
 @pytest.fixture
 def repository(with_secret: Database) -> ApplicationRepository:
-    made = ApplicationRepository(with_secret)
-    made.put(SFTP, None)
-    return made
+    created = ApplicationRepository(with_secret)
+    created.put(SFTP, None)
+    return created
 
 
 def test_application_is_stored_unchanged(repository: ApplicationRepository) -> None:
@@ -138,10 +138,10 @@ def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRe
     with ThreadPoolExecutor(1) as pool:
         with with_secret.transaction() as connection:
             connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": OTHER})
-            writing = pool.submit(write)
+            writer = pool.submit(write)
             assert began.wait(LIMIT)
         with pytest.raises(StaleKey):
-            writing.result(LIMIT)
+            writer.result(LIMIT)
     assert repository.list_configs("sftp") == []
 
 
@@ -261,10 +261,10 @@ def test_change_is_refused_if_it_would_delete_data_that_was_not_counted(
 ) -> None:
     """The data was stored after the count. The whole change is refused."""
     fill(with_secret, repository)
-    seen = repository.count_data("sftp", ["password"])
+    results = repository.count_data("sftp", ["password"])
     repository.put_config(config("late", password=b"p"), KEY, 0)
     with pytest.raises(VersionConflict, match="changed meanwhile"):
-        repository.put(SFTP._replace(fields=FIELDS[:1]), 1, seen)
+        repository.put(SFTP._replace(fields=FIELDS[:1]), 1, results)
     assert repository.get("sftp") == SFTP
     assert counts(with_secret) == [3, 4, 1, 1, 1]
 

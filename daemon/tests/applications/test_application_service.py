@@ -41,17 +41,17 @@ PAYROLL = ApplicationSpec("payroll", "", "", ("group:owners",), ("user:alice",),
 
 async def put(
     host: Host,
-    wanted: ApplicationSpec,
+    spec: ApplicationSpec,
     call: Call = ADMIN,
     *,
     version: int | None = None,
     accept: bool = False,
     dry_run: bool = False,
 ) -> tuple[Application, Plan]:
-    return await host.applications.put(call, wanted, version, accept_loss=accept, dry_run=dry_run)
+    return await host.applications.put(call, spec, version, accept_loss=accept, dry_run=dry_run)
 
 
-async def filled(world: World) -> Host:
+async def host_with_config(world: World) -> Host:
     """A server with the application and one configuration."""
     (m1,) = await world.servers("m1")
     await put(m1, PAYROLL)
@@ -62,8 +62,8 @@ async def filled(world: World) -> Host:
 def test_application_administrator_may_change_only_its_users(run: Run) -> None:
     """If anything else differs, the whole change is refused. A user of the application cannot even change their own entry."""
 
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         more = PAYROLL._replace(users=("user:alice", "user:bob"))
         application, plan = await put(m1, more, OWNER)
         assert (application.users, plan.changes) == (("user:alice", "user:bob"), ["user:bob is added to the users"])
@@ -85,13 +85,13 @@ def test_application_administrator_may_change_only_its_users(run: Run) -> None:
                 await put(m1, more, call)
         assert m1.application_repository.get("payroll") == application
 
-    run(story)
+    run(scenario)
 
 
 def test_several_users_in_one_text_are_refused_unless_they_are_stored(run: Run) -> None:
     """An earlier version has stored them, and they must not prevent other changes."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         joined = PAYROLL._replace(users=("user:a,user:b",))
         with pytest.raises(InvalidValue):
@@ -100,11 +100,11 @@ def test_several_users_in_one_text_are_refused_unless_they_are_stored(run: Run) 
         application, _ = await put(m1, joined._replace(enabled=False))
         assert application.users == joined.users
 
-    run(story)
+    run(scenario)
 
 
 def test_new_application_refuses_encryption_until_it_is_enabled(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         application, _ = await put(m1, PAYROLL._replace(enabled=None))
         assert not application.enabled
@@ -113,27 +113,27 @@ def test_new_application_refuses_encryption_until_it_is_enabled(run: Run) -> Non
         assert (await put(m1, PAYROLL))[0].enabled
         assert (await put(m1, PAYROLL._replace(enabled=None, contact="x")))[0].enabled
 
-    run(story)
+    run(scenario)
 
 
 def test_incomplete_application_cannot_be_enabled(run: Run) -> None:
     """The error says what is missing. An enabled application must also stay complete."""
 
-    async def story(world: World) -> None:
-        m1 = await filled(world)
-        for wanted in (
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
+        for spec in (
             PAYROLL._replace(name="new", users=(), administrators=()),
             PAYROLL._replace(name="new", type=ApplicationType.INDIVIDUAL, users=()),
             PAYROLL._replace(users=(), administrators=()),
         ):
             with pytest.raises(ApplicationIncomplete) as refusal:
-                await put(m1, wanted)
+                await put(m1, spec)
             assert len(refusal.value.conditions) == 1
-            assert (await put(m1, wanted._replace(enabled=False), dry_run=True))[0].enabled is False
+            assert (await put(m1, spec._replace(enabled=False), dry_run=True))[0].enabled is False
         with pytest.raises(ApplicationIncomplete):
             await put(m1, PAYROLL._replace(type=ApplicationType.GROUP, users=()), accept=True)
 
-    run(story)
+    run(scenario)
 
 
 def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
@@ -141,8 +141,8 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
     changed configurations have a new version.
     """
 
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         without = PAYROLL._replace(fields=FIELDS[:1])
         lost = ("field password is deleted from 1 configuration",)
         for dry_run in (True, False):
@@ -157,12 +157,12 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
         record = m1.application_repository.get_config("payroll", "in")
         assert (set(record.envelopes), record.version) == ({"host"}, 2)
 
-    run(story)
+    run(scenario)
 
 
 def test_changing_the_type_deletes_the_configurations(run: Run) -> None:
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         group = PAYROLL._replace(type=ApplicationType.GROUP)
         with pytest.raises(DataLoss, match="would be lost"):
             await put(m1, group)
@@ -170,37 +170,37 @@ def test_changing_the_type_deletes_the_configurations(run: Run) -> None:
         assert m1.application_repository.list_configs("payroll") == []
         assert (await put(m1, PAYROLL._replace(type=ApplicationType.CONFIG_STORE)))[1].destroys == []
 
-    run(story)
+    run(scenario)
 
 
 def test_change_with_a_wrong_version_is_refused_even_in_a_dry_run(run: Run) -> None:
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         for version in (0, 7):
             for dry_run in (True, False):
                 with pytest.raises(VersionConflict):
                     await put(m1, PAYROLL._replace(contact="x"), version=version, dry_run=dry_run)
 
-    run(story)
+    run(scenario)
 
 
 def test_a_dry_run_changes_nothing_and_is_not_audited(run: Run) -> None:
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         lines = len(m1.audit.lines)
         assert (await put(m1, PAYROLL._replace(contact="x"), dry_run=True))[0].contact == "x"
         assert await m1.applications.delete(ADMIN, "payroll", with_data=True, dry_run=True) == ["1 configuration is deleted"]
         assert m1.application_repository.get("payroll").contact == ""
         assert len(m1.audit.lines) == lines
 
-    run(story)
+    run(scenario)
 
 
 def test_deleting_an_application_with_data_needs_confirmation(run: Run) -> None:
     """The caller must be allowed to change applications. The application's own administrators may not delete it."""
 
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         delete = m1.applications.delete
         for call in (OWNER, USER, NOBODY):
             with pytest.raises(Forbidden):
@@ -212,12 +212,12 @@ def test_deleting_an_application_with_data_needs_confirmation(run: Run) -> None:
         with pytest.raises(ApplicationNotFound):
             await delete(ADMIN, "payroll", with_data=True, dry_run=False)
 
-    run(story)
+    run(scenario)
 
 
 def test_changes_are_refused_while_the_audit_log_is_full(run: Run) -> None:
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         m1.audit.full = True
         for act in (
             put(m1, PAYROLL._replace(contact="x")),
@@ -230,39 +230,39 @@ def test_changes_are_refused_while_the_audit_log_is_full(run: Run) -> None:
         assert m1.application_repository.get("payroll").contact == ""
         assert (m1.standing.read().members, m1.standing.read().disabled_at) == ({}, None)
 
-    run(story)
+    run(scenario)
 
 
-class Interrupted(BlockingExecutor):
+class FailingExecutor(BlockingExecutor):
     """Counts the calls that delete a part of the data, and fails at call number `at`."""
 
-    def __init__(self, at: int) -> None:
+    def __init__(self, fail_at: int) -> None:
         super().__init__(1)
-        self.at = at
+        self.at = fail_at
 
-    async def __call__(self, function: Callable[..., T], *arguments: object, **named: object) -> T:
+    async def __call__(self, function: Callable[..., T], *arguments: object, **keywords: object) -> T:
         if getattr(function, "__name__", "") == "delete_batch":
             self.at -= 1
             if self.at == 0:
                 raise DatabaseUnavailable("gone")
-        return await super().__call__(function, *arguments, **named)
+        return await super().__call__(function, *arguments, **keywords)
 
 
 @pytest.mark.parametrize("at", [1, 2, 3])
-def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) -> None:
+def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, fail_at: int) -> None:
     """The test deletes a field, and then the application. Another request continues the deletion, and a dry run says that data is
     left.
     """
 
-    async def story(world: World) -> None:
-        m1 = await filled(world)
+    async def scenario(world: World) -> None:
+        m1 = await host_with_config(world)
         for name in "abc":
             await m1.configs.put(ADMIN, "payroll", name, {"host": "h", "password": "p"}, None, dry_run=False)
         much = ApplicationRepository(m1.database, 1)
         without = PAYROLL._replace(fields=FIELDS[:1])
 
         async def twice(act: Callable[[ApplicationService], Awaitable[object]], refused: Callable[[], Awaitable[None]]) -> None:
-            offload = Interrupted(at)
+            offload = FailingExecutor(fail_at)
             use = ApplicationService(replace(m1.context, executor=offload), much)
             with pytest.raises(DatabaseUnavailable):
                 await act(use)
@@ -287,4 +287,4 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, at: int) 
         with pytest.raises(ApplicationNotFound):
             m1.application_repository.get("payroll")
 
-    run(story)
+    run(scenario)

@@ -27,7 +27,7 @@ NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY = secret(1).id
 FIELDS = (Field("host"), Field("password", masked=True))
 # The number of entries of each kind, and the number that is deleted at a time.
-COUNT, PART = 5, 2
+COUNT, BATCH_SIZE = 5, 2
 
 
 @pytest.fixture
@@ -47,7 +47,7 @@ def repository(database: Database) -> ApplicationRepository:
             mapping = Mapping(f"group:{number}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
             rows.mappings.append(OwnedMapping(name, SealedMapping(mapping, values if number else {})))
     ImportRepository(database).add(rows, KEY, NOW, [])
-    return ApplicationRepository(database, PART)
+    return ApplicationRepository(database, BATCH_SIZE)
 
 
 def counts(database: Database, application: str) -> list[int]:
@@ -124,13 +124,13 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
     without = before._replace(fields=FIELDS[:1])
     for steps in (1, 2, 1000):
         marked = repository.put(without, 1, repository.count_data(name, ["password"]))
-        assert marked == before._replace(leaving=("password",)) == repository.get(name)
+        assert marked == before._replace(deleting=("password",)) == repository.get(name)
         assert marked.visible is not None
         assert marked.visible.fields == FIELDS[:1]
         with pytest.raises(InvalidValue, match="password"):
             write(database, name)
         clear(repository, name, steps)
-    assert repository.put(without, 1, cleared=marked.leaving) == without._replace(version=2) == repository.get(name)
+    assert repository.put(without, 1, cleared=marked.deleting) == without._replace(version=2) == repository.get(name)
     owners = [1, COUNT, COUNT, 0, 0, 0] if name == "store" else [1, 0, 0, COUNT, COUNT - 1, 0]
     assert counts(database, name) == owners
     table = t.config if name == "store" else t.mapping
@@ -142,11 +142,11 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
 
 
 def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepository, database: Database) -> None:
-    wanted = repository.get("people")._replace(type=ApplicationType.INDIVIDUAL)
-    marked = repository.put(wanted, 1)
-    assert marked.leaving == (ALL_FIELDS,)
+    desired = repository.get("people")._replace(type=ApplicationType.INDIVIDUAL)
+    marked = repository.put(desired, 1)
+    assert marked.deleting == (ALL_FIELDS,)
     assert clear(repository, "people")
-    assert repository.put(wanted, 1, cleared=marked.leaving) == wanted._replace(version=2)
+    assert repository.put(desired, 1, cleared=marked.deleting) == desired._replace(version=2)
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]
 
 

@@ -85,7 +85,7 @@ async def change(host: Host) -> None:
 def test_waiting_caller_gets_a_new_value_only_if_still_in_the_group(run: Run, stays: bool) -> None:
     """A user who has left the group while waiting is refused."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, app, groups = await ready(world)
         _, etag, _ = await ask(app, CONFIG, "")
         waiting = asyncio.create_task(ask(app, CONFIG, "wait=60", etag))
@@ -96,13 +96,13 @@ def test_waiting_caller_gets_a_new_value_only_if_still_in_the_group(run: Run, st
         status, _, body = await waiting
         assert (status, b"h2" in body) == ((200, True) if stays else (403, False))
 
-    run(story)
+    run(scenario)
 
 
 def test_watcher_gets_no_changes_after_leaving_the_group(run: Run) -> None:
     """The request ends when its time is over."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, app, groups = await ready(world)
         cursor = m1.feed.cursor
         waiting = asyncio.create_task(ask(app, "/v1/watch", f"wait=1&after={cursor}"))
@@ -112,4 +112,4 @@ def test_watcher_gets_no_changes_after_leaving_the_group(run: Run) -> None:
         status, _, body = await waiting
         assert (status, b"prod" in body) == (200, False)
 
-    run(story)
+    run(scenario)

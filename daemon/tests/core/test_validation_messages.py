@@ -29,10 +29,10 @@ CANARY = "canary-c0de"
         (LoadBody, '{"mappings": [{"principal": "user:a"}]}', "mappings[0] has no external_id, .* (at `$.mappings[0]`)"),
     ],
 )
-def test_error_names_the_field_its_type_and_the_solution(kind: type, body: str, told: str) -> None:
+def test_error_names_the_field_its_type_and_the_solution(kind: type, body: str, expected: str) -> None:
     with pytest.raises(msgspec.ValidationError) as raised:
         msgspec.json.decode(body, type=kind)
     words = explain_validation_error(str(raised.value), msgspec.json.decode(body), kind)
-    begin, _, end = told.partition(".*")
+    begin, _, end = expected.partition(".*")
     assert words.startswith(begin) and words.endswith(end)
     assert CANARY not in words and "`str`" not in words

@@ -61,7 +61,7 @@ NOW = datetime(2026, 1, 2, tzinfo=UTC)
 KEY = secret(1).id
 
 
-def filled(database: Database, envelope: bytes = b"e") -> Rows:
+def fill_store(database: Database, envelope: bytes = b"e") -> Rows:
     """Two applications of each kind, with three entries each, one of them without values. There are as many unit credentials."""
     environment, store = EnvironmentRepository(database), ImportRepository(database)
     environment.activate("m1", 0, None)
@@ -84,24 +84,24 @@ def filled(database: Database, envelope: bytes = b"e") -> Rows:
 
 def test_entries_are_refused_unless_their_key_is_current(database: Database) -> None:
     """The master secret was changed after the values were encrypted. Nothing is added."""
-    filled(database)
-    store, coming = ImportRepository(database), secret(2).id
+    fill_store(database)
+    store, new_rows = ImportRepository(database), secret(2).id
     rows = Rows([], {}, [ConfigRecord("c1", "new", 1, NOW, {"a": b"e"})], [], [])
     judged_by = store.find_existing(rows).applications
     with database.transaction() as connection:
-        connection.execute(insert(master_key).values(key_id=coming, canary=b"canary", created_at=NOW))
-        connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": coming})
+        connection.execute(insert(master_key).values(key_id=new_rows, canary=b"canary", created_at=NOW))
+        connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": new_rows})
     with pytest.raises(StaleKey):
         store.add(rows, KEY, NOW, judged_by)
     assert store.find_existing(rows).configs == []
-    store.add(rows, coming, NOW, judged_by)
+    store.add(rows, new_rows, NOW, judged_by)
     assert store.find_existing(rows).configs == rows.configs
 
 
 @pytest.mark.parametrize("limit", [1, 4, 5, 100])
 def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: int) -> None:
     """Each entry appears once, with all its values."""
-    wanted, found = filled(database), Rows.empty()
+    desired, found = fill_store(database), Rows.empty()
     after: Cursor | None = None
     while True:
         rows, after = ExportRepository(database).read_page(after, limit)
@@ -110,11 +110,11 @@ def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: in
             mine.update(theirs) if isinstance(mine, dict) else mine.extend(theirs)  # type: ignore[attr-defined]
         if after is None:
             break
-    assert found == wanted
+    assert found == desired
 
 
 def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:
-    filled(database, bytes(PAGE_BYTES // 2))
+    fill_store(database, bytes(PAGE_BYTES // 2))
     rows, after = ExportRepository(database).read_page(Cursor(2, ("c1", "1")), 100)
     assert [config.name for config in rows.configs] == ["2", "3", "1"]
     assert after == Cursor(2, ("c2", "1"))
@@ -122,13 +122,13 @@ def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:
 
 def test_no_page_reads_a_table_from_its_beginning(database: Database) -> None:
     """So each page costs as much as the first, even without statistics. The same holds for the check for existing entries."""
-    wanted = filled(database)
+    desired = fill_store(database)
     with planned(database) as plans:
         ExportRepository(database).read_page(None, 100)
         ExportRepository(database).read_page(Cursor(2, ("c1", "2")), 100)
         ExportRepository(database).read_page(Cursor(3, ("m1", "group:2")), 100)
         MappingRepository(database).list_page("m1", "group:1", 100)
-        found = ImportRepository(database).find_existing(wanted._replace(applications=[]))
+        found = ImportRepository(database).find_existing(desired._replace(applications=[]))
     assert plans.seen > 15
     assert plans.growing == []
-    assert sorted(found.configs, key=lambda each: (each.application, each.name)) == wanted.configs
+    assert sorted(found.configs, key=lambda each: (each.application, each.name)) == desired.configs

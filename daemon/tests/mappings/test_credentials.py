@@ -22,7 +22,7 @@ FLAGS = Flags(tickets_allowed=True, tickets_validated=False, tickets_single_use=
 BANK = Application("bank", "", "", True, (), ("group:staff",), (Field("pin", masked=True),), 0, ApplicationType.INDIVIDUAL, FLAGS)
 
 
-async def with_bank(world: World) -> tuple[Host, Host]:
+async def start_bank_servers(world: World) -> tuple[Host, Host]:
     """The master m1 and the server s1. Alice has a mapping with a PIN."""
     m1, s1 = await world.servers("m1", "s1")
     m1.application_repository.put(BANK, None)
@@ -32,8 +32,8 @@ async def with_bank(world: World) -> tuple[Host, Host]:
     return m1, s1
 
 
-async def put(host: Host, **wanted: object) -> None:
-    await host.mappings.put(ADMIN, "bank", MappingSpec("user:alice", "A", **wanted), None, dry_run=False)  # type: ignore[arg-type]
+async def put(host: Host, **spec: object) -> None:
+    await host.mappings.put(ADMIN, "bank", MappingSpec("user:alice", "A", **spec), None, dry_run=False)  # type: ignore[arg-type]
 
 
 async def lose_master(world: World, host: Host) -> None:
@@ -45,8 +45,8 @@ async def lose_master(world: World, host: Host) -> None:
 def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> None:
     """Credentials can still be read, disabled, and used for tickets. Only encryption is refused."""
 
-    async def story(world: World) -> None:
-        _, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        _, s1 = await start_bank_servers(world)
         await lose_master(world, s1)
         assert (await s1.credentials.lookup(ALICE, "bank")).credentials == {"pin": "1234"}
         with pytest.raises(MasterLost):
@@ -59,25 +59,25 @@ def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> 
             await s1.credentials.lookup(ALICE, "bank")
         await put(s1, credentials={})
 
-    run(story)
+    run(scenario)
 
 
 def test_secret_without_a_verified_backup_encrypts_no_ticket(run: Run) -> None:
-    async def story(world: World) -> None:
-        _, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        _, s1 = await start_bank_servers(world)
         assert s1.node.keyring is not None
         s1.node.keyring_holder.use(s1.node.keyring.with_backup(False))
         with pytest.raises(NotBackedUp):
             await s1.tickets.issue(ALICE, "bank")
 
-    run(story)
+    run(scenario)
 
 
 def test_ticket_works_once_on_any_server_until_it_expires(run: Run) -> None:
     """It is refused the second time, and after a minute. Each refusal is in the audit log."""
 
-    async def story(world: World) -> None:
-        m1, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, s1 = await start_bank_servers(world)
         used, expires_at = await s1.tickets.issue(ALICE, "bank")
         assert (expires_at - BEGAN).total_seconds() == world.clock.seconds + 60
         late, _ = await s1.tickets.issue(ALICE, "bank")
@@ -89,27 +89,27 @@ def test_ticket_works_once_on_any_server_until_it_expires(run: Run) -> None:
             await m1.tickets.redeem(ADMIN, "bank", late, "user:alice")
         assert m1.audit.lines[-1][1:] == ("redeem ticket", "bank", "ticket-rejected")
 
-    run(story)
+    run(scenario)
 
 
 def test_ticket_issued_in_the_future_is_refused(run: Run) -> None:
     """The message says that a clock is ahead by more than a few seconds."""
 
-    async def story(world: World) -> None:
-        m1, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, s1 = await start_bank_servers(world)
         ticket, _ = await s1.tickets.issue(ALICE, "bank")
         world.clock.seconds -= 30
         with pytest.raises(TicketRejected, match="not yet valid"):
             await m1.tickets.redeem(ADMIN, "bank", ticket, None)
 
-    run(story)
+    run(scenario)
 
 
 def test_credentials_are_unavailable_while_the_audit_log_is_full(run: Run) -> None:
     """They can be neither read nor changed. If an attempt could not be audited, a ticket for single use stays valid."""
 
-    async def story(world: World) -> None:
-        m1, _ = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, _ = await start_bank_servers(world)
         ticket, _ = await m1.tickets.issue(ALICE, "bank")
         m1.audit.full = True
         for act in (
@@ -126,7 +126,7 @@ def test_credentials_are_unavailable_while_the_audit_log_is_full(run: Run) -> No
         assert (await m1.tickets.redeem(ADMIN, "bank", ticket, None)).credentials == {"pin": "1234"}
         assert len(await m1.mappings.list_page(ADMIN, "bank", "", 10, None)) == 1
 
-    run(story)
+    run(scenario)
 
 
 def test_bulk_load_writes_an_audit_line_for_each_mapping(run: Run) -> None:
@@ -134,27 +134,27 @@ def test_bulk_load_writes_an_audit_line_for_each_mapping(run: Run) -> None:
     ones.
     """
 
-    async def story(world: World) -> None:
-        m1, _ = await with_bank(world)
-        wanted = [
+    async def scenario(world: World) -> None:
+        m1, _ = await start_bank_servers(world)
+        spec = [
             MappingSpec("user:alice", "A", credentials={"pin": "1234"}),
             *(MappingSpec(f"user:u{n}", f"U{n}") for n in range(120)),
         ]
         before = len(m1.audit.lines)
-        loaded = await m1.mappings.put_many(ADMIN, "bank", wanted, dry_run=False)
+        loaded = await m1.mappings.put_many(ADMIN, "bank", spec, dry_run=False)
         assert (loaded.created, loaded.changed, loaded.unchanged) == (120, 0, 1)
         assert m1.audit.lines[before] == ("user:admin", "compare credentials", "bank/user:alice", "allowed")
-        made = [("user:admin", "change mapping", f"bank/user:u{n}", "allowed") for n in range(120)]
-        assert m1.audit.lines[before + 1 :] == made
+        created = [("user:admin", "change mapping", f"bank/user:u{n}", "allowed") for n in range(120)]
+        assert m1.audit.lines[before + 1 :] == created
 
-    run(story)
+    run(scenario)
 
 
 def test_only_cached_credentials_are_available_while_the_database_is_lost(run: Run) -> None:
     """The answer contains the age of the data. For data that was never read, there is a temporary error, and not "absent"."""
 
-    async def story(world: World) -> None:
-        m1, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, s1 = await start_bank_servers(world)
         assert (await s1.credentials.lookup(ALICE, "bank")).cached_at is None
         for host in (m1, s1):
             host.database.lost = True
@@ -166,14 +166,14 @@ def test_only_cached_credentials_are_available_while_the_database_is_lost(run: R
         with pytest.raises(DatabaseUnavailable):
             await m1.credentials.lookup(ALICE, "bank")
 
-    run(story)
+    run(scenario)
 
 
 def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> None:
     """They are read from the database each time, and are not available while the database is lost."""
 
-    async def story(world: World) -> None:
-        m1, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, s1 = await start_bank_servers(world)
         m1.application_repository.put(BANK._replace(flags=Flags(credential_cache=False)), None)
         await s1.authority.reload()
         s1.feed.mark_connected()
@@ -184,14 +184,14 @@ def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> Non
         with pytest.raises(DatabaseUnavailable):
             await s1.credentials.lookup(ALICE, "bank")
 
-    run(story)
+    run(scenario)
 
 
 def test_credentials_stay_cached_until_their_mapping_changes(run: Run) -> None:
     """The notification of the change is for the mapping's principal, or for all mappings of the application."""
 
-    async def story(world: World) -> None:
-        m1, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, s1 = await start_bank_servers(world)
         s1.feed.mark_connected()
 
         async def pin() -> str:
@@ -209,14 +209,14 @@ def test_credentials_stay_cached_until_their_mapping_changes(run: Run) -> None:
         s1.feed.publish([Change("mapping", "bank")])
         assert await pin() == "3"
 
-    run(story)
+    run(scenario)
 
 
 def test_group_application_uses_the_first_mapping_after_each_change(run: Run) -> None:
     """A new mapping with a better position is found, and a deleted one is not used any more."""
 
-    async def story(world: World) -> None:
-        m1, s1 = await with_bank(world)
+    async def scenario(world: World) -> None:
+        m1, s1 = await start_bank_servers(world)
         m1.application_repository.put(BANK._replace(name="team", type=ApplicationType.GROUP), None)
         for host in (m1, s1):
             await host.authority.reload()
@@ -227,8 +227,8 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
             return (await s1.credentials.lookup(ALICE, "team")).external_id
 
         for principal, position in (("group:staff", 2), ("user:alice", 1)):
-            wanted = MappingSpec(principal, f"of {principal}", position, credentials={"pin": "1"})
-            await m1.mappings.put(ADMIN, "team", wanted, None, dry_run=False)
+            spec = MappingSpec(principal, f"of {principal}", position, credentials={"pin": "1"})
+            await m1.mappings.put(ADMIN, "team", spec, None, dry_run=False)
             assert await account_after(principal) == f"of {principal}"
         await m1.mappings.delete(ADMIN, "team", "user:alice", dry_run=False)
         assert await account_after("user:alice") == "of group:staff"
@@ -236,4 +236,4 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
         with pytest.raises(MappingNotFound):
             await account_after("group:staff")
 
-    run(story)
+    run(scenario)

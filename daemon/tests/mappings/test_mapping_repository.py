@@ -54,10 +54,10 @@ def accounts(repository: MappingRepository, name: str = "individual") -> dict[st
 
 def test_mapping_is_stored_unchanged(repository: MappingRepository) -> None:
     """Every part is stored, with the key of each value. The first version is 1."""
-    wanted = change("user:a", "A1", position=3, password=b"p", pin=b"n")
-    wanted = wanted._replace(mapping=wanted.mapping._replace(disabled_by_user=True, disabled_by_administrator=True))
-    repository.put("individual", [wanted], KEY, NOW)
-    stored = wanted.mapping._replace(version=1, updated_at=NOW)
+    desired = change("user:a", "A1", position=3, password=b"p", pin=b"n")
+    desired = desired._replace(mapping=desired.mapping._replace(disabled_by_user=True, disabled_by_administrator=True))
+    repository.put("individual", [desired], KEY, NOW)
+    stored = desired.mapping._replace(version=1, updated_at=NOW)
     assert repository.find("individual", ["user:a", "user:b"]) == {"user:a": (stored, {"password": b"p", "pin": b"n"})}
     assert repository.list_page("individual", "", 10) == [stored]
 
@@ -77,12 +77,12 @@ def test_new_values_replace_all_values_of_a_mapping(repository: MappingRepositor
 def test_mappings_are_listed_page_by_page(repository: MappingRepository) -> None:
     """The list is sorted by principal, and the number of values does not matter. It can also be limited to one account."""
     repository.put("individual", [change(f"user:{n:02}", f"A{n}", password=b"p", pin=b"n") for n in range(25)], KEY, NOW)
-    seen, after = [], ""
+    results, after = [], ""
     while page := repository.list_page("individual", after, 10):
         assert all(sorted(each.key_ids) == ["password", "pin"] for each in page)
-        seen += [each.principal for each in page]
+        results += [each.principal for each in page]
         after = page[-1].principal
-    assert seen == [f"user:{n:02}" for n in range(25)]
+    assert results == [f"user:{n:02}" for n in range(25)]
     assert [each.principal for each in repository.list_page("individual", "", 10, "A7", exclusive=True)] == ["user:07"]
     repository.put("group", [change(f"group:{n}", "shared") for n in range(3)], None, NOW)
     assert [each.principal for each in repository.list_page("group", "group:0", 10, "shared")] == ["group:1", "group:2"]

@@ -32,7 +32,7 @@ def backup(held: bytes) -> BackupRecord:
     return BackupRecord("b" * 64, held, NOW, "m1:/backup", "passphrase")
 
 
-def stored(environment: EnvironmentRepository) -> Environment:
+def read_environment(environment: EnvironmentRepository) -> Environment:
     """The environment without the age of the master's confirmation, which always differs."""
     found = environment.read()
     return found._replace(holder=found.holder._replace(age=0.0))
@@ -52,7 +52,7 @@ def rotation(database: Database, environment: EnvironmentRepository) -> Rotation
     return RotationRepository(database)
 
 
-def rotated(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
+def rotate(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
     rotation.prepare("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
     rotation.switch("m1", 1, OLD, NEW, NOW)
@@ -82,7 +82,7 @@ def test_backup_counts_for_the_next_key_only_if_it_contains_it(
 
 def test_switch_makes_the_next_key_current(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
     """Its backup now counts as that of the current key. The old key is retired, and there is no next key."""
-    rotated(environment, rotation)
+    rotate(environment, rotation)
     found = environment.read()
     assert (found.current_key_id, found.next_key, found.backup) == (NEW, None, backup(NEW))
     assert {each.key_id: each.retired_at for each in found.keys} == {OLD: NOW, NEW: None}
@@ -97,12 +97,12 @@ def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
         rotation.prepare("m1", 1, key(2))
     if how not in {"no backup", "nothing next"}:
         environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
-    before = stored(environment)
+    before = read_environment(environment)
     current = secret(9).id if how == "another current key" else OLD
-    coming = secret(9).id if how == "another next key" else NEW
+    next_key = secret(9).id if how == "another next key" else NEW
     with pytest.raises(VersionConflict):
-        rotation.switch("m1", 1, current, coming, NOW)
-    assert stored(environment) == before
+        rotation.switch("m1", 1, current, next_key, NOW)
+    assert read_environment(environment) == before
 
 
 @pytest.mark.parametrize(("server", "epoch"), [("m2", 1), ("m1", 0), ("m1", 2)])
@@ -112,7 +112,7 @@ def test_only_the_current_master_can_rotate_the_key(
     """Each step checks this in its own transaction."""
     rotation.prepare("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
-    before = stored(environment)
+    before = read_environment(environment)
     for step in (
         partial(rotation.prepare, server, epoch, key(3)),
         partial(rotation.switch, server, epoch, OLD, NEW, NOW),
@@ -121,7 +121,7 @@ def test_only_the_current_master_can_rotate_the_key(
     ):
         with pytest.raises(StaleEpoch):
             step()
-    assert stored(environment) == before
+    assert read_environment(environment) == before
 
 
 def test_only_one_of_two_simultaneous_switches_succeeds(
@@ -175,7 +175,7 @@ def test_all_values_are_re_encrypted_with_any_batch_size(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository, limit: int
 ) -> None:
     """Each value comes once and in order, and is not returned again afterwards."""
-    rotated(environment, rotation)
+    rotate(environment, rotation)
     assert rotation.count_by_key() == {OLD: 8}
     seen: list[ValuePlace] = []
     while batch := renew(rotation, seen[-1] if seen else None, limit):
@@ -190,7 +190,7 @@ def test_re_encryption_keeps_values_that_were_changed_meanwhile(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
 ) -> None:
     """All other values are replaced."""
-    rotated(environment, rotation)
+    rotate(environment, rotation)
     values = rotation.read_outdated(NEW, None, 100)
     filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, 1)
     assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
@@ -202,7 +202,7 @@ def test_values_are_re_encrypted_only_with_the_current_key(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
 ) -> None:
     """A caller that works for an earlier rotation gets an error."""
-    rotated(environment, rotation)
+    rotate(environment, rotation)
     with pytest.raises(VersionConflict):
         rotation.replace("m1", 1, OLD, [(value, b"new") for value in rotation.read_outdated(NEW, None, 100)])
     assert rotation.count_by_key() == {OLD: 8}
@@ -216,7 +216,7 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository
 ) -> None:
     """An unused secret is deleted with its backups. The current one stays, even if it is named."""
-    rotated(environment, rotation)
+    rotate(environment, rotation)
     renew(rotation, None, 7)
     with pytest.raises(VersionConflict):
         rotation.prune("m1", 1, prunes(OLD))
@@ -233,7 +233,7 @@ def test_re_encryption_skips_locked_values(
     environment: EnvironmentRepository, rotation: RotationRepository, filled: ApplicationRepository, database: Database
 ) -> None:
     """PostgreSQL locks rows, so nobody has to wait. SQLite allows only one writer at a time."""
-    rotated(environment, rotation)
+    rotate(environment, rotation)
     values = rotation.read_outdated(NEW, None, 100)
     with database.transaction() as connection:
         connection.execute(text("SELECT * FROM config_value WHERE name = 'b' FOR UPDATE"))

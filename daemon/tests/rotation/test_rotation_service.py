@@ -20,7 +20,7 @@ from ssod.schemas.applications import Field
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-def backed_up(master: Host) -> None:
+def record_backup(master: Host) -> None:
     """Record a verified backup of everything that the master holds."""
     keyring, environment = master.node.keyring, master.environment.read()
     assert keyring is not None
@@ -32,22 +32,22 @@ def backed_up(master: Host) -> None:
 async def rotate(master: Host, *others: Host) -> bytes:
     """Rotate the secret, but do not re-encrypt the values. Returns the new current key."""
     prepared = await master.rotation.prepare(ADMIN)
-    backed_up(master)
+    record_backup(master)
     assert (await master.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
     for host in others:
         await host.ha.fetcher.refresh_now()
     return prepared.next_key_id
 
 
-async def written(host: Host, name: str, value: str, version: int = 0) -> None:
+async def write_config(host: Host, name: str, value: str, version: int = 0) -> None:
     await host.configs.put(ADMIN, "app", name, {"x": value}, version, dry_run=False)
 
 
-async def read(host: Host, name: str) -> str:
+async def read_config(host: Host, name: str) -> str:
     return (await host.configs.get(ADMIN, "app", name, reveal=True)).properties["x"]
 
 
-async def with_fields(master: Host, *others: Host) -> None:
+async def create_application(master: Host, *others: Host) -> None:
     master.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
     for host in (master, *others):
         await host.authority.reload()
@@ -56,25 +56,25 @@ async def with_fields(master: Host, *others: Host) -> None:
 def test_every_server_decrypts_old_values_after_a_rotation(run: Run) -> None:
     """This includes values that programs store themselves, which are not re-encrypted. New values use the new secret."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         (kept,) = s1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
-        coming = await rotate(m1, m2, s1)
+        next_key = await rotate(m1, m2, s1)
         for host in (m1, m2, s1):
-            assert host.node.key_id == coming.hex()
+            assert host.node.key_id == next_key.hex()
             assert host.node.health.can_encrypt
             assert host.encryption.decrypt(ADMIN, APP, "c", [kept]) == [b"value"]
         sealed = m2.kept()
         assert sealed is not None
-        assert (sealed.current.id, len(sealed.keys)) == (coming, 2)
+        assert (sealed.current.id, len(sealed.keys)) == (next_key, 2)
 
-    run(story)
+    run(scenario)
 
 
 def test_next_secret_is_not_used_before_the_switch(run: Run) -> None:
     """All keyrings contain it, but no server uses it. Preparing again creates no other secret."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         current = m1.node.key_id
         prepared = await m1.rotation.prepare(ADMIN)
@@ -84,18 +84,18 @@ def test_next_secret_is_not_used_before_the_switch(run: Run) -> None:
             assert prepared.next_key_id.hex() in host.node.held_key_ids
         assert await m1.rotation.prepare(ADMIN) == prepared._replace(changed=False)
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("who", ["s1 is cut off", "m2 has no sealed copy", "no backup"])
 def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who: str) -> None:
     """The error names the server or the missing backup, and nothing changes. Afterwards the switch succeeds."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, _ = await world.servers("m1", "m2", "s1")
         prepared = await m1.rotation.prepare(ADMIN)
         if who != "no backup":
-            backed_up(m1)
+            record_backup(m1)
         if who == "s1 is cut off":
             world.network.cut.add("s1")
         if who == "m2 has no sealed copy":
@@ -107,21 +107,21 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         assert condition.startswith(who.split(maxsplit=1)[0])
         assert m1.node.key_id == prepared.current.hex() == m1.environment.read().current_key_id.hex()  # type: ignore[union-attr]
         world.network.cut.clear()
-        backed_up(m1)
+        record_backup(m1)
         await m2.ha.keyring_store.check_sealed_copy()
         assert (await m1.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
 
-    run(story)
+    run(scenario)
 
 
 def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
     """This server has the old secret until it reaches the master. Only enrolled servers can be named."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         world.network.cut.add("s1")
         prepared = await m1.rotation.prepare(ADMIN)
-        backed_up(m1)
+        record_backup(m1)
         with pytest.raises(ServerNotFound, match="s9"):
             await m1.rotation.switch(ADMIN, ["s9"], 1, dry_run=False)
         assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=True)).changed
@@ -131,16 +131,16 @@ def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
         await s1.ha.fetcher.refresh_now()
         assert s1.node.key_id == prepared.next_key_id.hex()
 
-    run(story)
+    run(scenario)
 
 
 def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
     """This also works if the master is lost right after the switch, because the server already has the new secret."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         prepared = await m1.rotation.prepare(ADMIN)
-        backed_up(m1)
+        record_backup(m1)
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
         world.network.cut.add("m1")
         await s1.ha.node_sync.sync()
@@ -148,24 +148,24 @@ def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
         assert s1.node.keyring is not None
         assert s1.node.keyring.backed_up
 
-    run(story)
+    run(scenario)
 
 
 def test_outdated_master_does_not_return_servers_to_the_old_secret(run: Run) -> None:
     """The master's keyring still has the old secret as the current one, but the database decides."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         before = m1.node.keyring
         assert before is not None
-        coming = await rotate(m1, s1)
+        next_key = await rotate(m1, s1)
         held = m1.node.keyring
         assert held is not None
         m1.node.keyring_holder.use(held.with_current(before.current.id).with_backup(True))
         await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
-        assert s1.node.key_id == coming.hex()
+        assert s1.node.key_id == next_key.hex()
 
-    run(story)
+    run(scenario)
 
 
 def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> None:
@@ -173,27 +173,27 @@ def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> Non
     again with the new one.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
-        coming = await rotate(m1)
-        assert s1.node.key_id != coming.hex()
-        await written(s1, "in", "value")
-        assert read_key_id(m1.application_repository.get_config("app", "in").envelopes["x"]) == coming
-        assert await read(m1, "in") == "value"
+        await create_application(m1, s1)
+        next_key = await rotate(m1)
+        assert s1.node.key_id != next_key.hex()
+        await write_config(s1, "in", "value")
+        assert read_key_id(m1.application_repository.get_config("app", "in").envelopes["x"]) == next_key
+        assert await read_config(m1, "in") == "value"
 
-    run(story)
+    run(scenario)
 
 
 def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
     """The server does not retry for ever."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
+        await create_application(m1, s1)
         world.network.cut.add("s1")
         await m1.rotation.prepare(ADMIN)
-        backed_up(m1)
+        record_backup(m1)
         await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)
         before = s1.node.keyring
         assert before is not None
@@ -203,20 +203,20 @@ def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
 
         s1.ha.fetcher.refresh = stay  # type: ignore[method-assign]
         with pytest.raises(StaleKey):
-            await written(s1, "in", "value")
+            await write_config(s1, "in", "value")
 
-    run(story)
+    run(scenario)
 
 
 def test_re_encrypted_values_stay_readable(run: Run) -> None:
     """The old values are re-encrypted in batches of one. A second run finds nothing."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
+        await create_application(m1, s1)
         for name in ("a", "b", "c"):
-            await written(s1, name, f"value of {name}")
-        coming = await rotate(m1, s1)
+            await write_config(s1, name, f"value of {name}")
+        next_key = await rotate(m1, s1)
         assert (await m1.rotation.progress(ADMIN)).remaining == 3
         last = None
         for _ in range(3):
@@ -225,21 +225,21 @@ def test_re_encrypted_values_stay_readable(run: Run) -> None:
             last = batch.last
         assert (await m1.rotation.re_encrypt(ADMIN, last, 1)).last is None
         progress = await m1.rotation.progress(ADMIN)
-        assert (progress.remaining, progress.counts) == (0, {coming: 3})
+        assert (progress.remaining, progress.counts) == (0, {next_key: 3})
         for host in (m1, s1):
-            assert [await read(host, name) for name in ("a", "b", "c")] == ["value of a", "value of b", "value of c"]
+            assert [await read_config(host, name) for name in ("a", "b", "c")] == ["value of a", "value of b", "value of c"]
 
-    run(story)
+    run(scenario)
 
 
 def test_re_encryption_skips_and_reports_a_damaged_value(run: Run) -> None:
     """All other values are re-encrypted, and the secret of this value is not deleted."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
+        await create_application(m1, s1)
         for name in ("a", "b"):
-            await written(s1, name, "value")
+            await write_config(s1, name, "value")
         with sqlite3.connect(world.root / "sso.db") as database:
             database.execute("UPDATE config_value SET envelope = x'01' WHERE name = 'a'")
         await rotate(m1, s1)
@@ -248,7 +248,7 @@ def test_re_encryption_skips_and_reports_a_damaged_value(run: Run) -> None:
         assert (await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)).pruned == []
         assert ("user:admin", "re-encrypt values", "app/a/x", "ciphertext-rejected") in m1.audit.lines
 
-    run(story)
+    run(scenario)
 
 
 def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
@@ -256,16 +256,16 @@ def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
     it.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
+        await create_application(m1, s1)
         for name in ("a", "b", "c"):
-            await written(s1, name, "value")
+            await write_config(s1, name, "value")
         await m1.re_encryption_counter.recount()
         assert (m1.re_encryption_counter.phase, m1.re_encryption_counter.remaining) == ("idle", 0)
         await m1.rotation.prepare(ADMIN)
         assert m1.re_encryption_counter.phase == "prepared"
-        backed_up(m1)
+        record_backup(m1)
         await m1.ha.node_sync.sync()
         assert m1.re_encryption_counter.phase == "backed_up"
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
@@ -289,17 +289,17 @@ def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
             0,
         )
 
-    run(story)
+    run(scenario)
 
 
 def test_new_master_counts_the_values_left_by_an_unfinished_rotation(run: Run) -> None:
     """The master counts by itself. The result includes a batch that ends during the count."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        await with_fields(m1, m2)
+        await create_application(m1, m2)
         for name in ("a", "b"):
-            await written(m1, name, "value")
+            await write_config(m1, name, "value")
         await rotate(m1, m2)
         await m1.rotation.re_encrypt(ADMIN, None, 1)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
@@ -312,32 +312,32 @@ def test_new_master_counts_the_values_left_by_an_unfinished_rotation(run: Run) -
         m2.re_encryption_counter.set_remaining(current, 1, 0)  # this count began before the batch and ends after it
         assert m2.re_encryption_counter.remaining == 0
 
-    run(story)
+    run(scenario)
 
 
 def test_new_master_continues_a_rotation(run: Run) -> None:
     """The new master has the next secret, and switches to it. The old master comes back as a server that has it too."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         prepared = await m1.rotation.prepare(ADMIN)
         await m2.ha.fetcher.refresh_now()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert await m2.rotation.prepare(ADMIN) == prepared._replace(changed=False)
-        backed_up(m2)
+        record_backup(m2)
         await m2.rotation.switch(ADMIN, [], 1, dry_run=False)
         await m1.ha.fetcher.refresh_now()
         assert m1.node.key_id == m2.node.key_id == prepared.next_key_id.hex()
         with pytest.raises(NotMaster):
             await m1.rotation.prepare(ADMIN)
 
-    run(story)
+    run(scenario)
 
 
 def test_new_master_replaces_a_next_secret_that_was_lost(run: Run) -> None:
     """Nothing is encrypted with it yet, so nothing is lost. A master that does not have the next secret does not switch to it."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         world.network.cut.add("m1")
         prepared = await m1.rotation.prepare(ADMIN)
@@ -348,24 +348,24 @@ def test_new_master_replaces_a_next_secret_that_was_lost(run: Run) -> None:
         assert again.changed
         assert again.next_key_id != prepared.next_key_id
 
-    run(story)
+    run(scenario)
 
 
 def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
     """The copy contains the next secret, which has become the current one."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        coming = await rotate(m1, m2)
+        next_key = await rotate(m1, m2)
         keyring = m1.node.keyring
         assert keyring is not None
-        before = keyring.with_current(next(key for key in keyring.keys if key != coming))
+        before = keyring.with_current(next(key for key in keyring.keys if key != next_key))
         m2.node.keyring_holder.use(None)
         m2.sealed.write(before)
         await m2.ha.node_sync.sync()
-        assert m2.node.key_id == coming.hex()
+        assert m2.node.key_id == next_key.hex()
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("moved", [True, False])
@@ -374,10 +374,10 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
     The old values stay readable, and no epoch is used twice.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
-        await written(s1, "in", "before")
+        await create_application(m1, s1)
+        await write_config(s1, "in", "before")
         copy = world.root / "copy.db"
         with sqlite3.connect(world.root / "sso.db") as live, sqlite3.connect(copy) as kept:
             live.backup(kept)
@@ -387,7 +387,7 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
             await s1.ha.fetcher.refresh_now()
         newest = await rotate(m1, s1)
         await m1.rotation.re_encrypt(ADMIN, None, 100)
-        await written(s1, "in", "after", 1)
+        await write_config(s1, "in", "after", 1)
         with sqlite3.connect(copy) as kept, sqlite3.connect(world.root / "sso.db") as live:
             kept.backup(live)
         await m1.ha.node_sync.sync()
@@ -398,11 +398,11 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         await m1.repair.activate(ADMIN, None, dry_run=False)
         for host in (m1, s1):
             assert host.node.key_id == newest.hex()
-            assert await read(host, "in") == "before"
+            assert await read_config(host, "in") == "before"
             assert host.node.state.epoch == (seen + 1 if moved else seen), "no epoch is given out twice"
-        await written(s1, "in", "again", 1)
+        await write_config(s1, "in", "again", 1)
 
-    run(story)
+    run(scenario)
 
 
 def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
@@ -410,10 +410,10 @@ def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
     reported. When no reason is left, the secret is removed from every keyring.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        await with_fields(m1, s1)
-        await written(s1, "in", "value")
+        await create_application(m1, s1)
+        await write_config(s1, "in", "value")
         first = m1.environment.read().current_key_id
         assert first is not None
         await rotate(m1, s1)
@@ -430,19 +430,19 @@ def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
         await s1.ha.fetcher.refresh_now()
         for host in (m1, s1):
             assert first.hex() not in host.node.held_key_ids
-            assert await read(host, "in") == "value"
+            assert await read_config(host, "in") == "value"
         sealed = m1.kept()
         assert sealed is not None
         assert first not in sealed.keys
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("who", ["cut off", "behind"])
 def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: str) -> None:
     """Otherwise nobody could decrypt what this server encrypts for programs. The server is named, also in a dry run."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         before = s1.node.keyring
         await rotate(m1, s1)
@@ -460,26 +460,26 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
     async def nothing() -> None:
         """The server gets no notifications."""
 
-    run(story)
+    run(scenario)
 
 
 def test_rotation_is_refused_while_the_database_is_lost(run: Run) -> None:
     """The error says that the database is the problem, and not a missing secret."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.database.lost = True
         for step in (m1.rotation.prepare(ADMIN), m1.rotation.switch(ADMIN, [], 1, dry_run=False)):
             with pytest.raises(DatabaseUnavailable, match="which cannot be reached"):
                 await step
 
-    run(story)
+    run(scenario)
 
 
 def test_rotation_is_refused_if_the_next_secret_cannot_be_sealed(run: Run) -> None:
     """A full disk only stops the rotation. The database does not get the secret, and the error contains the next step."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         path = world.root / "m1.sealed"
         path.unlink()
@@ -490,13 +490,13 @@ def test_rotation_is_refused_if_the_next_secret_cannot_be_sealed(run: Run) -> No
         assert m1.environment.read().next_key is None
         assert len(m1.node.held_key_ids) == 1
 
-    run(story)
+    run(scenario)
 
 
 def test_only_sso_administrators_can_rotate_the_secret(run: Run) -> None:
     """Each step checks the caller's role."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         for step in (
             m1.rotation.progress(NOBODY),
@@ -508,34 +508,34 @@ def test_only_sso_administrators_can_rotate_the_secret(run: Run) -> None:
             with pytest.raises(Forbidden):
                 await step
 
-    run(story)
+    run(scenario)
 
 
 def test_next_secret_does_not_become_current_if_its_canary_fails(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await m1.rotation.prepare(ADMIN)
-        backed_up(m1)
+        record_backup(m1)
         with m1.database.transaction() as connection:
             connection.exec_driver_sql("UPDATE next_key SET canary = (SELECT canary FROM master_key)")
         with pytest.raises(RotationRefused, match="this master does not hold it"):
             await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
 
-    run(story)
+    run(scenario)
 
 
 def test_database_of_an_older_epoch_does_not_change_the_current_secret(run: Run) -> None:
     """Somebody has restored a copy from before a promotion and a rotation. The server takes nothing from it."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         old = m1.node.keyring_for_decryption().current.id
         await m1.mastership.deactivate(ADMIN, dry_run=False)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
-        coming = await rotate(m2, m1)
+        next_key = await rotate(m2, m1)
         with m1.database.transaction() as connection:
             connection.exec_driver_sql("UPDATE environment SET epoch = 1, current_key_id = ?", (old,))
         await m1.ha.node_sync.sync()
-        assert m1.node.key_id == coming.hex()
+        assert m1.node.key_id == next_key.hex()
 
-    run(story)
+    run(scenario)

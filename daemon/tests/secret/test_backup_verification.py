@@ -60,23 +60,23 @@ async def check_that_a_backup_is_still_needed(master: Host, keyring: Keyring) ->
 def test_backup_of_another_environment_does_not_count_as_verified(run: Run) -> None:
     """This holds even if it contains the right secret."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, held = await master_without_a_backup(world)
         with pytest.raises(BackupOfAnotherEnvironment):
             await verify(m1, Keyring("another", held.epoch, held.current, backed_up=False))
         await check_that_a_backup_is_still_needed(m1, held)
 
-    run(story)
+    run(scenario)
 
 
 def test_backup_that_lacks_a_key_does_not_count_as_verified(run: Run) -> None:
     """The error names the missing key."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, held = await master_without_a_backup(world)
         with pytest.raises(BackupTooOld) as refusal:
             await verify(m1, Keyring(held.environment, held.epoch, secret(9), backed_up=False))
         assert list(refusal.value.conditions) == [f"key id {held.current.id.hex()} is not in the backup"]
         await check_that_a_backup_is_still_needed(m1, held)
 
-    run(story)
+    run(scenario)

@@ -52,17 +52,17 @@ async def ask(path: str) -> bytes:
 def test_process_outside_the_unit_is_refused_although_it_uses_the_units_address(path: str) -> None:
     audit = FakeAudit()
 
-    async def story() -> None:
+    async def scenario() -> None:
         server, _ = serve(path, audit)
         assert await ask(path) == REFUSAL
         await server.stop()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
     assert [(act, outcome) for _, act, _, outcome in audit.lines] == [("load unit credential", "forbidden")]
 
 
 def test_each_request_waits_for_a_start_until_its_own_time_is_over(path: str) -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         server, _ = serve(path, FakeAudit(), is_starting=True, patience=0.3)
         for _ in range(2):
             began = time.monotonic()
@@ -70,15 +70,15 @@ def test_each_request_waits_for_a_start_until_its_own_time_is_over(path: str) ->
             assert time.monotonic() - began >= 0.3
         await server.stop()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_stop_refuses_the_requests_that_wait(path: str) -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         server, log = serve(path, FakeAudit(), is_starting=True)
         asking = asyncio.create_task(ask(path))
         assert "a unit waits" in await log.get()
         await server.stop()
         assert await asking == REFUSAL
 
-    asyncio.run(story())
+    asyncio.run(scenario())

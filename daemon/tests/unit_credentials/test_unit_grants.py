@@ -20,7 +20,7 @@ UNIT = Call(Caller("unit:job.service", frozenset({"unit:job.service"})), "t-3")
 APPLICATION = APP._replace(fields=(Field("host"), Field("password")))
 
 
-async def with_grant(world: World) -> tuple[Host, UnitCredentialService]:
+async def host_with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(APPLICATION, 1)
     await m1.authority.reload()
@@ -32,31 +32,31 @@ async def with_grant(world: World) -> tuple[Host, UnitCredentialService]:
 
 
 def test_unit_gets_its_value_and_the_read_is_audited(run: Run) -> None:
-    async def story(world: World) -> None:
-        m1, units = await with_grant(world)
+    async def scenario(world: World) -> None:
+        m1, units = await host_with_grant(world)
         assert await units.load(UNIT, "job.service", "key") == b"p"
         assert m1.audit.lines[-1][:3] == ("unit:job.service", "load unit credential", "app/in/password")
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize(("unit", "credential"), [("other.service", "key"), ("job.service", "other")])
 def test_grant_holds_only_for_its_unit_and_its_name(run: Run, unit: str, credential: str) -> None:
-    async def story(world: World) -> None:
-        _, units = await with_grant(world)
+    async def scenario(world: World) -> None:
+        _, units = await host_with_grant(world)
         await units.load(UNIT, "job.service", "key")  # now the grant is cached
         with pytest.raises(Forbidden):
             await units.load(UNIT, unit, credential)
 
-    run(story)
+    run(scenario)
 
 
 def test_unit_gets_nothing_from_a_disabled_application(run: Run) -> None:
-    async def story(world: World) -> None:
-        m1, units = await with_grant(world)
+    async def scenario(world: World) -> None:
+        m1, units = await host_with_grant(world)
         m1.application_repository.put(APPLICATION._replace(enabled=False), 2)
         await m1.authority.reload()
         with pytest.raises(ApplicationDisabled):
             await units.load(UNIT, "job.service", "key")
 
-    run(story)
+    run(scenario)

@@ -49,8 +49,8 @@ class CertificateRepository:
                 return
             delete_expired(connection, now)
             # If the key is already revoked, this certificate is revoked too.
-            refused = select(func.min(_COLUMNS.revoked_at)).where(_COLUMNS.key == certificate.key)
-            revoked_at = connection.execute(refused).scalar_one()
+            first_revocation = select(func.min(_COLUMNS.revoked_at)).where(_COLUMNS.key == certificate.key)
+            revoked_at = connection.execute(first_revocation).scalar_one()
             connection.execute(insert(t.certificate).values(**certificate._asdict(), revoked_at=revoked_at))
 
     def revoke(self, certificate: Certificate, now: datetime) -> None:
@@ -86,8 +86,8 @@ def _require_other_certificate(connection: Connection, name: str, key: str) -> N
     if connection.execute(select(t.server.c.name).where(t.server.c.name == name)).one_or_none() is None:
         return
     others = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key != key, _COLUMNS.revoked_at.is_(None))
-    shown = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key == key)
-    if connection.execute(shown).scalar_one() and not connection.execute(others).scalar_one():
+    with_key = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key == key)
+    if connection.execute(with_key).scalar_one() and not connection.execute(others).scalar_one():
         raise LastCertificate(
             f"{name} is an enrolled server, and this is its only known certificate",
             next_step=f"remove the server (remove_server.yml, or `ssoctl servers remove {name}`), which revokes it too",

@@ -54,13 +54,13 @@ def delete_batch(connection: Connection, application: Application, after: Cursor
         return Cursor(after.table + 1, "") if after.table + 1 < len(_OWNERS) else _restart_if_rows_remain(connection, application)
     value_range = (values.c.application == application.name) & (values.c[key] > after.owner) & (values.c[key] <= names[-1])
     owner_range &= owners.c[key] <= names[-1]
-    if ALL_FIELDS in application.leaving:
+    if ALL_FIELDS in application.deleting:
         connection.execute(delete(values).where(value_range))
         connection.execute(delete(owners).where(owner_range))
     else:
-        value_range &= values.c.field.in_(application.leaving)
+        value_range &= values.c.field.in_(application.deleting)
         same_owner = (values.c.application == owners.c.application) & (values.c[key] == owners.c[key])
-        affected = exists().where(same_owner, values.c.field.in_(application.leaving))
+        affected = exists().where(same_owner, values.c.field.in_(application.deleting))
         # Each configuration or mapping that loses a value gets a new version, so that servers read it again.
         connection.execute(update(owners).where(owner_range, affected).values(version=owners.c.version + 1))
         connection.execute(delete(values).where(value_range))
@@ -71,4 +71,4 @@ def delete_batch(connection: Connection, application: Application, after: Cursor
 def _restart_if_rows_remain(connection: Connection, application: Application) -> Cursor | None:
     # PostgreSQL's first search after a deletion is slow, because it still reads the deleted rows. So search once here. Then the
     # next step, which locks the environment, is fast.
-    return START if ALL_FIELDS in application.leaving and has_more_than(connection, application.name, 0) else None
+    return START if ALL_FIELDS in application.deleting and has_more_than(connection, application.name, 0) else None

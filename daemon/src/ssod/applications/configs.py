@@ -97,8 +97,8 @@ def _etag(application: Application, record: ConfigRecord, *, reveal: bool) -> st
     names = hashlib.sha256("\n".join(_masked_fields(application, record)).encode()).hexdigest()[:12]
     # If a configuration is deleted and created again, its version is 1 again. So the ETag also contains the time of the last
     # change.
-    written = int(record.updated_at.timestamp() * 1_000_000)
-    return f'"{record.version}-{written:x}-{names}-{"revealed" if reveal else "masked"}"'
+    microseconds = int(record.updated_at.timestamp() * 1_000_000)
+    return f'"{record.version}-{microseconds:x}-{names}-{"revealed" if reveal else "masked"}"'
 
 
 class ConfigService(Component):
@@ -125,8 +125,8 @@ class ConfigService(Component):
             return _CachedConfig(await self._offload(self._repository.get_config, application.name, name), {})
 
         cached, cached_at = await self._cache.read((application.name, (name,)), load)
-        if application.leaving:
-            record = cached.record._replace(envelopes=application.without_leaving(cached.record.envelopes))
+        if application.deleting:
+            record = cached.record._replace(envelopes=application.without_deleting(cached.record.envelopes))
             cached = _CachedConfig(record, {})
         return cached, cached_at
 

@@ -67,26 +67,26 @@ def incomplete_reasons(application: Application) -> list[str]:
     return []
 
 
-def plan_change(before: Application | None, desired: Application, stored: ApplicationUsage) -> Plan:
+def plan_change(before: Application | None, desired: Application, usage: ApplicationUsage) -> Plan:
     if before is None:
         state = "enabled" if desired.enabled else "disabled"
         return Plan([f"application {desired.name} of the type {desired.type} is created, {state}"], [])
-    return Plan(_changes(before, desired), _data_losses(before, desired, stored))
+    return Plan(_changes(before, desired), _data_losses(before, desired, usage))
 
 
 def _changes(before: Application, desired: Application) -> list[str]:
-    changes = ["the deletion that was begun is completed"] if before.leaving else []
+    changes = ["the deletion that was begun is completed"] if before.deleting else []
     changes += [f"the {each} changes" for each in ("description", "contact") if getattr(before, each) != getattr(desired, each)]
     if before.type != desired.type:
         changes.append(f"the type changes from {before.type} to {desired.type}")
     if before.enabled != desired.enabled:
         changes.append("it is enabled" if desired.enabled else "it is disabled")
-    for who, old, new in (
+    for role, old, new in (
         ("administrators", before.administrators, desired.administrators),
         ("users", before.users, desired.users),
     ):
-        changes += [f"{principal} is added to the {who}" for principal in sorted(set(new) - set(old))]
-        changes += [f"{principal} is removed from the {who}" for principal in sorted(set(old) - set(new))]
+        changes += [f"{principal} is added to the {role}" for principal in sorted(set(new) - set(old))]
+        changes += [f"{principal} is removed from the {role}" for principal in sorted(set(old) - set(new))]
     return changes + _field_changes(before.fields, desired.fields) + _flag_changes(before.flags, desired.flags)
 
 
@@ -94,15 +94,15 @@ def _field_changes(before: tuple[Field, ...], desired: tuple[Field, ...]) -> lis
     old, new = {field.name: field for field in before}, {field.name: field for field in desired}
     changes = [f"field {name} is added{', masked' if new[name].masked else ''}" for name in new if name not in old]
     changes += [f"field {name} is removed" for name in old if name not in new]
-    kept = [name for name in new if name in old]
-    for name in kept:
+    common = [name for name in new if name in old]
+    for name in common:
         if old[name].masked and not new[name].masked:
             changes.append(f"field {name} is unmasked: its values are shown to everybody who may read the configuration")
         elif new[name].masked and not old[name].masked:
             changes.append(f"field {name} is masked")
         if old[name].label != new[name].label:
             changes.append(f"the label of field {name} changes")
-    if kept != [name for name in old if name in new]:
+    if common != [name for name in old if name in new]:
         changes.append("the order of the fields changes")
     return changes
 
@@ -118,21 +118,21 @@ def _flag_changes(before: Flags, desired: Flags) -> list[str]:
     ]
 
 
-def _data_losses(before: Application, desired: Application, stored: ApplicationUsage) -> list[str]:
+def _data_losses(before: Application, desired: Application, usage: ApplicationUsage) -> list[str]:
     if before.type != desired.type:
-        return describe_deletions(stored.all)
+        return describe_deletions(usage.all)
     return [
         f"field {name} is deleted from {_pluralize(count, noun)}"
-        for name, uses in stored.by_field.items()
-        for count, noun in zip(uses, _NOUNS, strict=True)
+        for name, counts in usage.by_field.items()
+        for count, noun in zip(counts, _NOUNS, strict=True)
         if count
     ]
 
 
-def describe_deletions(uses: UsageCounts) -> list[str]:
+def describe_deletions(counts: UsageCounts) -> list[str]:
     return [
         f"{_pluralize(count, noun)} {'is' if count == 1 else 'are'} deleted"
-        for count, noun in zip(uses, _NOUNS, strict=True)
+        for count, noun in zip(counts, _NOUNS, strict=True)
         if count
     ]
 

@@ -37,17 +37,17 @@ def application_to_row(application: Application, version: int) -> dict[str, Any]
     }
 
 
-def _mark_for_deletion(connection: Connection, application: Application, leaving: Collection[str]) -> None:
-    """Mark the data in `leaving` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
+def _mark_for_deletion(connection: Connection, application: Application, deleting: Collection[str]) -> None:
+    """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
     fields = [
-        msgspec.structs.replace(field, name=DELETING_PREFIX + field.name) if field.name in leaving else field
+        msgspec.structs.replace(field, name=DELETING_PREFIX + field.name) if field.name in deleting else field
         for field in application.fields
     ]
     grants = t.unit_credential.c.application == application.name
-    if ALL_FIELDS in leaving:
+    if ALL_FIELDS in deleting:
         fields.append(Field(DELETING_PREFIX))
     else:
-        grants &= t.unit_credential.c.field.in_(leaving)
+        grants &= t.unit_credential.c.field.in_(deleting)
     connection.execute(delete(t.unit_credential).where(grants))
     connection.execute(
         update(t.application).where(t.application.c.name == application.name).values(fields=msgspec.to_builtins(fields))
@@ -88,14 +88,14 @@ def removed_fields(before: Application, desired: Application) -> list[str]:
 def _fields_to_delete(before: Application, desired: Application) -> set[str]:
     """The fields whose data this change removes, and those whose data is already being deleted. ALL_FIELDS means all data."""
     everything = {ALL_FIELDS} if before.type != desired.type else set()
-    return everything | set(removed_fields(before, desired)) | set(before.leaving)
+    return everything | set(removed_fields(before, desired)) | set(before.deleting)
 
 
-def require_unused(name: str, uses: UsageCounts) -> None:
+def require_unused(name: str, counts: UsageCounts) -> None:
     """Raises ApplicationInUse if the application has data. Grants to systemd units do not count as data."""
-    if uses.configs or uses.mappings:
+    if counts.configs or counts.mappings:
         raise ApplicationInUse(
-            f"application {name} has {uses.configs} configurations and {uses.mappings} mappings",
+            f"application {name} has {counts.configs} configurations and {counts.mappings} mappings",
             next_step="delete those first, or confirm their loss: `--with-data` with ssoctl, `data_loss: accept` in Ansible",
         )
 
@@ -200,7 +200,7 @@ class ApplicationRepository:
         `expected` is how much of this data there was when the caller planned the change. If the amount is different now, raises
         VersionConflict.
 
-        If there is much data to delete, `put` only marks it, changes nothing else, and returns the application, whose `leaving`
+        If there is much data to delete, `put` only marks it, changes nothing else, and returns the application, whose `deleting`
         names the marked data. The caller must then delete this data with `delete_batch`, and call `put` again with these names in
         `cleared`.
         """
@@ -214,12 +214,12 @@ class ApplicationRepository:
             before = None if row is None else application_from_row(row)
             if before is not None and before._replace(version=0) == desired._replace(version=0):
                 return before
-            leaving = _fields_to_delete(before, desired) if before else set()
-            if before is not None and not leaving <= set(cleared) & set(before.leaving):
+            deleting = _fields_to_delete(before, desired) if before else set()
+            if before is not None and not deleting <= set(cleared) & set(before.deleting):
                 if has_more_than(connection, desired.name, self._batch_size):
-                    _mark_for_deletion(connection, before, leaving)
-                    return before._replace(leaving=tuple(sorted(leaving)))
-                self._delete_obsolete_data(connection, before, leaving, expected)
+                    _mark_for_deletion(connection, before, deleting)
+                    return before._replace(deleting=tuple(sorted(deleting)))
+                self._delete_obsolete_data(connection, before, deleting, expected)
             values = application_to_row(desired, found + 1)
             if row is None:
                 connection.execute(insert(t.application).values(values))
@@ -230,18 +230,18 @@ class ApplicationRepository:
 
     @staticmethod
     def _delete_obsolete_data(
-        connection: Connection, before: Application, leaving: set[str], expected: ApplicationUsage | None
+        connection: Connection, before: Application, deleting: set[str], expected: ApplicationUsage | None
     ) -> None:
-        gone = sorted(leaving - {ALL_FIELDS})
-        if expected is not None and not before.leaving and _count_data(connection, before.name, gone) != expected:
+        removed = sorted(deleting - {ALL_FIELDS})
+        if expected is not None and not before.deleting and _count_data(connection, before.name, removed) != expected:
             raise VersionConflict(
                 f"the data of application {before.name} was changed meanwhile",
                 next_step="look at the plan again and repeat the change",
             )
-        if ALL_FIELDS in leaving:
+        if ALL_FIELDS in deleting:
             _delete_data(connection, before.name)
         else:
-            _delete_fields(connection, before.name, gone)
+            _delete_fields(connection, before.name, removed)
 
     def delete_batch(self, name: str, after: Cursor) -> Cursor | None:
         """Delete the next part of the data that is marked for deletion. Returns the value of `after` for the next call, or None
@@ -251,7 +251,7 @@ class ApplicationRepository:
             # Lock the row. Otherwise, another server could finish the deletion and add new data, which would be deleted here.
             row = connection.execute(select(t.application).where(t.application.c.name == name).with_for_update()).one_or_none()
             application = None if row is None else application_from_row(row)
-            if application is None or not application.leaving:
+            if application is None or not application.deleting:
                 return None
             return delete_batch(connection, application, after, self._batch_size)
 
@@ -263,7 +263,7 @@ class ApplicationRepository:
         """
         with index_scan_transaction(self._database) as connection:
             read_environment(connection, lock=True)  # `put_config` locks this too, so no configuration is added meanwhile
-            if resume and not any(ALL_FIELDS in each.leaving for each in read_applications(connection, [name])):
+            if resume and not any(ALL_FIELDS in each.deleting for each in read_applications(connection, [name])):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             application = self._get(connection, name)
             if not with_data:

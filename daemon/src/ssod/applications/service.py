@@ -40,40 +40,40 @@ class ApplicationService(Component):
         before = await self._find(spec.name)
         after = spec.apply_to(before)
         # Administrators of an application can change its users, but not its other properties.
-        only_users = before is not None and before._replace(users=after.users, leaving=()) == after
+        only_users = before is not None and before._replace(users=after.users, deleting=()) == after
         right = "change application users" if only_users else "change application"
         permit = self._authority.authorize(call, right, before, audit="later")
         version = before.version if before else 0
         check_version(f"application {after.name}", version, if_version)
         self._validate(after)
-        known = {*before.administrators, *before.users} if before else set()
-        reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in known)
-        stored = await self._count_affected_data(before, after)
-        planned = plan_change(before, after, stored)
-        if planned.destroys and not accept_loss:
+        current_principals = {*before.administrators, *before.users} if before else set()
+        reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
+        usage = await self._count_affected_data(before, after)
+        plan = plan_change(before, after, usage)
+        if plan.destroys and not accept_loss:
             raise DataLoss(
                 f"stored data of application {after.name} would be lost by this change",
                 next_step="keep it as it is, or say data_loss: accept",
-                conditions=planned.destroys,
+                conditions=plan.destroys,
             )
-        if dry_run or not planned.changes:
-            return after, planned
+        if dry_run or not plan.changes:
+            return after, plan
         permit.audit(right, after.name)
-        written = await self._offload(self._repository.put, after, version, stored)
-        while written.leaving:
+        application = await self._offload(self._repository.put, after, version, usage)
+        while application.deleting:
             await self._delete_marked_data(after.name)
-            written = await self._offload(self._repository.put, after, version, cleared=written.leaving)
+            application = await self._offload(self._repository.put, after, version, cleared=application.deleting)
         await self._authority.reload([after.name])
-        return written, planned
+        return application, plan
 
     async def _delete_marked_data(self, name: str) -> None:
         """Delete the data of this application that is marked for deletion. Nobody can read marked data. If the deletion is
         interrupted, the next request to change or delete the application continues it.
         """
         await self._authority.reload([name])
-        place: Cursor | None = START
-        while place is not None:
-            place = await self._offload(self._repository.delete_batch, name, place)
+        cursor: Cursor | None = START
+        while cursor is not None:
+            cursor = await self._offload(self._repository.delete_batch, name, cursor)
 
     async def _find(self, name: str) -> Application | None:
         try:
@@ -113,9 +113,9 @@ class ApplicationService(Component):
         permit = self._authority.authorize(
             call, "change application", await self._offload(self._repository.get, name), audit="later"
         )
-        uses = (await self._offload(self._repository.count_data, name)).all
+        counts = (await self._offload(self._repository.count_data, name)).all
         if not with_data:
-            require_unused(name, uses)
+            require_unused(name, counts)
         if not dry_run:
             permit.audit("delete application", name)
             gone = await self._offload(self._repository.delete, name, with_data=with_data)
@@ -123,4 +123,4 @@ class ApplicationService(Component):
                 await self._delete_marked_data(name)
                 gone = await self._offload(self._repository.delete, name, with_data=True, resume=True)
             await self._authority.reload([name])
-        return describe_deletions(uses)
+        return describe_deletions(counts)

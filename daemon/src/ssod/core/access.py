@@ -1,4 +1,4 @@
-"""Defines which role may do which act, for example `encrypt`."""
+"""Defines which role has which right, for example `encrypt`."""
 
 from __future__ import annotations
 
@@ -168,15 +168,15 @@ def effective_roles(
     return frozenset(caller_roles)
 
 
-def require_right(act: str, caller: Caller, caller_roles: frozenset[Role], what: str = "") -> None:
-    """Raises Forbidden unless one of the roles in `caller_roles` allows the act. The message names the roles that do."""
-    allowed = RIGHTS[act]
+def require_right(right: str, caller: Caller, caller_roles: frozenset[Role], subject: str = "") -> None:
+    """Raises Forbidden unless one of the roles in `caller_roles` has the right. The message names the roles that do."""
+    allowed = RIGHTS[right]
     if caller_roles & allowed:
         return
     needed = ", ".join(role for role in Role if role in allowed)
     raise Forbidden(
-        f"{caller.name} may not {act}{f' of {what}' if what else ''}: that requires one of {needed}",
+        f"{caller.name} may not {right}{f' of {subject}' if subject else ''}: that requires one of {needed}",
         next_step="ask an SSO administrator for a group that has this role; root has no special rights",
-        act=act,
-        subject=what,
+        act=right,
+        subject=subject,
     )

@@ -18,6 +18,6 @@ def template_name(unit: str) -> str | None:
     return f"{parts['prefix']}@.{parts['type']}" if parts and parts["instance"] else None
 
 
-def names_overlap(one: str, other: str) -> bool:
+def names_overlap(first: str, second: str) -> bool:
     """Whether the two names can mean the same unit: they are equal, or one is the template of the other."""
-    return one == other or template_name(one) == other or one == template_name(other)
+    return first == second or template_name(first) == second or first == template_name(second)

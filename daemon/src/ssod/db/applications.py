@@ -17,7 +17,7 @@ DELETING_PREFIX = "-"
 
 def application_from_row(row: Any) -> Application:
     fields = msgspec.convert(row.fields, tuple[Field, ...])
-    leaving = tuple(field.name.removeprefix(DELETING_PREFIX) for field in fields if field.name.startswith(DELETING_PREFIX))
+    deleting = tuple(field.name.removeprefix(DELETING_PREFIX) for field in fields if field.name.startswith(DELETING_PREFIX))
     fields = tuple(msgspec.structs.replace(each, name=each.name.removeprefix(DELETING_PREFIX)) for each in fields)
     return Application(
         row.name,
@@ -30,7 +30,7 @@ def application_from_row(row: Any) -> Application:
         row.version,
         ApplicationType(row.type),
         msgspec.convert(row.flags, Flags),
-        leaving,
+        deleting,
     )
 
 

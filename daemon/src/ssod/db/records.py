@@ -146,12 +146,12 @@ class EnvironmentSnapshot(NamedTuple):
     read_at: float | None = None
 
 
-# If `Application.leaving` contains this, all data of the application is being deleted.
+# If `Application.deleting` contains this, all data of the application is being deleted.
 ALL_FIELDS = ""
 
 
 class Application(NamedTuple):
-    """`leaving` has the names of fields whose values are being deleted, or ALL_FIELDS. Nobody can read these values any more."""
+    """`deleting` has the names of fields whose values are being deleted, or ALL_FIELDS. Nobody can read these values any more."""
 
     name: str
     description: str
@@ -163,19 +163,19 @@ class Application(NamedTuple):
     version: int
     type: ApplicationType = ApplicationType.CONFIG_STORE
     flags: Flags = Flags()
-    leaving: tuple[str, ...] = ()
+    deleting: tuple[str, ...] = ()
 
     @property
     def visible(self) -> Application | None:
         """The application as callers see it, without fields that are being deleted. None if all its data is being deleted."""
-        if not self.leaving:
+        if not self.deleting:
             return self
-        if ALL_FIELDS in self.leaving:
+        if ALL_FIELDS in self.deleting:
             return None
-        return self._replace(fields=tuple(field for field in self.fields if field.name not in self.leaving))
+        return self._replace(fields=tuple(field for field in self.fields if field.name not in self.deleting))
 
-    def without_leaving(self, by_field: dict[str, T]) -> dict[str, T]:
-        return {field: value for field, value in by_field.items() if field not in self.leaving}
+    def without_deleting(self, by_field: dict[str, T]) -> dict[str, T]:
+        return {field: value for field, value in by_field.items() if field not in self.deleting}
 
 
 class UsageCounts(NamedTuple):

@@ -56,7 +56,7 @@ def _rows_with_values(
     applications = {each.name: each.visible for each in read_applications(connection, {key[0] for key, _ in owners})}
     for key, row, values in with_values(connection, owners, tables[1], names):
         application = applications.get(key[0])
-        yield (key, row, application.without_leaving(values)) if application else (key, None, {})
+        yield (key, row, application.without_deleting(values)) if application else (key, None, {})
 
 
 def _read_configs(connection: Connection, rows: Rows, after: Key | None, limit: int) -> Iterator[tuple[Key, int]]:

@@ -65,10 +65,10 @@ def _rows_by_keys(connection: Connection, table: Table, names: Sequence[str], ke
 
 
 def _values_by_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> dict[Key, dict[str, Any]]:
-    found: dict[Key, dict[str, Any]] = {}
+    values: dict[Key, dict[str, Any]] = {}
     for row in _rows_by_keys(connection, table, names, keys):
-        found.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row
-    return found
+        values.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row
+    return values
 
 
 _CONFIG, _MAPPING, _UNIT = ("application", "name"), ("application", "principal"), ("unit", "credential")
@@ -150,8 +150,8 @@ def _require_unchanged(rows: Rows, applications: Sequence[Application], checked_
     owners = rows.application_names()
     if applications != [each for each in checked_applications if each.name in owners]:
         raise VersionConflict("an application was changed meanwhile", next_step="run it again")
-    filled = {config.application for config in rows.configs} | {mapping.application for mapping in rows.mappings}
-    deleted = [each.name for each in applications if each.visible is None and each.name in filled]
+    with_data = {config.application for config in rows.configs} | {mapping.application for mapping in rows.mappings}
+    deleted = [each.name for each in applications if each.visible is None and each.name in with_data]
     if deleted:
         raise VersionConflict(
             f"application {deleted[0]} is being deleted",

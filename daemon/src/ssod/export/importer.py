@@ -146,25 +146,28 @@ class _Comparison:
         for number, config in enumerate(imported.configs):
             await yield_periodically(number)
             label, place = config_label(config.application, config.name), partial(config_place, config.application, config.name)
-            opened, stored = self._decrypt(label, place, config.envelopes), configs.get((config.application, config.name))
-            if self._is_new("configs", label, stored and self._decrypt(label, place, stored.envelopes), opened):
+            values, stored = self._decrypt(label, place, config.envelopes), configs.get((config.application, config.name))
+            if self._is_new("configs", label, stored and self._decrypt(label, place, stored.envelopes), values):
                 new.configs.append(config)
         mappings = {(owned.application, owned.sealed.mapping.principal): owned.sealed for owned in existing.mappings}
         for number, owned in enumerate(imported.mappings):
             await yield_periodically(number)
             (mapping, envelopes), key = owned.sealed, (owned.application, owned.sealed.mapping.principal)
-            label, place, found = mapping_label(*key), partial(credential_place, *key), mappings.get(key)
+            label, place, existing_entry = mapping_label(*key), partial(credential_place, *key), mappings.get(key)
             entry = (_attributes(mapping), self._decrypt(label, place, envelopes))
-            present = found and (_attributes(found.mapping), self._decrypt(label, place, found.envelopes))
+            present = existing_entry and (
+                _attributes(existing_entry.mapping),
+                self._decrypt(label, place, existing_entry.envelopes),
+            )
             if self._is_new("mappings", label, present, entry):
                 new.mappings.append(owned)
         return new, Counts(**self._unchanged)
 
-    def _is_new(self, kind: str, label: str, found: object, imported: object) -> bool:
-        if found is None:
+    def _is_new(self, kind: str, label: str, existing_entry: object, imported: object) -> bool:
+        if existing_entry is None:
             return True
         self._unchanged[kind] += 1
-        if found != imported:
+        if existing_entry != imported:
             self._conditions.append(f"{label} already exists and is different")
         return False
 

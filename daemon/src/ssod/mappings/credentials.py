@@ -82,9 +82,9 @@ class CredentialService(Component):
             sealed, cached_at = await self._cache.read((application.name, tuple(sorted(principals))), load)
         else:
             sealed, cached_at = await load(), None
-        if application.leaving:
-            mapping = sealed.mapping._replace(key_ids=application.without_leaving(sealed.mapping.key_ids))
-            sealed = SealedMapping(mapping, application.without_leaving(sealed.envelopes))
+        if application.deleting:
+            mapping = sealed.mapping._replace(key_ids=application.without_deleting(sealed.mapping.key_ids))
+            sealed = SealedMapping(mapping, application.without_deleting(sealed.envelopes))
         _check_usable(application, sealed.mapping)
         return sealed, cached_at
 

@@ -72,22 +72,22 @@ def _select_by(connection: Connection, application: str, column: Column[str], va
     The query makes PostgreSQL search for each value separately, with the index. While a table is new and not analysed yet, a
     simpler query would make PostgreSQL compare all mappings of the application with all values.
     """
-    here = select(t.mapping).where(_m.application == application)
+    selection = select(t.mapping).where(_m.application == application)
     if connection.dialect.name != "postgresql":
-        return here.where(column.in_(list(values)))
+        return selection.where(column.in_(list(values)))
     wanted = func.unnest(literal(list(values), ARRAY(Text))).table_valued("value").render_derived()
-    found = here.where(column == wanted.c.value).limit(1).lateral()
+    found = selection.where(column == wanted.c.value).limit(1).lateral()
     return select(found).select_from(wanted.join(found, true()))
 
 
 def _select_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
     if connection.dialect.name != "postgresql":
         return _WITH_VALUES.where(_m.application == application, _m.principal.in_(list(principals)))
-    here = _select_by(connection, application, _m.principal, principals).subquery()
-    condition = (_v.application == here.c.application) & (_v.principal == here.c.principal)
+    selection = _select_by(connection, application, _m.principal, principals).subquery()
+    condition = (_v.application == selection.c.application) & (_v.principal == selection.c.principal)
     # `offset(0)` makes PostgreSQL search for each principal separately.
     values = select(_v.field, _v.key_id, _v.envelope).where(condition).offset(0).lateral()
-    return select(here, values).select_from(here.outerjoin(values, true()))
+    return select(selection, values).select_from(selection.outerjoin(values, true()))
 
 
 class MappingRepository:
@@ -120,7 +120,7 @@ class MappingRepository:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
         are none. This sends a single request to the database.
         """
-        chosen = (
+        first_principal = (
             select(_m.principal)
             .where(_m.application == application, _m.principal.in_(list(principals)))
             .order_by(_m.position, _m.principal)
@@ -128,7 +128,7 @@ class MappingRepository:
             .scalar_subquery()
         )
         found = _sealed_mappings_from_rows(
-            self._database.fetch_all(_WITH_VALUES.where(_m.application == application, _m.principal == chosen))
+            self._database.fetch_all(_WITH_VALUES.where(_m.application == application, _m.principal == first_principal))
         )
         return next(iter(found.values()), None)
 
@@ -194,11 +194,11 @@ class MappingRepository:
     @staticmethod
     def _check_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
         wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
-        changing = {change.mapping.principal for change in changes}
+        changed_principals = {change.mapping.principal for change in changes}
         rows = connection.execute(_select_by(connection, application, _m.exclusive_id, wanted))
         # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
-        taken = {row.exclusive_id: row.principal for row in rows if row.principal not in changing}
-        conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(taken.items())]
+        owners = {row.exclusive_id: row.principal for row in rows if row.principal not in changed_principals}
+        conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(owners.items())]
         conditions += [
             f"{change.mapping.principal}: {change.mapping.external_id} is given to {wanted[change.mapping.external_id]} too"
             for change in changes
@@ -219,9 +219,9 @@ class MappingRepository:
         created = [row for row in rows if row["version"] == 1]
         changed = [{f"new_{name}": value for name, value in row.items()} for row in rows if row["version"] != 1]
         if changed:
-            here = [row["new_principal"] for row in changed]
+            selection = [row["new_principal"] for row in changed]
             # First remove the old accounts. Otherwise, two principals could not exchange their accounts.
-            condition = (_m.application == application) & _m.principal.in_(here)
+            condition = (_m.application == application) & _m.principal.in_(selection)
             connection.execute(update(t.mapping).where(condition).values(exclusive_id=None))
             columns = [name for name in rows[0] if name not in {"application", "principal"}]
             connection.execute(
@@ -255,8 +255,8 @@ class MappingRepository:
     def delete(self, application: str, principal: str, version: int) -> None:
         """Delete a mapping. Raises MappingNotFound, and VersionConflict if the version has changed."""
         with self._database.transaction() as connection:
-            here = (_m.application == application) & (_m.principal == principal)
-            found = connection.execute(select(_m.version).where(here).with_for_update()).scalar_one_or_none()
+            selection = (_m.application == application) & (_m.principal == principal)
+            found = connection.execute(select(_m.version).where(selection).with_for_update()).scalar_one_or_none()
             if found is None:
                 raise MappingNotFound(
                     f"application {application} has no mapping of {principal}",
@@ -265,5 +265,5 @@ class MappingRepository:
             if found != version:
                 raise VersionConflict(f"the mapping of {principal} was written meanwhile", next_step="read it again and repeat it")
             connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal == principal))
-            connection.execute(delete(t.mapping).where(here))
+            connection.execute(delete(t.mapping).where(selection))
             announce(connection, Change("mapping", application, principal))

@@ -66,7 +66,7 @@ def format_key_ids(mapping: Mapping) -> str:
 
 def _spellings(principals: Iterable[str]) -> list[str]:
     """Mappings of certificates may be stored as they were typed, or in lower case. Return both forms."""
-    return list({spelled for principal in principals for spelled in (principal, normalize_principal(principal))})
+    return list({spelling for principal in principals for spelling in (principal, normalize_principal(principal))})
 
 
 def _normalize(desired: MappingSpec, stored: Container[str]) -> MappingSpec:

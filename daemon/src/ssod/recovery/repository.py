@@ -53,13 +53,13 @@ class RecoveryRepository:
             return sorted(connection.execute(select(t.application.c.name)).scalars())
 
     def value_groups(self) -> list[ValueGroup]:
-        found: list[ValueGroup] = []
+        result: list[ValueGroup] = []
         with self._database.read_only_connection() as connection:
             for kind, (table, _) in VALUE_TABLES.items():
                 columns = (table.c.application, table.c.key_id)
                 statement = select(*columns, func.count()).group_by(*columns).order_by(*columns)
-                found += [ValueGroup(kind, *row) for row in connection.execute(statement)]
-        return found
+                result += [ValueGroup(kind, *row) for row in connection.execute(statement)]
+        return result
 
     def sample(self, group: ValueGroup, limit: int) -> list[StoredValue]:
         """Up to `limit` values of a group. They are chosen at random, so that each restore test checks other values."""
@@ -78,12 +78,12 @@ class RecoveryRepository:
         there may be many.
         """
         with self._database.read_only_connection() as connection:
-            found = set(connection.execute(select(t.role_member.c.principal)).scalars())
+            result = set(connection.execute(select(t.role_member.c.principal)).scalars())
             for administrators, users in connection.execute(select(t.application.c.administrators, t.application.c.users)):
-                found.update(administrators, users)
+                result.update(administrators, users)
             groups = select(t.mapping.c.principal).where(t.mapping.c.principal.like("group:%")).distinct()
-            found.update(connection.execute(groups).scalars())
-        return sorted(found)
+            result.update(connection.execute(groups).scalars())
+        return sorted(result)
 
     def take_over(self, known_epoch: int, renamed: Mapping[str, str], reseal: Reseal, now: datetime) -> TakeOverResult:
         """Remove the master and all servers, revoke the certificates of the old servers, and give principals their new names.

@@ -64,18 +64,18 @@ def _handle(request: RecoveryRequest) -> RecoveryResponse:
     database = Database(connect(request.url, no_timeouts=True, restored=True))
     try:
         version = database.read_schema_version()
-        refused = find_incompatibility(version)
-        if refused is not None:
+        error = find_incompatibility(version)
+        if error is not None:
             migrate_hint = "bring the restored copy to this version: ssoctl database migrate --database URL"
             return RecoveryResponse(
-                refusal=ErrorDetails(refused.problem, refused.detail, migrate_hint if version.is_behind else refused.next_step, ())
+                refusal=ErrorDetails(error.problem, error.detail, migrate_hint if version.is_behind else error.next_step, ())
             )
         repository = RecoveryRepository(database)
         if request.act == "prove":
             servers = len(EnvironmentRepository(database).read_snapshot().servers or ())
             return RecoveryResponse(proof=verify_pair(repository, version.revision or "", servers, keyring, request.sample))
-        taken = take_over(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
-        return RecoveryResponse(taken=TakeOverReport(keyring.environment, taken.epoch, taken.removed_servers, taken.moved))
+        result = take_over(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
+        return RecoveryResponse(taken=TakeOverReport(keyring.environment, result.epoch, result.removed_servers, result.moved))
     finally:
         database.dispose()
 

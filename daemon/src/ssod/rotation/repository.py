@@ -98,8 +98,8 @@ class RotationRepository:
         with self._database.read_only_connection() as connection:
             for kind in VALUE_TABLES:
                 if after is None or kind >= after.kind:
-                    here = after if after is not None and after.kind == kind else None
-                    values += _read_outdated(connection, kind, key_id, here, limit - len(values))
+                    condition = after if after is not None and after.kind == kind else None
+                    values += _read_outdated(connection, kind, key_id, condition, limit - len(values))
                 if len(values) == limit:
                     break
         return values
@@ -159,7 +159,7 @@ def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Se
         }
         return connection.exec_driver_sql(_BULK_UPDATE_SQL[kind], {"key_id": key_id, **columns}).rowcount
     table, owner = VALUE_TABLES[kind]
-    here = (
+    condition = (
         (table.c.application == bindparam("in_application"))
         & (table.c[owner] == bindparam("of_owner"))
         & (table.c.field == bindparam("in_field"))
@@ -175,7 +175,9 @@ def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Se
         }
         for (place, before), envelope in re_encrypted
     ]
-    return connection.execute(update(table).where(here).values(key_id=key_id, envelope=bindparam("re_encrypted")), rows).rowcount
+    return connection.execute(
+        update(table).where(condition).values(key_id=key_id, envelope=bindparam("re_encrypted")), rows
+    ).rowcount
 
 
 def _bulk_update_sql(table: Table, owner: str) -> str:

@@ -152,7 +152,7 @@ class RotationService(Component):
                 ) from None
             key = KeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._offload(self._repository.prepare, self._node.state.server, self._node.state.epoch, key)
-            await self._keyring_store.update_if_present(lambda held: held.with_secret(secret))
+            await self._keyring_store.update_if_present(lambda in_keyring: in_keyring.with_secret(secret))
             await self._node_sync.sync()
             return PrepareResult(True, current, secret.id)
 
@@ -200,7 +200,7 @@ class RotationService(Component):
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
             switched = await self._offload(self._environment.read)
-            await self._keyring_store.update_if_present(lambda held: reconcile_keyring(held, switched))
+            await self._keyring_store.update_if_present(lambda in_keyring: reconcile_keyring(in_keyring, switched))
             await self._node_sync.sync_and_wait()
             return SwitchResult(True, next_key.key_id, replies)
 
@@ -280,12 +280,12 @@ class RotationService(Component):
 
 def _retirement_times(environment: Environment, keyring: Keyring, ledger: Ledger) -> dict[bytes, datetime]:
     """When each retired secret was retired, or created if that is unknown. This includes secrets that no server has any more."""
-    staying = {environment.current_key_id, environment.next_key.key_id if environment.next_key else None}
+    in_use = {environment.current_key_id, environment.next_key.key_id if environment.next_key else None}
     retired = {key.key_id: key.retired_at or key.created_at for key in environment.keys}
-    held = {key.id: datetime.fromisoformat(key.created_at) for key in keyring.keys.values()}
-    seen = {bytes.fromhex(each.key_id): each.retired_at or each.created_at for each in ledger.secrets}
-    unpruned = {key: seen[key] for key in seen.keys() - ledger.pruned}
-    return {key: moment for key, moment in {**held, **unpruned, **retired}.items() if key not in staying}
+    in_keyring = {key.id: datetime.fromisoformat(key.created_at) for key in keyring.keys.values()}
+    in_ledger = {bytes.fromhex(each.key_id): each.retired_at or each.created_at for each in ledger.secrets}
+    unpruned = {key: in_ledger[key] for key in in_ledger.keys() - ledger.pruned}
+    return {key: moment for key, moment in {**in_keyring, **unpruned, **retired}.items() if key not in in_use}
 
 
 def _select_prunable(

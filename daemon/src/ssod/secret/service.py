@@ -141,16 +141,18 @@ class SecretService(Component):
         counts it as verified.
         """
         permit = self._authority.authorize(call, "manage secret", audit="later")
-        held = self._require_keyring()
+        own_keyring = self._require_keyring()
         digest = backups.sha256(content)
         protection = "passphrase" if opener.passphrase is not None else "recipients"
         if opener == BackupKey() and digest in self._test_identities:
             opener = BackupKey(identity=self._test_identities[digest])
-        permit.audit("verify backup", place, held.current.id.hex())
+        permit.audit("verify backup", place, own_keyring.current.id.hex())
         keyring = await backups.decrypt_backup(content, opener)
-        if keyring.environment != held.environment:
-            raise BackupOfAnotherEnvironment(f"the backup belongs to environment {keyring.environment}, this is {held.environment}")
-        missing = sorted(key.hex() for key in held.keys.keys() - keyring.keys.keys())
+        if keyring.environment != own_keyring.environment:
+            raise BackupOfAnotherEnvironment(
+                f"the backup belongs to environment {keyring.environment}, this is {own_keyring.environment}"
+            )
+        missing = sorted(key.hex() for key in own_keyring.keys.keys() - keyring.keys.keys())
         if missing:
             raise BackupTooOld(
                 f"the backup of {keyring.current.id.hex()} lacks {len(missing)} of the keys of this server's keyring",
@@ -159,9 +161,9 @@ class SecretService(Component):
             )
         if record:
             self._node.require_master()
-            self._node.view.rollback.raise_if_repair_needed(held)
+            self._node.view.rollback.raise_if_repair_needed(own_keyring)
             timestamp = self._node.clock.now().utc
-            entry = BackupRecord(digest, held.current.id, timestamp, place, protection)
+            entry = BackupRecord(digest, own_keyring.current.id, timestamp, place, protection)
             await self._offload(
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
             )
@@ -211,9 +213,9 @@ class SecretService(Component):
         rotation = ledger_from_keyring(
             keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired}
         )
-        keyring, held = reconcile_keyring(keyring, environment), self._node.keyring
-        new = keyring.keys.keys() - (held.keys.keys() if held is not None else set())
-        merged, changed = reconcile_keyring(keyring.with_secrets_of(held), environment), bool(new)
+        keyring, own_keyring = reconcile_keyring(keyring, environment), self._node.keyring
+        new = keyring.keys.keys() - (own_keyring.keys.keys() if own_keyring is not None else set())
+        merged, changed = reconcile_keyring(keyring.with_secrets_of(own_keyring), environment), bool(new)
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
         recovered = new & (self._node.view.rollback.needed | self._node.ledger.pruned)
         if missing_secrets := _missing_secrets(merged if recovered else keyring, environment, self._node.ledger.pruned):

@@ -37,10 +37,10 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
             t.unit_credential.c.credential == grant.credential, t.unit_credential.c.application != grant.application, same_prefix
         )
     )
-    taken = next((unit for unit in others.scalars() if names_overlap(unit, grant.unit)), None)
-    if taken is not None:
+    conflict = next((unit for unit in others.scalars() if names_overlap(unit, grant.unit)), None)
+    if conflict is not None:
         raise UnitCredentialTaken(
-            f"unit {taken} is given credential {grant.credential} by another application",
+            f"unit {conflict} is given credential {grant.credential} by another application",
             next_step="choose another name for the credential, or delete the other application's grant",
         )
 

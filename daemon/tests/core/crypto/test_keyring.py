@@ -43,13 +43,13 @@ def test_keyring_can_be_restored_from_its_document(keys: list[bytes], epoch: int
     assert [key.secret.reveal() for key in again.keys.values()] == keys
 
 
-def changed(change: Callable[[dict[str, Any]], object]) -> bytes:
+def altered_document(change: Callable[[dict[str, Any]], object]) -> bytes:
     document = json.loads(keyring_of(1, 2).to_document())
     change(document)
     return json.dumps(document).encode()
 
 
-def encoded(content: bytes) -> str:
+def encode(content: bytes) -> str:
     return base64.b64encode(content).decode()
 
 
@@ -65,9 +65,9 @@ FAULTS: dict[str, Callable[[dict[str, Any]], object]] = {
     "a current key that is not there": lambda d: d.update(current=secret(9).id.hex()),
     "a current key in capitals": lambda d: d.update(current=d["current"].upper() + "X"),
     "another secret's key id": lambda d: d["keys"][0].update(id=d["keys"][1]["id"]),
-    "another key id's secret": lambda d: d["keys"][1].update(secret=encoded(b"s" * 32)),
-    "a secret one byte short": lambda d: d["keys"][0].update(secret=encoded(b"s" * 31)),
-    "a secret one byte long": lambda d: d["keys"][0].update(secret=encoded(b"s" * 33)),
+    "another key id's secret": lambda d: d["keys"][1].update(secret=encode(b"s" * 32)),
+    "a secret one byte short": lambda d: d["keys"][0].update(secret=encode(b"s" * 31)),
+    "a secret one byte long": lambda d: d["keys"][0].update(secret=encode(b"s" * 33)),
     "an empty secret": lambda d: d["keys"][0].update(secret=""),
     "a secret that is not base64": lambda d: d["keys"][0].update(secret="!" * 44),
 }
@@ -76,11 +76,11 @@ FAULTS: dict[str, Callable[[dict[str, Any]], object]] = {
 @pytest.mark.parametrize("change", FAULTS.values(), ids=FAULTS.keys())
 def test_faulty_document_is_refused_without_revealing_secrets(change: Callable[[dict[str, Any]], object]) -> None:
     """A single fault is enough, and the message does not contain any of the read values."""
-    document = changed(change)
+    document = altered_document(change)
     with pytest.raises(InvalidKeyring) as refusal:
         Keyring.from_document(document)
     for number in (1, 2):
-        assert encoded(secret(number).secret.reveal())[:8] not in str(refusal.value)
+        assert encode(secret(number).secret.reveal())[:8] not in str(refusal.value)
 
 
 @given(st.data())
@@ -107,9 +107,9 @@ def test_master_secret_with_wrong_length_is_refused(length: int) -> None:
 
 def test_generated_secret_comes_from_the_random_source() -> None:
     """The secret has 32 bytes."""
-    made = generate(counting(7), CREATED)
-    assert made.secret.reveal() == counting(7)(32)
-    assert made.created_at == CREATED
+    created = generate(counting(7), CREATED)
+    assert created.secret.reveal() == counting(7)(32)
+    assert created.created_at == CREATED
 
 
 def test_retired_secrets_decrypt_and_only_the_current_one_encrypts() -> None:

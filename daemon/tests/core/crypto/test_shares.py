@@ -17,19 +17,19 @@ HOLDERS = ["alice", "bob", "carol", "dan"]
 
 @pytest.mark.parametrize("threshold", [2, 3, 4])
 def test_any_k_shares_restore_the_secret(threshold: int) -> None:
-    made = split(SECRET, threshold, HOLDERS)
-    chosen = list(itertools.combinations(made, threshold))
+    share_texts = split(SECRET, threshold, HOLDERS)
+    chosen = list(itertools.combinations(share_texts, threshold))
     assert len(chosen) == math.comb(len(HOLDERS), threshold)
     assert {join(some) for some in chosen} == {SECRET}
-    assert join(made) == SECRET, "more than are needed do no harm"
+    assert join(share_texts) == SECRET, "more than are needed do no harm"
 
 
 def test_too_few_shares_are_refused_with_the_number_needed() -> None:
-    made = split(SECRET, 3, HOLDERS)
+    share_texts = split(SECRET, 3, HOLDERS)
     with pytest.raises(SharesRefused, match="3 shares are needed, 2 given"):
-        join(made[:2])
+        join(share_texts[:2])
     with pytest.raises(SharesRefused, match="3 shares are needed, 2 of 3 are different ones"):
-        join([made[0], made[1], made[1]])
+        join([share_texts[0], share_texts[1], share_texts[1]])
     with pytest.raises(SharesRefused, match="no share"):
         join([])
 

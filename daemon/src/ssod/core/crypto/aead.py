@@ -35,9 +35,9 @@ class Xaes256Gcm:
             raise ValueError(f"XAES-256-GCM takes a key of {KEY_BYTES} bytes")
         # The specification encrypts single AES blocks here, which is ECB. Ruff reports ECB as S305.
         self._derive = Cipher(algorithms.AES(key), modes.ECB()).encryptor().update  # noqa: S305
-        whole = int.from_bytes(self._derive(bytes(16)), "big")
-        subkey = (whole << 1) & ((1 << 128) - 1)
-        if whole >> 127:
+        zero_block = int.from_bytes(self._derive(bytes(16)), "big")
+        subkey = (zero_block << 1) & ((1 << 128) - 1)
+        if zero_block >> 127:
             subkey ^= 0x87
         # To derive a key, AES encrypts two blocks. Each consists of 0x00, its number (1 or 2), 'X', 0x00 and nonce[:12], XORed with
         # the CMAC subkey. The masks are these blocks without the nonce.

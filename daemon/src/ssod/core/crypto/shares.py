@@ -62,8 +62,8 @@ def split(secret: bytes, threshold: int, holders: Sequence[str]) -> list[bytes]:
     for holder, parts in zip(holders, rows, strict=True):
         value = b"".join(part for _, part in parts)
         share = Share(FORMAT, fingerprint(secret), threshold, len(holders), parts[0][0], holder, value, "0" * 32)
-        whole = msgspec.structs.replace(share, sum=share.compute_checksum())
-        texts.append(msgspec.json.format(msgspec.json.encode(whole), indent=2) + b"\n")
+        with_checksum = msgspec.structs.replace(share, sum=share.compute_checksum())
+        texts.append(msgspec.json.format(msgspec.json.encode(with_checksum), indent=2) + b"\n")
     return texts
 
 
