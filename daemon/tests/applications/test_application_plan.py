@@ -38,7 +38,7 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
 
 
 @pytest.mark.parametrize(
-    ("changed", "told"),
+    ("changed", "expected"),
     [
         ({"description": "x"}, "the description changes"),
         ({"contact": "x"}, "the contact changes"),

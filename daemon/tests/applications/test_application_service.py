@@ -248,7 +248,7 @@ class FailingExecutor(BlockingExecutor):
         return await super().__call__(function, *arguments, **keywords)
 
 
-@pytest.mark.parametrize("at", [1, 2, 3])
+@pytest.mark.parametrize("fail_at", [1, 2, 3])
 def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, fail_at: int) -> None:
     """The test deletes a field, and then the application. Another request continues the deletion, and a dry run says that data is
     left.

@@ -12,7 +12,7 @@ CANARY = "canary-c0de"
 
 
 @pytest.mark.parametrize(
-    ("kind", "body", "told"),
+    ("kind", "body", "expected"),
     [
         (MappingBody, '{"external_id": 470}', 'external_id is a whole number, and must be text: put it in quotes, such as "5432"'),
         (MappingBody, '{"external_id": "A", "position": "canary-c0de"}', "position is text, and must be a whole number: "),
