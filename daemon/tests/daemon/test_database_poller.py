@@ -1,4 +1,4 @@
-"""The watcher reads the database in time, whatever happened to its earlier reads and whoever changes the server's state."""
+"""The poller reads the database in time, whatever happened to its earlier reads and whoever changes the server's state."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from ssod.core.ha.state import Mastership
-from ssod.daemon.loops import POLL_INTERVAL_LISTENING, POLL_INTERVAL_MASTER, DatabasePoller
+from ssod.daemon.pollers import POLL_INTERVAL_LISTENING, POLL_INTERVAL_MASTER, DatabasePoller
 
 
 class PollerHarness:
@@ -21,7 +21,7 @@ class PollerHarness:
         )
         self.retargeted = asyncio.Event()
         parts: list[Any] = [
-            SimpleNamespace(node=self.node, node_sync=SimpleNamespace(sync=self.observe)),
+            SimpleNamespace(node=self.node, node_sync=SimpleNamespace(sync=self.sync)),
             None,
             SimpleNamespace(retarget=self.retargeted.set),
             SimpleNamespace(close_connections=lambda before: None, replace_connections=lambda: None),
@@ -29,7 +29,7 @@ class PollerHarness:
         ]
         self.poller = DatabasePoller(*parts)
 
-    async def observe(self) -> str:
+    async def sync(self) -> str:
         end = asyncio.Event()
         self.reads.put_nowait(end)
         await end.wait()
@@ -37,7 +37,7 @@ class PollerHarness:
 
 
 def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
-    """Otherwise, after a network outage, the watcher would for ever act on the read before the last one."""
+    """Otherwise, after a network outage, the poller would for ever act on the read before the last one."""
 
     async def story() -> None:
         server = PollerHarness(refresh_interval=0)

@@ -29,7 +29,7 @@ CHANGE = Change("config", "sftp", "in/ü")
 def announced_changes(database: Database) -> list[Change]:
     """The changes that are reported to this process."""
     changes: list[Change] = []
-    database.on_commit = lambda announced: changes.extend(announced.changes)
+    database.subscribe(lambda announced: changes.extend(announced.changes))
     return changes
 
 

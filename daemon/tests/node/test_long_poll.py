@@ -10,7 +10,7 @@ from simulation import ADMIN, Host, World
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import RefreshIntervalChanged
-from ssod.daemon.loops import KeyringPoller
+from ssod.daemon.pollers import KeyringPoller
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 

@@ -11,7 +11,7 @@ from servers import OWN_GROUP, Fleet, Server
 from waiting import timed
 
 from ssod.api.response_stream import STALLED_READER_SECONDS
-from ssod.daemon.main import STOP_GRACE
+from ssod.daemon.endpoints import STOP_GRACE
 
 pytestmark = pytest.mark.slow
 

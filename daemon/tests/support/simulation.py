@@ -274,7 +274,9 @@ class Host(Services):
         self.application_repository = ApplicationRepository(self.database)
         self.takeover_repository = TakeoverRepository(self.database)
         self.standing = AccessRepository(self.database)
-        self.authority = Authorizer(self.standing, self.offload, Grants(frozenset({"group:admins"})), self.audit)
+        self.authority = Authorizer(
+            self.standing, self.offload, Grants(frozenset({"group:admins"})), self.audit, self._note_removal
+        )
         self.ha = HaServices(
             self.node,
             HaPorts(self.database, self.offload, Line(world.network, name), self.audit, lambda: None, self.warnings.append),
@@ -284,7 +286,6 @@ class Host(Services):
             ),
         )
         self.environment, self.servers = self.ha.environment, self.ha.servers
-        self.authority.on_revocations_changed = self._note_removal
         self.ha.ledger_store.load()
         random = counting(next(world.starts) * 1000)
         self.feed = ChangeFeed(lambda: name)

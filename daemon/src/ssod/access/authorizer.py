@@ -51,7 +51,14 @@ class Authorizer:
     says, so that its administrators cannot be locked out.
     """
 
-    def __init__(self, repository: AccessRepository, offload: BlockingExecutor, configured: Grants, audit: AuditRecorder) -> None:
+    def __init__(
+        self,
+        repository: AccessRepository,
+        offload: BlockingExecutor,
+        configured: Grants,
+        audit: AuditRecorder,
+        on_revocations_changed: Callable[[], None] = lambda: None,
+    ) -> None:
         self._repository = repository
         self._audit = audit
         self._offload = offload
@@ -74,7 +81,7 @@ class Authorizer:
         # The revocations in the database, and those in this server's ledger. A restored database may lack some.
         self._stored_revocations: Sequence[Revocation] = ()
         self._ledger_revocations: Sequence[Revocation] = ()
-        self.on_revocations_changed: Callable[[], None] = lambda: None
+        self._on_revocations_changed = on_revocations_changed
         self._grants = configured
         # For each caller's name, one application in which that caller has a role.
         self._last_application: dict[str, str] = {}
@@ -145,7 +152,7 @@ class Authorizer:
         merged = sorted({(each.key, each.serial): each for each in (*self._ledger_revocations, *self._stored_revocations)}.values())
         if merged != self.revocations:
             self.revocations, self.revoked_keys = merged, {each.key: each for each in merged}
-            self.on_revocations_changed()
+            self._on_revocations_changed()
 
     def _update_applications(self, reload_number: int, names: Collection[str] | None, applications: Sequence[Application]) -> None:
         if self._applications is None:

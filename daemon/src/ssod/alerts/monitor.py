@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable, Iterator
 
 from ssod.alerts import exec_sink
 from ssod.alerts.delivery import DeliveryQueue
@@ -11,12 +10,13 @@ from ssod.alerts.repository import AlertRepository
 from ssod.alerts.service import AlertService
 from ssod.alerts.webhook_sink import WebhookSink
 from ssod.common.executor import BlockingExecutor, disk_timeout_error
-from ssod.config import EventsConfig, TlsConfig
+from ssod.config import Config
 from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
 from ssod.core.alerts.kinds import Thresholds
 from ssod.db.environment import Database
 from ssod.node.state import Node
 from ssod.system import log
+from ssod.system.tasks import Loop, every, forever
 
 # Seconds between two checks for events. By default, an event must last for at least three checks before it is sent.
 CHECK_INTERVAL = 5.0
@@ -26,41 +26,33 @@ class AlertMonitor:
     """Does nothing if no receiver is configured."""
 
     def __init__(
-        self,
-        config: EventsConfig,
-        tls: TlsConfig,
-        address: str,
-        node: Node,
-        database: Database,
-        executor: BlockingExecutor,
-        count: Callable[[bool], None],
+        self, config: Config, node: Node, database: Database, executor: BlockingExecutor, count: Callable[[bool], None]
     ) -> None:
-        self._origin = AlertSource(config.environment, address, config.runbooks)
+        events = config.events
+        self._source = AlertSource(events.environment, config.server.address, events.runbooks)
         self._queues: list[DeliveryQueue] = []
-        if config.webhook is not None:
-            webhook = WebhookSink(config.webhook, config.webhook_ca, (tls.certificate, tls.key))
+        if events.webhook is not None:
+            webhook = WebhookSink(events.webhook, events.webhook_ca, (config.tls.certificate, config.tls.key))
             self._queues.append(DeliveryQueue("webhook", webhook, count))
-        if config.program is not None:
+        if events.program is not None:
             self._program_executor = BlockingExecutor(1, exec_sink.TIMEOUT + 5, disk_timeout_error)
-            self._program = exec_sink.ExecSink(config.program)
-            self._queues.append(DeliveryQueue(config.program, self._run_program, count))
-            unsafe = exec_sink.find_unsafe_reason(config.program)
+            self._program = exec_sink.ExecSink(events.program)
+            self._queues.append(DeliveryQueue(events.program, self._run_program, count))
+            unsafe = exec_sink.find_unsafe_reason(events.program)
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
-        thresholds = Thresholds(config.master_lost_after, config.certificate_days, config.secret_days)
+        thresholds = Thresholds(events.master_lost_after, events.certificate_days, events.secret_days)
         self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._send)
 
-    def loops(self) -> list[Callable[[], Awaitable[None]]]:
-        return [self._check, *(queue.deliver_next for queue in self._queues)] if self._queues else []
-
-    async def _check(self) -> None:
-        await self._alerts.check()
-        await asyncio.sleep(CHECK_INTERVAL)
+    def loops(self) -> Iterator[Loop]:
+        if self._queues:
+            yield every(CHECK_INTERVAL, self._alerts.check)
+        yield from (forever(queue.deliver_next) for queue in self._queues)
 
     async def _run_program(self, body: bytes) -> None:
         await self._program_executor(self._program, body)
 
-    def _send(self, occurrence: AlertEvent) -> None:
-        body = encode_message(occurrence, self._origin)
+    def _send(self, alert: AlertEvent) -> None:
+        body = encode_message(alert, self._source)
         for queue in self._queues:
-            queue.put(occurrence.event, body)
+            queue.put(alert.event, body)

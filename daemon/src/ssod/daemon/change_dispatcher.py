@@ -5,7 +5,6 @@ lost, logs that and connects again.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 
 from ssod.access.authorizer import Authorizer
 from ssod.common.change_feed import ChangeFeed
@@ -14,34 +13,37 @@ from ssod.db.change_listener import POLL_INTERVAL, ChangeListener, ListenerDisco
 from ssod.db.changes import Change, TransactionChanges
 from ssod.db.environment import Database
 from ssod.errors import DatabaseUnavailable
+from ssod.system import log
 
 # After an error of the database, wait at least this long before the next attempt (seconds).
 RETRY_DELAY = 0.5
 
 # After a change of one of these kinds, access rights must be read again.
 _ACCESS_KINDS = frozenset({"application", "role", "sso", "certificate"})
-# After a change of one of these kinds, the watcher must read the database.
+# After a change of one of these kinds, DatabasePoller must read the database.
 _ENVIRONMENT_KINDS = frozenset({"environment", "certificate"})
 
 
 class ChangeDispatcher:
     def __init__(
-        self, database: Database, feed: ChangeFeed, authority: Authorizer, executor: BlockingExecutor, log: Callable[[str], None]
+        self,
+        database: Database,
+        feed: ChangeFeed,
+        authorizer: Authorizer,
+        executor: BlockingExecutor,
+        environment_changed: asyncio.Event,
     ) -> None:
         """Do not use `executor` for anything else. Its thread may be blocked for a while if the host of the database is gone."""
         self._database = database
         self._feed = feed
-        self._authority = authority
+        self._authorizer = authorizer
         self._executor = executor
-        self._log = log
+        self.environment_changed = environment_changed
         self._listener: ChangeListener | None = None
         self._disconnected = asyncio.Event()
         self._access_outdated = asyncio.Event()
         # The applications whose access rights must be read again. None means all.
         self._changed_applications: set[str] | None = set()
-        # Set when the master, its secrets, the enrolled servers or the revocations may have changed. The watcher
-        # (daemon/loops.py) then reads the database.
-        self.environment_changed = asyncio.Event()
         self._reachable = asyncio.Event()
         self._reachable.set()
 
@@ -49,30 +51,23 @@ class ChangeDispatcher:
     def is_listening(self) -> bool:
         return self._feed.is_connected
 
-    def attach(self) -> None:
+    def subscribe_to_commits(self) -> None:
         """From now on, when this process makes a change, drop outdated copies at once, without waiting for the notification from
         the database. Call this in the event loop.
         """
         loop = asyncio.get_running_loop()
-
-        def hear(announced: TransactionChanges) -> None:
-            loop.call_soon_threadsafe(self._on_local_commit, announced)
-
-        self._database.on_commit = hear
-
-    def close(self) -> None:
-        self._executor.close()
+        self._database.subscribe(lambda changes: loop.call_soon_threadsafe(self._on_local_commit, changes))
 
     def set_database_state(self, *, reachable: bool) -> None:
-        """The watcher calls this after each of its reads."""
+        """DatabasePoller calls this after each of its reads."""
         if reachable:
             self._reachable.set()
         else:
             self._reachable.clear()
 
     async def _wait_before_retry(self) -> None:
-        """Wait before the next attempt. While the database is lost, only the watcher tries to connect, because each attempt takes
-        CPU time from a database that is recovering.
+        """Wait before the next attempt. While the database is lost, only DatabasePoller tries to connect, because each attempt
+        takes CPU time from a database that is recovering.
         """
         await asyncio.sleep(RETRY_DELAY)
         await self._reachable.wait()
@@ -89,7 +84,7 @@ class ChangeDispatcher:
             self._resynchronize()
             await self._receive_forever(listener)
         except DatabaseUnavailable as error:
-            self._log(f"the SSO database does not tell of changes any more: {error}")
+            log.info(f"change notifications of the SSO database have stopped: {error}")
         finally:
             self._listener = None
             self._mark_disconnected()
@@ -161,7 +156,7 @@ class ChangeDispatcher:
         if listener.descriptor() is None:
             self._resynchronize()  # SQLite: there is no connection to open again, so only read everything again
             return
-        self._log(f"the SSO database does not tell of changes any more: {error}")
+        log.info(f"change notifications of the SSO database have stopped: {error}")
         self._mark_disconnected()
         self._disconnected.set()
 
@@ -171,7 +166,7 @@ class ChangeDispatcher:
         self._access_outdated.clear()
         changed, self._changed_applications = self._changed_applications, set()
         try:
-            await self._authority.reload(changed)
+            await self._authorizer.reload(changed)
         except BaseException as error:
             self._mark_outdated(changed)  # try again soon, because somebody may have lost a role
             if not isinstance(error, DatabaseUnavailable):

@@ -17,9 +17,9 @@ RETRY_INTERVAL = 1.0
 
 
 class SchemaCheck:
-    def __init__(self, database: Database, offload: BlockingExecutor) -> None:
+    def __init__(self, database: Database, executor: BlockingExecutor) -> None:
         self._database = database
-        self._offload = offload
+        self._executor = executor
         self._is_checked = False
         self.error: SchemaRefused | None = None
 
@@ -48,7 +48,7 @@ class SchemaCheck:
                 continue
 
     async def _check(self) -> None:
-        refused = find_incompatibility(await self._offload(self._database.read_schema_version))
+        refused = find_incompatibility(await self._executor(self._database.read_schema_version))
         if refused is not None:
             raise refused
         self._is_checked = True

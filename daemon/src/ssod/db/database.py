@@ -106,13 +106,16 @@ class Database:
             engine.execution_options(isolation_level="AUTOCOMMIT") if engine.dialect.name == "postgresql" else engine
         )
         self.read_only = False
-        # Called after each transaction of this process that has announced changes, in the same thread.
-        self.on_commit: Callable[[TransactionChanges], None] = lambda _: None
+        self._subscribers: list[Callable[[TransactionChanges], object]] = []
         self._connections = ConnectionRegistry()
         self._lost_at: float | None = None
         if self.kind == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
+
+    def subscribe(self, subscriber: Callable[[TransactionChanges], object]) -> None:
+        """Call `subscriber` after each transaction of this process that has announced changes, in the same thread."""
+        self._subscribers.append(subscriber)
 
     def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
         self._connections.register(connection, record.info[SERVER_KEY])
@@ -159,7 +162,8 @@ class Database:
                         self._on_success(connection.connection.dbapi_connection)
             finally:
                 if announced.changes:
-                    self.on_commit(announced)
+                    for subscriber in self._subscribers:
+                        subscriber(announced)
         except IntegrityError:  # another transaction has created or deleted the same row
             raise VersionConflict("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
         except DataError:  # PostgreSQL cannot store NUL in a text, nor characters that its encoding does not have

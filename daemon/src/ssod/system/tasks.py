@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, TypeVar
 
+from ssod.system import audit_barrier, log
+
 T = TypeVar("T")
+Loop = Coroutine[None, None, None]
 
 # The event loop keeps only weak references to its tasks, so Python could delete one before it is finished.
 _RUNNING: set[asyncio.Task[Any]] = set()
@@ -17,3 +20,24 @@ def spawn(coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     _RUNNING.add(task)
     task.add_done_callback(_RUNNING.discard)
     return task
+
+
+async def forever(function: Callable[[], Awaitable[object]]) -> None:
+    """Repeat `function`, which must wait by itself. An unexpected exception is logged, and does not end the loop."""
+    while True:
+        audit_barrier.begin()
+        try:
+            await function()
+        except Exception as error:
+            log.error("a loop failed and continues", cause=error)
+            await asyncio.sleep(1.0)  # if the exception comes back at once, do not use all of the CPU
+
+
+async def every(seconds: float | Callable[[], float], function: Callable[[], Awaitable[object]]) -> None:
+    """Like `forever`, but wait after each call."""
+
+    async def call_and_wait() -> None:
+        await function()
+        await asyncio.sleep(seconds() if callable(seconds) else seconds)
+
+    await forever(call_and_wait)

@@ -13,7 +13,7 @@ from ssod.access.authorizer import Authorizer
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.daemon.change_dispatcher import RETRY_DELAY, ChangeDispatcher
-from ssod.daemon.loops import DatabasePoller
+from ssod.daemon.pollers import DatabasePoller
 from ssod.db.changes import Change
 from ssod.db.engine import connect
 from ssod.db.environment import Database
@@ -21,7 +21,7 @@ from ssod.errors import DatabaseUnavailable
 
 
 class FakeAuthorizer:
-    """Replaces the authority. The first reads fail, as if the database had just been lost."""
+    """Replaces the authorizer. The first reads fail, as if the database had just been lost."""
 
     def __init__(self, failing: list[Exception]) -> None:
         self.failing = failing
@@ -35,7 +35,7 @@ class FakeAuthorizer:
 
 def create_dispatcher(reads: FakeAuthorizer) -> ChangeDispatcher:
     return ChangeDispatcher(
-        cast("Database", None), ChangeFeed(lambda: "a"), cast("Authorizer", reads), BlockingExecutor(1), lambda _: None
+        cast("Database", None), ChangeFeed(lambda: "a"), cast("Authorizer", reads), BlockingExecutor(1), asyncio.Event()
     )
 
 
@@ -44,18 +44,17 @@ def test_roles_that_could_not_be_read_are_read_again() -> None:
 
     async def story() -> None:
         reads = FakeAuthorizer([DatabaseUnavailable("gone"), KeyError("a defect")])
-        listener = create_dispatcher(reads)
-        listener._dispatch([Change("role", name="sso_auditor")])
-        listener._dispatch([Change("application", "a")])
+        dispatcher = create_dispatcher(reads)
+        dispatcher._dispatch([Change("role", name="sso_auditor")])
+        dispatcher._dispatch([Change("application", "a")])
         while not reads.done:
             try:
                 async with asyncio.timeout(LIMIT):
-                    await listener.reload_access()
+                    await dispatcher.reload_access()
             except KeyError:
                 pass
-        assert not listener.environment_changed.is_set()
+        assert not dispatcher.environment_changed.is_set()
         assert reads.done == [{"a"}]
-        listener.close()
 
     asyncio.run(story())
 
@@ -65,51 +64,49 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
 
     async def story() -> None:
         reads = FakeAuthorizer([])
-        listener = create_dispatcher(reads)
+        dispatcher = create_dispatcher(reads)
         batches: list[tuple[Change, ...]] = [
             (Change("application", "a"), Change("config", "b", "in"), Change("application", "c")),
             (Change("certificate", name="job"),),
         ]
         for changes in batches:
-            listener._dispatch(list(changes))
-            await listener.reload_access()
-        for everything in (listener._resynchronize, listener.invalidate_access):
-            listener._dispatch([Change("application", "a")])
+            dispatcher._dispatch(list(changes))
+            await dispatcher.reload_access()
+        for everything in (dispatcher._resynchronize, dispatcher.invalidate_access):
+            dispatcher._dispatch([Change("application", "a")])
             everything()
-            listener._dispatch([Change("application", "b")])
-            await listener.reload_access()
+            dispatcher._dispatch([Change("application", "b")])
+            await dispatcher.reload_access()
         assert reads.done == [{"a", "c"}, set(), None, None]
-        listener.close()
 
     asyncio.run(story())
 
 
-def create_poller(listener: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
-    """A watcher that reaches the database or not, and does not pause after a read."""
+def create_poller(dispatcher: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
+    """A poller that reaches the database or not, and does not pause after a read."""
 
-    async def observe() -> object:
+    async def sync() -> object:
         return "the environment" if reachable else None
 
     node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
-    membership: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=observe))
-    follower: Any = SimpleNamespace(retarget=lambda: None)
-    return DatabasePoller(membership, cast("Authorizer", FakeAuthorizer([])), follower, database, listener)
+    ha: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=sync))
+    keyring_poller: Any = SimpleNamespace(retarget=lambda: None)
+    return DatabasePoller(ha, cast("Authorizer", FakeAuthorizer([])), keyring_poller, database, dispatcher)
 
 
-def test_no_connection_is_tried_until_the_watcher_reaches_the_database(tmp_path: Path) -> None:
+def test_no_connection_is_tried_until_the_poller_reaches_the_database(tmp_path: Path) -> None:
     """Each attempt would take CPU time from a database that is recovering."""
 
     async def story() -> None:
         database = Database(connect(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
         reads = cast("Authorizer", FakeAuthorizer([DatabaseUnavailable("gone")]))
-        listener = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), lambda _: None)
-        await create_poller(listener, database, reachable=False).poll()
-        listener.invalidate_access()
-        attempts = [asyncio.create_task(listener.listen()), asyncio.create_task(listener.reload_access())]
+        dispatcher = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), asyncio.Event())
+        await create_poller(dispatcher, database, reachable=False).poll()
+        dispatcher.invalidate_access()
+        attempts = [asyncio.create_task(dispatcher.listen()), asyncio.create_task(dispatcher.reload_access())]
         ended, _ = await asyncio.wait(attempts, timeout=2 * RETRY_DELAY)
         assert not ended
-        await create_poller(listener, database, reachable=True).poll()
+        await create_poller(dispatcher, database, reachable=True).poll()
         await asyncio.wait_for(asyncio.gather(*attempts), LIMIT)
-        listener.close()
 
     asyncio.run(story())

@@ -1,0 +1,82 @@
+"""Creates this server from its configuration: its state, its context and its services."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from ssod.access.authorizer import Authorizer
+from ssod.access.repository import AccessRepository
+from ssod.access.revocation_repository import CertificateRepository
+from ssod.api.peer_client import PeerClient
+from ssod.common.change_feed import ChangeFeed
+from ssod.common.executor import BlockingExecutor
+from ssod.config import Config, MasterConfig, ServerConfig
+from ssod.core.ha.events import LogMessage
+from ssod.core.ha.state import State
+from ssod.core.ha.takeover import PromotionPolicy
+from ssod.daemon.resources import Resources
+from ssod.daemon.wiring import Services
+from ssod.node.context import Context
+from ssod.node.keyring_store import KeyringStore, create_sealing
+from ssod.node.ledger_store import LedgerStore
+from ssod.node.mandate import ClusterMandate, OperatorMandate
+from ssod.node.own_certificate import OwnCertificate
+from ssod.node.services import HaPorts, HaServices
+from ssod.node.state import Node, NodeSettings
+from ssod.rotation.worker_client import ReEncryptionWorker
+from ssod.seal.provider import load_sealing_keys
+from ssod.system import log
+from ssod.system.clock import SystemClock
+
+
+class LocalServer:
+    def __init__(self, config: Config, resources: Resources, on_revocations_changed: Callable[[], None]) -> None:
+        database, audit, disk, clock = resources.database, resources.audit, resources.disk_executor, SystemClock()
+        access = AccessRepository(database)
+        authorizer = Authorizer(access, resources.database_executor, config.grants, audit, on_revocations_changed)
+        state = State(config.server.name, config.master.refresh_interval, since=clock.now())
+        node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, authorizer.is_loaded)
+        certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
+        self.peers = PeerClient(lambda: certificate.loaded.client, authorizer.reject_revoked, certificate.client_problem)
+        ports = HaPorts(database, resources.sync_executor, self.peers, audit, certificate.record, log.warning)
+        ledger = Path(config.server.state_directory) / "ledger.json"
+        ledger_store = LedgerStore(node, ledger, disk, log.warning, authorizer.set_ledger_revocations)
+        self.context = Context(
+            node=node,
+            ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
+            database=database,
+            authorizer=authorizer,
+            audit=audit,
+            feed=ChangeFeed(lambda: os.urandom(8).hex()),
+            executor=resources.database_executor,
+            disk_executor=disk,
+            random=os.urandom,
+            info=log.info,
+            warn=log.warning,
+        )
+        worker = ReEncryptionWorker(config.database.url, config.database.password_file)
+        self.services = Services(self.context, worker, [certificate.server_problem], certificate.expires_timestamp)
+
+
+def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSettings:
+    return NodeSettings(
+        ClusterMandate(master.mandate_file) if master.managed_by == "cluster" else OperatorMandate(),
+        server.may_become_master,
+        master.encrypt_while_detached == "allow",
+        PromotionPolicy(master.promotion == "automatic", master.takeover_after, master.takeover_rank),
+    )
+
+
+def _create_keyring_store(config: Config, node: Node, disk: BlockingExecutor) -> KeyringStore:
+    sealing, directory, credentials = config.sealing, Path(config.server.state_directory), os.environ.get("CREDENTIALS_DIRECTORY")
+    load_keys = partial(
+        load_sealing_keys, sealing.provider, sealing.credential, Path(sealing.token), directory, credentials, os.urandom
+    )
+    return create_sealing(node, disk, log.warning, directory / "keyring.sealed", load_keys, sealing.cache_max_age)
+
+
+def _log_message(message: LogMessage) -> None:
+    (log.warning if message.is_warning else log.info)(message.text)

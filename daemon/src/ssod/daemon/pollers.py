@@ -1,0 +1,161 @@
+"""Keeps this server up to date: polls the database, and asks the master for a newer keyring."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from contextlib import suppress
+
+from ssod.access.authorizer import Authorizer
+from ssod.core.ha.events import RefreshIntervalChanged
+from ssod.core.ha.state import Mastership
+from ssod.daemon.change_dispatcher import ChangeDispatcher
+from ssod.db.environment import Database
+from ssod.db.records import Environment, ServerRecord
+from ssod.errors import DatabaseUnavailable
+from ssod.node.services import HaServices
+
+# Seconds between two reads of the database. A master reads often, because it also confirms its mastership. If all servers
+# read so often, they would overload the database. POLL_INTERVAL_LISTENING is for a server that is connected to the master and
+# gets notifications of changes from the database. Such a server reads only in case it has missed a notification.
+POLL_INTERVAL_MASTER = 2.0
+POLL_INTERVAL_ATTACHED = 5.0
+POLL_INTERVAL_LISTENING = 20.0
+POLL_INTERVAL_DETACHED = 1.0
+# Seconds between two attempts to read the database while it is lost. Servers that can become the master try more often than
+# others. If all servers tried so often, they would overload a database that is starting.
+RECONNECT_INTERVAL_STANDBY = 0.25
+RECONNECT_INTERVAL = 0.75
+# If a read of the database takes longer than this (seconds), its connection may be dead. Then begin another read on a new
+# connection, and use the answer that comes first.
+READ_TIMEOUT = 1.5
+READ_TIMEOUT_RECONNECTING = 0.5
+MAX_CONCURRENT_READS = 4
+# While DatabasePoller waits, it checks this often whether the state of this server has changed (seconds).
+STATE_CHECK_INTERVAL = 0.5
+
+
+class DatabasePoller:
+    """Reads the database regularly, and after each change that it announces. Tells `keyring_poller` if there is a new master."""
+
+    def __init__(
+        self,
+        ha: HaServices,
+        authorizer: Authorizer,
+        keyring_poller: KeyringPoller,
+        database: Database,
+        dispatcher: ChangeDispatcher,
+    ) -> None:
+        self._ha = ha
+        self._database = database
+        self._dispatcher = dispatcher
+        self._reads: dict[asyncio.Task[Environment | None], float] = {}
+        self._authorizer = authorizer
+        self._keyring_poller = keyring_poller
+
+    async def poll(self) -> None:
+        self._dispatcher.environment_changed.clear()
+        reachable = await self._read_database()
+        self._dispatcher.set_database_state(reachable=reachable)
+        if reachable and not self._dispatcher.is_listening:
+            with suppress(DatabaseUnavailable):  # the next read reports it
+                await self._authorizer.reload()
+        # Other tasks change the state too. If one makes this server the master, the next read must come in time to confirm that.
+        started = time.monotonic()
+        self._keyring_poller.retarget()
+        while (left := started + self._interval() - time.monotonic()) > 0 and not self._dispatcher.environment_changed.is_set():
+            with suppress(TimeoutError):
+                async with asyncio.timeout(min(left, STATE_CHECK_INTERVAL)):
+                    await self._dispatcher.environment_changed.wait()
+            self._keyring_poller.retarget()
+
+    def _interval(self) -> float:
+        node, interval = self._ha.node, POLL_INTERVAL_DETACHED
+        if node.is_attached:
+            interval = POLL_INTERVAL_LISTENING if self._dispatcher.is_listening else POLL_INTERVAL_ATTACHED
+        if node.mastership is Mastership.ACTIVE:
+            interval = POLL_INTERVAL_MASTER
+        if node.state.database_error is not None:
+            interval = RECONNECT_INTERVAL_STANDBY if node.settings.may_become_master else RECONNECT_INTERVAL
+        return min(interval, node.state.refresh_interval)
+
+    async def _read_database(self) -> bool:
+        """Read the database, and return whether it has answered. If a read hangs, begin another one, and use the first answer."""
+        lost = self._ha.node.state.database_error is not None
+        # Reads of an earlier call may have ended since. Their results are too old to answer this one.
+        for read in [read for read in self._reads if read.done()]:
+            del self._reads[read]
+            read.result()  # if the read failed with an unexpected exception, raise it here
+        while True:
+            if len(self._reads) < MAX_CONCURRENT_READS:
+                self._reads[asyncio.create_task(self._ha.node_sync.sync())] = time.monotonic()
+            timeout = READ_TIMEOUT_RECONNECTING if lost else READ_TIMEOUT
+            done, _ = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+            ended = {read: self._reads.pop(read) for read in done}
+            answered = [started for read, started in ended.items() if read.result() is not None]
+            if answered:
+                if any(started < max(answered) for started in self._reads.values()):
+                    # Close older connections: their reads hang, and will never get an answer.
+                    self._database.close_connections(before=max(answered))
+                return True
+            if done:
+                return False
+            self._database.replace_connections()
+
+
+class KeyringPoller:
+    """Asks the master for a newer keyring, again and again."""
+
+    def __init__(self, ha: HaServices, jitter: Callable[[], float]) -> None:
+        self._ha = ha
+        self._jitter = jitter
+        self._target: ServerRecord | None = None
+        self._target_changed = asyncio.Event()
+
+    def retarget(self) -> None:
+        """If there is a new master, stop waiting for an answer of the earlier one."""
+        if self._identity(self._ha.fetcher.master_to_follow()) != self._identity(self._target):
+            self._target_changed.set()
+
+    async def set_refresh_interval(self, seconds: float) -> None:
+        if seconds != self._ha.node.state.refresh_interval:
+            # First get a new answer from the master. If `seconds` is less than before, the last answer may be too old, and this
+            # server would count as detached.
+            await self._ha.fetcher.refresh()
+            self._ha.node.apply(RefreshIntervalChanged(seconds))
+            self._target_changed.set()
+
+    @staticmethod
+    def _identity(server: ServerRecord | None) -> tuple[str, str] | None:
+        return (server.name, server.address) if server else None
+
+    async def poll(self) -> None:
+        self._target_changed.clear()
+        self._target = self._ha.fetcher.master_to_follow()
+        if self._target is None:
+            await self._target_changed.wait()
+            return
+        node = self._ha.node
+        # Let a new master answer the first request at once, so that this server can soon encrypt again.
+        interval = node.state.refresh_interval * self._jitter()
+        wait = interval if node.is_attached and node.state.master == self._target.name else 0.0
+        polling = asyncio.create_task(self._ha.fetcher.fetch(self._target, wait))
+        retargeted = asyncio.create_task(self._target_changed.wait())
+        try:
+            await asyncio.wait({polling, retargeted}, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for task in (polling, retargeted):
+                task.cancel()
+        if not polling.done() or polling.cancelled():
+            await asyncio.gather(polling, return_exceptions=True)
+            return
+        if polling.result():
+            if wait:
+                await self._ha.heartbeat.force_report()
+            return
+        if wait:
+            return  # perhaps only the connection was lost: ask again at once, and after that every second
+        with suppress(TimeoutError):
+            async with asyncio.timeout(POLL_INTERVAL_DETACHED):
+                await self._target_changed.wait()
