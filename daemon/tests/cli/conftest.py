@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from fake_ssod import FakeSsod, running
+from fake_ssod import FakeSsod, FakeSsodServer
 from ssoctl_harness import Ssoctl
 
 
 @pytest.fixture
 def fake(tmp_path: Path) -> Iterator[FakeSsod]:
-    with running(tmp_path / "s") as fake:
+    with FakeSsodServer(tmp_path / "s") as fake:
         yield fake
 
 

@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
 
-LARGEST_BODY = 10_000_000
+MAX_BODY_BYTES = 10_000_000
 
 
 @dataclass(frozen=True)
@@ -28,11 +28,11 @@ class Reply:
     content_type: str = "application/json"
 
 
-class HangUp(Exception):
+class CloseConnection(Exception):
     """Raised by an answer to close the connection without an answer."""
 
 
-Answer = Callable[[Request], Reply]
+Responder = Callable[[Request], Reply]
 
 
 def problem(status: int, name: str, **members: object) -> Reply:
@@ -66,12 +66,12 @@ class FakeSsod:
         if isinstance(answer, Reply):
             return answer
         if callable(answer):
-            made = answer(request)
-            assert isinstance(made, Reply)
-            return made
+            reply = answer(request)
+            assert isinstance(reply, Reply)
+            return reply
         return ok(answer)
 
-    def asked(self) -> list[str]:
+    def request_lines(self) -> list[str]:
         return [f"{request.method} {request.path}" for request in self.requests]
 
 
@@ -94,7 +94,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _serve(self) -> None:
         length = int(self.headers.get("Content-Length", 0))
-        if length > LARGEST_BODY:
+        if length > MAX_BODY_BYTES:
             # Like ssod, answer without reading the rest of the body.
             self._send(problem(413, "body-too-large"))
             self.close_connection = True
@@ -104,7 +104,7 @@ class _Handler(BaseHTTPRequestHandler):
             assert self.headers["Content-Type"] == "application/json"
         try:
             reply = self.server.fake.reply(Request(self.command, self.path, json.loads(payload) if payload else None))
-        except HangUp:
+        except CloseConnection:
             self.close_connection = True
             return
         self._send(reply)
@@ -122,7 +122,7 @@ class _Handler(BaseHTTPRequestHandler):
         """Print no log."""
 
 
-class running:
+class FakeSsodServer:
     def __init__(self, socket: Path) -> None:
         self._fake = FakeSsod(socket)
         self._server = _Server(self._fake)

@@ -21,7 +21,7 @@ ENVIRONMENT = "6a5c1f3e-0000-4000-8000-000000000001"
 
 
 @dataclass(frozen=True)
-class Finished:
+class Result:
     code: int
     out: str
     err: str
@@ -35,13 +35,13 @@ class Ssoctl:
     socket: Path
     monkeypatch: pytest.MonkeyPatch
 
-    def __call__(self, *arguments: str | Path, stdin: bytes = b"") -> Finished:
+    def __call__(self, *arguments: str | Path, stdin: bytes = b"") -> Result:
         out, err = (io.TextIOWrapper(io.BytesIO(), encoding="utf-8", write_through=True) for _ in range(2))
         self.monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(stdin), encoding="utf-8"))
         with redirect_stdout(out), redirect_stderr(err):
             code = run(["--socket", str(self.socket), *map(str, arguments)])
         raw, errors = (stream.buffer.getvalue() for stream in (out, err))
-        return Finished(int(code), raw.decode(errors="replace"), errors.decode(), raw)
+        return Result(int(code), raw.decode(errors="replace"), errors.decode(), raw)
 
     def command(self, *arguments: str | Path) -> list[str]:
         """The same call as a command for a separate process."""

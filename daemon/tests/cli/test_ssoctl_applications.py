@@ -19,7 +19,7 @@ APPLICATION = {
     "fields": [{"name": "host", "masked": False}, {"name": "password", "masked": True}],
     "version": 7,
 }
-NOTHING = {"changes": [], "destroys": []}
+EMPTY_PLAN = {"changes": [], "destroys": []}
 WITHOUT_NAME = {key: value for key, value in APPLICATION.items() if key not in ("name", "version")}
 
 
@@ -29,9 +29,9 @@ def test_list_and_show_mark_the_masked_fields(fake: FakeSsod, ssoctl: Ssoctl) ->
         "GET /v1/applications/billing": APPLICATION,
     }
     for arguments in (["list"], ["show", "billing"]):
-        finished = ssoctl("application", *arguments)
-        assert finished.code == 0
-        assert "host, password (masked)" in finished.out
+        result = ssoctl("application", *arguments)
+        assert result.code == 0
+        assert "host, password (masked)" in result.out
     assert json.loads(ssoctl("application", "show", "billing", "--json").out) == APPLICATION
     assert json.loads(ssoctl("application", "list", "--json").out) == {"applications": [APPLICATION]}
 
@@ -40,13 +40,13 @@ def test_put_reads_a_file(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> Non
     fake.answers["PUT /v1/applications/billing"] = APPLICATION | {"plan": {"changes": ["it is enabled"], "destroys": []}}
     file = tmp_path / "billing.json"
     file.write_text(json.dumps(WITHOUT_NAME))
-    finished = ssoctl("application", "put", "billing", file, "--if-version", "0")
-    assert (finished.code, finished.out) == (0, "application billing, version 7\n  it is enabled\n")
+    result = ssoctl("application", "put", "billing", file, "--if-version", "0")
+    assert (result.code, result.out) == (0, "application billing, version 7\n  it is enabled\n")
     assert fake.requests[0].body == WITHOUT_NAME | {"if_version": 0}
 
 
 def test_put_accepts_the_output_of_show_and_sends_its_version(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    fake.answers["PUT /v1/applications/billing"] = APPLICATION | {"plan": NOTHING}
+    fake.answers["PUT /v1/applications/billing"] = APPLICATION | {"plan": EMPTY_PLAN}
     assert ssoctl("application", "put", "billing", "-", stdin=json.dumps(APPLICATION).encode()).code == 0
     assert fake.requests[0].body == WITHOUT_NAME | {"if_version": 7}
 
@@ -58,16 +58,16 @@ def test_put_refuses_a_file_that_names_another_application(fake: FakeSsod, ssoct
 
 @pytest.mark.parametrize("text", [b"", b"[]", b"{", b'{"a": 1, "a": 2}', b"\xff", b"[" * 100_000])
 def test_put_refuses_input_that_is_not_one_json_object(fake: FakeSsod, ssoctl: Ssoctl, text: bytes) -> None:
-    finished = ssoctl("application", "put", "billing", "-", stdin=text)
-    assert finished.code == 2
-    assert finished.err.startswith("ssoctl: the application in - ")
+    result = ssoctl("application", "put", "billing", "-", stdin=text)
+    assert result.code == 2
+    assert result.err.startswith("ssoctl: the application in - ")
     assert fake.requests == []
 
 
 def test_put_refuses_a_missing_file(ssoctl: Ssoctl, tmp_path: Path) -> None:
-    finished = ssoctl("application", "put", "billing", tmp_path / "absent")
-    assert finished.code == 2
-    assert "absent" in finished.err
+    result = ssoctl("application", "put", "billing", tmp_path / "absent")
+    assert result.code == 2
+    assert "absent" in result.err
 
 
 def test_put_reports_data_loss_and_accepts_it_only_with_the_option(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -80,9 +80,9 @@ def test_put_reports_data_loss_and_accepts_it_only_with_the_option(fake: FakeSso
     refused = ssoctl("application", "put", "billing", "-", stdin=text)
     assert refused.code == 1
     assert "  - field password is deleted from 3 configurations\n" in refused.err
-    tried = ssoctl("application", "put", "billing", "-", "--dry-run", "--accept-data-loss", stdin=text)
-    assert (tried.code, tried.out.splitlines()[0]) == (0, "application billing, version 7 (dry run)")
-    assert "  WOULD BE LOST: field password is deleted from 3 configurations\n" in tried.out
+    preview = ssoctl("application", "put", "billing", "-", "--dry-run", "--accept-data-loss", stdin=text)
+    assert (preview.code, preview.out.splitlines()[0]) == (0, "application billing, version 7 (dry run)")
+    assert "  WOULD BE LOST: field password is deleted from 3 configurations\n" in preview.out
     assert [request.body.get("data_loss") for request in fake.requests] == [None, "accept"]
 
 
@@ -90,7 +90,7 @@ def test_enable_disable_and_users_keep_the_other_settings(fake: FakeSsod, ssoctl
     """The request contains the version that was read."""
     fake.answers |= {
         "GET /v1/applications/billing": APPLICATION,
-        "PUT /v1/applications/billing": APPLICATION | {"plan": NOTHING},
+        "PUT /v1/applications/billing": APPLICATION | {"plan": EMPTY_PLAN},
     }
     assert ssoctl("application", "enable", "billing").code == 0
     assert ssoctl("application", "disable", "billing").code == 0
@@ -104,7 +104,7 @@ def test_users_refuses_empty_changes_and_removal_of_absent_users(fake: FakeSsod,
     fake.answers["GET /v1/applications/billing"] = APPLICATION
     assert ssoctl("application", "users", "billing").code == 2
     assert ssoctl("application", "users", "billing", "--remove", "user:nobody").code == 2
-    assert fake.asked() == ["GET /v1/applications/billing"]
+    assert fake.request_lines() == ["GET /v1/applications/billing"]
 
 
 def test_delete_requires_yes_and_can_delete_the_data_too(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -116,7 +116,7 @@ def test_delete_requires_yes_and_can_delete_the_data_too(fake: FakeSsod, ssoctl:
     }
     assert ssoctl("application", "delete", "billing").code == 2
     assert ssoctl("application", "delete", "billing", "--yes").code == 1
-    finished = ssoctl("application", "delete", "billing", "--with-data", "--yes")
-    assert (finished.code, finished.out) == (0, "application billing is deleted\n  2 configurations are deleted\n")
+    result = ssoctl("application", "delete", "billing", "--with-data", "--yes")
+    assert (result.code, result.out) == (0, "application billing is deleted\n  2 configurations are deleted\n")
     assert ssoctl("application", "delete", "billing", "--with-data", "--dry-run").out.startswith("application billing would be")
     assert json.loads(ssoctl("application", "delete", "billing", "--with-data", "--yes", "--json").out) == destroys

@@ -63,9 +63,9 @@ def serve(fake: FakeSsod, log: Log, number: int = 30) -> None:
 def test_verify_accepts_an_unchanged_log(fake: FakeSsod, ssoctl: Ssoctl, log: Log) -> None:
     """The check covers all files, and every record of the log's end."""
     serve(fake, log)
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert (finished.code, finished.err) == (0, "")
-    assert finished.out.splitlines() == [
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert (result.code, result.err) == (0, "")
+    assert result.out.splitlines() == [
         "30 lines in 3 files are as ssod wrote them: 1 to 30",
         "ssod knows of line 30",
         "the SSO database (m1) knows of line 27",
@@ -76,10 +76,10 @@ def test_verify_accepts_an_unchanged_log(fake: FakeSsod, ssoctl: Ssoctl, log: Lo
 def test_verify_reports_an_edited_line(fake: FakeSsod, ssoctl: Ssoctl, log: Log) -> None:
     serve(fake, log)
     log.older[1].write_bytes(log.older[1].read_bytes().replace(b"t-14", b"t-41"))
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert finished.code == 1
-    assert f"  - {log.older[1]}:4: this line was edited\n" in finished.err
-    assert finished.err.count("\n  - ") == 1
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert result.code == 1
+    assert f"  - {log.older[1]}:4: this line was edited\n" in result.err
+    assert result.err.count("\n  - ") == 1
 
 
 @pytest.mark.parametrize("gone", [0, 1])
@@ -87,9 +87,9 @@ def test_verify_reports_a_missing_file_unless_it_is_the_oldest(fake: FakeSsod, s
     """The oldest file may be missing, because old files are removed regularly."""
     serve(fake, log)
     log.older[gone].unlink()
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert finished.code == gone
-    assert (f"{log.file}:1: before it lines 11 to 20 are missing" in finished.err) == bool(gone)
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert result.code == gone
+    assert (f"{log.file}:1: before it lines 11 to 20 are missing" in result.err) == bool(gone)
 
 
 @pytest.mark.parametrize("end", [29, 26, 24])
@@ -97,30 +97,30 @@ def test_verify_reports_missing_lines_at_the_end(fake: FakeSsod, ssoctl: Ssoctl,
     """ssod, the database and a file on the host each record the log's end. Each finds the missing lines up to its own record."""
     serve(fake, log)
     log.file.write_bytes(b"".join(log.file.read_bytes().splitlines(keepends=True)[: end - 20]))
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert finished.code == 1
-    assert finished.err.count("the end is missing: ") == sum(known > end for known in (30, 27, 25))
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert result.code == 1
+    assert result.err.count("the end is missing: ") == sum(known > end for known in (30, 27, 25))
 
 
 def test_verify_warns_if_an_anchor_is_unavailable(fake: FakeSsod, ssoctl: Ssoctl, log: Log) -> None:
     """The other records are still compared, so root can detect a truncated log without being an SSO administrator."""
     serve(fake, log)
     fake.answers["GET /v1/audit/head"] = problem(403, "forbidden")
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert finished.code == 0
-    assert "warning: could not ask ssod where its log ends: title of forbidden" in finished.err
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert result.code == 0
+    assert "warning: could not ask ssod where its log ends: title of forbidden" in result.err
     (log.config.parent / "audit.anchor").unlink()
     fake.answers["GET /v1/status"] = status_document(name="m1") | {"servers": None}
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert finished.err.count("warning: ") == 4
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert result.err.count("warning: ") == 4
 
 
 def test_verify_checks_files_of_another_host_against_the_database(fake: FakeSsod, ssoctl: Ssoctl, log: Log) -> None:
     """The order of the files does not matter. They are not compared with the records of this host."""
     serve(fake, log)
-    finished = ssoctl("audit", "verify", log.file, *log.older, "--server", "m1")
-    assert (finished.code, finished.err) == (0, "")
-    assert fake.asked() == ["GET /v1/status"]
+    result = ssoctl("audit", "verify", log.file, *log.older, "--server", "m1")
+    assert (result.code, result.err) == (0, "")
+    assert fake.request_lines() == ["GET /v1/status"]
     assert ssoctl("audit", "verify", *log.older, "--server", "m1").code == 1
     assert "without an anchor" in ssoctl("audit", "verify", *log.older).err
     good, bad = (f"30:{log.heads[number].chain}" for number in (30, 29))
@@ -132,19 +132,19 @@ def test_verify_only_warns_about_an_incomplete_last_line(fake: FakeSsod, ssoctl:
     """An incomplete last line causes a warning in the newest file, and an error in an older file."""
     serve(fake, log)
     log.file.write_bytes(log.file.read_bytes() + b'{"sequ')
-    finished = ssoctl("audit", "verify", "--config", log.config)
-    assert finished.code == 0
-    assert f"warning: {log.file}:11: the beginning of a line" in finished.err
+    result = ssoctl("audit", "verify", "--config", log.config)
+    assert result.code == 0
+    assert f"warning: {log.file}:11: the beginning of a line" in result.err
     log.older[1].write_bytes(log.older[1].read_bytes() + b'{"sequ')
     assert f"{log.older[1]}:11: this line was not written by ssod" in ssoctl("audit", "verify", "--config", log.config).err
 
 
 def test_verify_lists_at_most_100_problems(ssoctl: Ssoctl, tmp_path: Path) -> None:
     (tmp_path / "junk").write_bytes(b"junk\n" * 1000)
-    finished = ssoctl("audit", "verify", tmp_path / "junk")
-    assert finished.code == 1
-    assert finished.err.count("this line was not written by ssod") == 100
-    assert "  - and 900 more\n" in finished.err
+    result = ssoctl("audit", "verify", tmp_path / "junk")
+    assert result.code == 1
+    assert result.err.count("this line was not written by ssod") == 100
+    assert "  - and 900 more\n" in result.err
 
 
 @pytest.mark.parametrize("name", ["absent", "broken.gz", "empty.gz"])
@@ -152,9 +152,9 @@ def test_verify_and_show_refuse_unreadable_files(ssoctl: Ssoctl, tmp_path: Path,
     (tmp_path / "broken.gz").write_bytes(gzip.compress(b"line\n" * 100)[:-20])
     (tmp_path / "empty.gz").write_bytes(b"no gzip")
     for command in ("verify", "show"):
-        finished = ssoctl("audit", command, tmp_path / name)
-        assert finished.code == 2
-        assert finished.err.startswith("ssoctl: cannot read ")
+        result = ssoctl("audit", command, tmp_path / name)
+        assert result.code == 2
+        assert result.err.startswith("ssoctl: cannot read ")
 
 
 @pytest.mark.parametrize("anchor", ["", "1", "x:" + "0" * 64, "1:" + "0" * 63, "-1:" + "0" * 64])

@@ -9,7 +9,7 @@ import stat
 from pathlib import Path
 
 import pytest
-from fake_ssod import FakeSsod, HangUp, Reply, Request, ok, problem
+from fake_ssod import CloseConnection, FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import ENVIRONMENT, KEY, Ssoctl, master_document
 
 CANARY = "canary-7c2e-passphrase"
@@ -29,7 +29,7 @@ RESTORED = {"changed": True, "current_key_id": KEY, "key_ids": [KEY]}
 VERIFY = "POST /v1/secret/backup/verify"
 
 
-def verified(request: Request) -> Reply:
+def verify_backup(request: Request) -> Reply:
     """Accept only a backup that the fake ssod has created."""
     data = base64.b64decode(request.body["backup"], validate=True)
     if data != BACKUP:
@@ -43,7 +43,7 @@ def master(fake: FakeSsod) -> FakeSsod:
     fake.answers |= {
         "GET /v1/master": master_document(),
         "POST /v1/secret/backup": {"backup": base64.b64encode(BACKUP).decode(), "about": ABOUT},
-        VERIFY: verified,
+        VERIFY: verify_backup,
         "POST /v1/secret/restore": RESTORED,
     }
     return fake
@@ -58,99 +58,103 @@ def passphrase(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def place(tmp_path: Path) -> Path:
+def output_dir(tmp_path: Path) -> Path:
     directory = tmp_path / "backups"
     directory.mkdir()
     return directory / "secret.age"
 
 
-def left_in(place: Path) -> list[str]:
-    return sorted(path.name for path in place.parent.iterdir())
+def list_files(output_dir: Path) -> list[str]:
+    return sorted(path.name for path in output_dir.parent.iterdir())
 
 
-def test_backup_writes_a_private_file_and_a_description(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    finished = ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase, "--reminder", "the usual")
-    assert finished.code == 0, finished.err
-    assert place.read_bytes() == BACKUP
-    assert left_in(place) == ["secret.age", "secret.age.about.json"]
-    about = place.with_name("secret.age.about.json")
+def test_backup_writes_a_private_file_and_a_description(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
+) -> None:
+    result = ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase, "--reminder", "the usual")
+    assert result.code == 0, result.err
+    assert output_dir.read_bytes() == BACKUP
+    assert list_files(output_dir) == ["secret.age", "secret.age.about.json"]
+    about = output_dir.with_name("secret.age.about.json")
     assert json.loads(about.read_text()) == ABOUT
-    assert [stat.S_IMODE(path.stat().st_mode) for path in (place, about)] == [0o600, 0o600]
-    assert str(place) in finished.out and KEY in finished.out
-    assert CANARY not in finished.out + finished.err + about.read_text()
+    assert [stat.S_IMODE(path.stat().st_mode) for path in (output_dir, about)] == [0o600, 0o600]
+    assert str(output_dir) in result.out and KEY in result.out
+    assert CANARY not in result.out + result.err + about.read_text()
 
 
 def test_backup_is_verified_before_its_file_appears_and_recorded_after(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
 ) -> None:
     seen: list[tuple[bool, bool]] = []
 
     def verify(request: Request) -> Reply:
-        seen.append((request.body["record"], place.exists()))
-        return verified(request)
+        seen.append((request.body["record"], output_dir.exists()))
+        return verify_backup(request)
 
     master.answers[VERIFY] = verify
-    assert ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase).code == 0
+    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase).code == 0
     assert seen == [(False, False), (True, True)]
-    assert master.requests[-1].body["place"] == f"m1:{place}"
+    assert master.requests[-1].body["place"] == f"m1:{output_dir}"
     assert master.requests[-1].body["passphrase"] == CANARY
 
 
-def test_backup_for_recipients_needs_no_passphrase(master: FakeSsod, ssoctl: Ssoctl, place: Path) -> None:
+def test_backup_for_recipients_needs_no_passphrase(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path) -> None:
     """ssod opens the backup itself, without a passphrase or an identity from the caller."""
-    finished = ssoctl("secret", "backup", "--output", place, "--recipient", "age1a", "--recipient", "age1b", "--json")
-    assert finished.code == 0
-    assert json.loads(finished.out)["sha256"] == ABOUT["sha256"]
+    result = ssoctl("secret", "backup", "--output", output_dir, "--recipient", "age1a", "--recipient", "age1b", "--json")
+    assert result.code == 0
+    assert json.loads(result.out)["sha256"] == ABOUT["sha256"]
     assert master.requests[1].body == {"recipients": ["age1a", "age1b"]}
     assert not {"passphrase", "identity"} & master.requests[-1].body.keys()
 
 
-def test_backup_keeps_the_older_file_if_verification_fails(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    place.write_bytes(b"older")
+def test_backup_keeps_the_older_file_if_verification_fails(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
+) -> None:
+    output_dir.write_bytes(b"older")
     master.answers[VERIFY] = problem(422, "backup-damaged")
-    assert ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase).code == 1
-    assert place.read_bytes() == b"older"
-    assert left_in(place) == ["secret.age"]
+    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase).code == 1
+    assert output_dir.read_bytes() == b"older"
+    assert list_files(output_dir) == ["secret.age"]
 
 
 def test_backup_keeps_the_older_file_if_the_connection_is_lost(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
 ) -> None:
     def lost(_: Request) -> Reply:
-        raise HangUp
+        raise CloseConnection
 
-    place.write_bytes(b"older")
+    output_dir.write_bytes(b"older")
     master.answers[VERIFY] = lost
-    assert ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase).code == 6
-    assert place.read_bytes() == b"older"
-    assert left_in(place) == ["secret.age"]
+    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase).code == 6
+    assert output_dir.read_bytes() == b"older"
+    assert list_files(output_dir) == ["secret.age"]
 
 
-def test_backup_keeps_the_new_file_if_recording_fails(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
+def test_backup_keeps_the_new_file_if_recording_fails(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path) -> None:
     """The message says that the backup could be opened, but not recorded."""
 
     def verify(request: Request) -> Reply:
-        return problem(503, "database-unavailable") if request.body["record"] else verified(request)
+        return problem(503, "database-unavailable") if request.body["record"] else verify_backup(request)
 
     master.answers[VERIFY] = verify
-    finished = ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase)
-    assert finished.code == 5
-    assert "could open; recording it failed" in finished.err
-    assert place.read_bytes() == BACKUP
+    result = ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase)
+    assert result.code == 5
+    assert "could open; recording it failed" in result.err
+    assert output_dir.read_bytes() == BACKUP
 
 
-def test_backup_writes_nothing_if_ssod_refuses(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
+def test_backup_writes_nothing_if_ssod_refuses(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path) -> None:
     master.answers["POST /v1/secret/backup"] = problem(409, "no-secret")
-    assert ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase).code == 1
-    assert left_in(place) == []
+    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase).code == 1
+    assert list_files(output_dir) == []
 
 
-def test_backup_runs_only_on_the_master(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
+def test_backup_runs_only_on_the_master(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path) -> None:
     master.answers["GET /v1/master"] = master_document(this_server="m2", mastership="passive")
-    finished = ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase)
-    assert finished.code == 1
-    assert "run this on m1" in finished.err
-    assert master.asked() == ["GET /v1/master"]
+    result = ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase)
+    assert result.code == 1
+    assert "run this on m1" in result.err
+    assert master.request_lines() == ["GET /v1/master"]
 
 
 @pytest.mark.parametrize("output", ["absent/secret.age", "."])
@@ -163,84 +167,90 @@ def test_backup_checks_the_output_path_before_any_request(
 
 @pytest.mark.parametrize("options", [[], ["--recipient", "age1a", "--passphrase-file", "PASSPHRASE"]])
 def test_backup_requires_either_recipients_or_a_passphrase(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path, options: list[str]
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path, options: list[str]
 ) -> None:
     words = [str(passphrase) if word == "PASSPHRASE" else word for word in options]
-    assert ssoctl("secret", "backup", "--output", place, *words).code == 2
+    assert ssoctl("secret", "backup", "--output", output_dir, *words).code == 2
     assert master.requests == []
 
 
 @pytest.mark.parametrize("content", [b"", b"\n", b"one\ntwo\n", b"\xff\n"])
 def test_backup_refuses_a_passphrase_file_that_is_not_one_line_of_text(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path, content: bytes
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path, content: bytes
 ) -> None:
     passphrase.write_bytes(content)
-    assert ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase).code == 2
+    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase).code == 2
     assert master.requests == []
 
 
-def test_backup_keeps_spaces_around_the_passphrase(master: FakeSsod, ssoctl: Ssoctl, place: Path) -> None:
-    assert ssoctl("secret", "backup", "--output", place, "--passphrase-file", "-", stdin=b" a b \r\n").code == 0
+def test_backup_keeps_spaces_around_the_passphrase(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path) -> None:
+    assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", "-", stdin=b" a b \r\n").code == 0
     assert master.requests[1].body == {"passphrase": " a b "}
 
 
 @pytest.mark.parametrize(("character", "name"), [("\u00a0", "NO-BREAK SPACE"), ("\u200e", "LEFT-TO-RIGHT MARK")])
 def test_new_backup_warns_of_a_passphrase_that_is_hard_to_type(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path, character: str, name: str
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path, character: str, name: str
 ) -> None:
     """Such characters come from web pages and chats, and look like a plain space or like nothing."""
     passphrase.write_text(f"correct{character} horse 42\n")
-    finished = ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase)
-    assert (finished.code, f"it has a {name}: type a plain one" in finished.err) == (0, True)
+    result = ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase)
+    assert (result.code, f"it has a {name}: type a plain one" in result.err) == (0, True)
 
 
 def test_backup_warns_if_others_can_read_the_passphrase_file(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
 ) -> None:
     passphrase.chmod(0o644)
-    finished = ssoctl("secret", "backup", "--output", place, "--passphrase-file", passphrase)
-    assert finished.code == 0
-    assert "chmod 600" in finished.err
+    result = ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase)
+    assert result.code == 0
+    assert "chmod 600" in result.err
 
 
-def test_backup_refuses_an_identity_as_recipient_without_quoting_it(master: FakeSsod, ssoctl: Ssoctl, place: Path) -> None:
+def test_backup_refuses_an_identity_as_recipient_without_quoting_it(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path) -> None:
     """The message warns that the identity is disclosed."""
-    finished = ssoctl("secret", "backup", "--output", place, "--recipient", "AGE-SECRET-KEY-1CANARY")
-    assert finished.code == 2
-    assert "do not use that identity any more" in finished.err
-    assert "CANARY" not in finished.err
+    result = ssoctl("secret", "backup", "--output", output_dir, "--recipient", "AGE-SECRET-KEY-1CANARY")
+    assert result.code == 2
+    assert "do not use that identity any more" in result.err
+    assert "CANARY" not in result.err
     assert master.requests == []
 
 
-def test_restore_sends_the_file_and_shows_the_reminder(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    place.write_bytes(BACKUP)
-    place.with_name("secret.age.about.json").write_text(json.dumps(ABOUT))
-    finished = ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--yes")
-    assert finished.code == 0
-    assert "reminder: the usual" in finished.out and "is restored" in finished.out
+def test_restore_sends_the_file_and_shows_the_reminder(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
+) -> None:
+    output_dir.write_bytes(BACKUP)
+    output_dir.with_name("secret.age.about.json").write_text(json.dumps(ABOUT))
+    result = ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes")
+    assert result.code == 0
+    assert "reminder: the usual" in result.out and "is restored" in result.out
     expected = {"backup": base64.b64encode(BACKUP).decode(), "dry_run": False, "passphrase": CANARY}
     assert master.requests[0].body == expected
 
 
-def test_reminder_is_shown_after_it_was_edited_in_windows(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    place.write_bytes(BACKUP)
-    place.with_name("secret.age.about.json").write_text(json.dumps(ABOUT), "utf-8-sig")
-    assert "reminder: the usual" in ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--yes").out
+def test_reminder_is_shown_after_it_was_edited_in_windows(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
+) -> None:
+    output_dir.write_bytes(BACKUP)
+    output_dir.with_name("secret.age.about.json").write_text(json.dumps(ABOUT), "utf-8-sig")
+    assert "reminder: the usual" in ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").out
 
 
-def test_restore_requires_yes_except_for_a_dry_run(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    place.write_bytes(BACKUP)
-    assert ssoctl("secret", "restore", place, "--passphrase-file", passphrase).code == 2
+def test_restore_requires_yes_except_for_a_dry_run(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path) -> None:
+    output_dir.write_bytes(BACKUP)
+    assert ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase).code == 2
     assert master.requests == []
-    finished = ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--dry-run")
-    assert "would be restored" in finished.out
+    result = ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--dry-run")
+    assert "would be restored" in result.out
     assert master.requests[0].body["dry_run"] is True
 
 
-def test_restore_reads_the_identity_from_an_age_key_file(master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    place.write_bytes(BACKUP)
+def test_restore_reads_the_identity_from_an_age_key_file(
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
+) -> None:
+    output_dir.write_bytes(BACKUP)
     passphrase.write_text("# created: 2026\n# public key: age1x\nAGE-SECRET-KEY-1X\n")
-    assert ssoctl("secret", "restore", place, "--identity-file", passphrase, "--yes", "--json").out == (
+    assert ssoctl("secret", "restore", output_dir, "--identity-file", passphrase, "--yes", "--json").out == (
         json.dumps(RESTORED, indent=2) + "\n"
     )
     assert master.requests[0].body["identity"] == "AGE-SECRET-KEY-1X"
@@ -248,38 +258,38 @@ def test_restore_reads_the_identity_from_an_age_key_file(master: FakeSsod, ssoct
 
 @pytest.mark.parametrize("content", ["", "# nothing\n", "AGE-SECRET-KEY-1X\nAGE-SECRET-KEY-1Y\n"])
 def test_restore_refuses_an_identity_file_without_exactly_one_identity(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path, content: str
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path, content: str
 ) -> None:
-    place.write_bytes(BACKUP)
+    output_dir.write_bytes(BACKUP)
     passphrase.write_text(content)
-    assert ssoctl("secret", "restore", place, "--identity-file", passphrase, "--yes").code == 2
+    assert ssoctl("secret", "restore", output_dir, "--identity-file", passphrase, "--yes").code == 2
     assert master.requests == []
 
 
 def test_restore_reports_if_the_server_already_has_the_secret(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path
 ) -> None:
-    place.write_bytes(BACKUP)
+    output_dir.write_bytes(BACKUP)
     master.answers["POST /v1/secret/restore"] = RESTORED | {"changed": False}
-    assert "already" in ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--yes").out
+    assert "already" in ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").out
 
 
-def test_restore_refuses_a_missing_backup_file(ssoctl: Ssoctl, place: Path, passphrase: Path) -> None:
-    assert ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--yes").code == 2
+def test_restore_refuses_a_missing_backup_file(ssoctl: Ssoctl, output_dir: Path, passphrase: Path) -> None:
+    assert ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").code == 2
 
 
 @pytest.mark.parametrize("ending", [b"\r\n\n", b"\n\n"])
 def test_restore_accepts_the_passphrase_file_of_an_older_backup(
-    master: FakeSsod, ssoctl: Ssoctl, place: Path, passphrase: Path, ending: bytes
+    master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path, ending: bytes
 ) -> None:
     """Earlier versions treated some line ends as part of the passphrase."""
     former = (CANARY.encode() + ending)[:-1].decode()
     master.answers["POST /v1/secret/restore"] = lambda request: (
         ok(RESTORED) if request.body["passphrase"] == former else problem(422, "wrong-passphrase")
     )
-    place.write_bytes(BACKUP)
+    output_dir.write_bytes(BACKUP)
     passphrase.write_bytes(CANARY.encode() + ending)
-    assert ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--yes").code == 0
+    assert ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").code == 0
     assert [request.body["passphrase"] for request in master.requests] == [CANARY, former]
     passphrase.write_bytes(b"another" + ending)
-    assert ssoctl("secret", "restore", place, "--passphrase-file", passphrase, "--yes").code == 1
+    assert ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").code == 1

@@ -11,7 +11,7 @@ from ssoctl_harness import Ssoctl
 from ssod.config import find_warnings, load
 
 CANARY = "canary-11aa-password"
-GOOD = """
+VALID_CONFIG = """
 [server]
 name = "m1"
 address = "m1.example:7443"
@@ -25,21 +25,21 @@ sso_administrators = ["group:sso-admins"]
 @pytest.fixture
 def file(tmp_path: Path) -> Path:
     path = tmp_path / "ssod.toml"
-    path.write_text(GOOD.format(database=tmp_path / "sso.db").replace("sqlite://///", "sqlite:////"))
+    path.write_text(VALID_CONFIG.format(database=tmp_path / "sso.db").replace("sqlite://///", "sqlite:////"))
     return path
 
 
 def test_check_accepts_a_valid_file(ssoctl: Ssoctl, file: Path) -> None:
     file.write_text(file.read_text().replace("group:sso-admins", "group:root"))
-    finished = ssoctl("check", file)
-    assert (finished.code, finished.out, finished.err) == (0, f"{file} is valid\n", "")
+    result = ssoctl("check", file)
+    assert (result.code, result.out, result.err) == (0, f"{file} is valid\n", "")
 
 
 def test_check_warns_about_an_unknown_group(ssoctl: Ssoctl, file: Path) -> None:
     """The group's members would administer the server, but the group does not exist on this host."""
-    finished = ssoctl("check", file)
-    assert finished.code == 0
-    assert "this host does not know group:sso-admins" in finished.err
+    result = ssoctl("check", file)
+    assert result.code == 0
+    assert "this host does not know group:sso-admins" in result.err
 
 
 @pytest.mark.parametrize(
@@ -57,30 +57,30 @@ def test_check_warns_about_an_unknown_group(ssoctl: Ssoctl, file: Path) -> None:
         ),
     ],
 )
-def test_check_explains_each_mistake(ssoctl: Ssoctl, file: Path, right: str, wrong: str, said: str) -> None:
+def test_check_explains_each_mistake(ssoctl: Ssoctl, file: Path, right: str, wrong: str, expected: str) -> None:
     file.write_text(file.read_text().replace(right, wrong, 1))
-    finished = ssoctl("check", file)
-    assert (finished.code, said in finished.err) == (2, True), finished.err
+    result = ssoctl("check", file)
+    assert (result.code, expected in result.err) == (2, True), result.err
 
 
 def test_check_reports_every_problem_without_the_password(ssoctl: Ssoctl, file: Path) -> None:
     text = file.read_text().replace("group:sso-admins", "sso-admins")
     text = text.replace("sqlite://", f"postgresql+psycopg://ssod:{CANARY}@db/")
     file.write_text(text)
-    finished = ssoctl("check", file)
-    assert finished.code == 2
-    assert finished.err.count("\n  - ") == 3
-    assert all(word in finished.err for word in ("sslmode=verify-full", "holds a password", "access.sso_administrators"))
-    assert CANARY not in finished.err + finished.out
+    result = ssoctl("check", file)
+    assert result.code == 2
+    assert result.err.count("\n  - ") == 3
+    assert all(word in result.err for word in ("sslmode=verify-full", "holds a password", "access.sso_administrators"))
+    assert CANARY not in result.err + result.out
 
 
 def test_check_warns_of_a_password_in_the_query_of_the_url(ssoctl: Ssoctl, file: Path) -> None:
     """This is only a warning, because an earlier version accepted such a configuration."""
     url = f"postgresql+psycopg://ssod@db/sso?sslmode=verify-full&password={CANARY}"
     file.write_text(re.sub('"sqlite:.*"', f'"{url}"', file.read_text()))
-    finished = ssoctl("check", file)
-    assert (finished.code, "database.url: it holds a password" in finished.err) == (0, True), finished.err
-    assert CANARY not in finished.err
+    result = ssoctl("check", file)
+    assert (result.code, "database.url: it holds a password" in result.err) == (0, True), result.err
+    assert CANARY not in result.err
     config = load(file)
     assert config.database.url == url
     assert CANARY not in str(find_warnings(config))
@@ -89,23 +89,23 @@ def test_check_warns_of_a_password_in_the_query_of_the_url(ssoctl: Ssoctl, file:
 def test_check_warns_of_several_groups_in_one_text(ssoctl: Ssoctl, file: Path) -> None:
     """This is only a warning, because an earlier version accepted such a configuration."""
     file.write_text(file.read_text().replace("group:sso-admins", "group:a,group:b"))
-    finished = ssoctl("check", file)
-    assert (finished.code, 'in a list as ["group:a", "group:b"]' in finished.err) == (0, True), finished.err
+    result = ssoctl("check", file)
+    assert (result.code, 'in a list as ["group:a", "group:b"]' in result.err) == (0, True), result.err
     assert len(find_warnings(load(file))) == 1
 
 
 @pytest.mark.parametrize("text", ["", "[server", "unknown = 1", '[server]\nname = 3\n[database]\nurl = ""'])
 def test_check_refuses_invalid_configurations(ssoctl: Ssoctl, file: Path, text: str) -> None:
     file.write_text(text)
-    finished = ssoctl("check", file)
-    assert finished.code == 2
-    assert "\n  - " in finished.err
+    result = ssoctl("check", file)
+    assert result.code == 2
+    assert "\n  - " in result.err
 
 
 def test_check_refuses_a_missing_file(ssoctl: Ssoctl, tmp_path: Path) -> None:
-    finished = ssoctl("check", tmp_path / "absent")
-    assert finished.code == 2
-    assert "absent" in finished.err
+    result = ssoctl("check", tmp_path / "absent")
+    assert result.code == 2
+    assert "absent" in result.err
 
 
 @pytest.mark.parametrize("right", ["m1", "m1.example:7443"])
@@ -120,9 +120,9 @@ def test_check_refuses_unsafe_automatic_promotion(ssoctl: Ssoctl, file: Path) ->
     more.
     """
     file.write_text(f'{file.read_text()}[master]\npromotion = "automatic"\nmanaged_by = "cluster"\n')
-    finished = ssoctl("check", file)
-    assert finished.code == 2
-    assert "master.promotion: the cluster decides which server is the master" in finished.err
+    result = ssoctl("check", file)
+    assert result.code == 2
+    assert "master.promotion: the cluster decides which server is the master" in result.err
     file.write_text(file.read_text().replace('managed_by = "cluster"', "takeover_after = 5.9"))
     assert "takeover_after" in ssoctl("check", file).err
 
@@ -160,11 +160,11 @@ secret_days = 180
         ("prod", "a\\nb", "environment"),
     ],
 )
-def test_check_validates_the_event_settings(ssoctl: Ssoctl, file: Path, right: str, wrong: str, says: str | None) -> None:
+def test_check_validates_the_event_settings(ssoctl: Ssoctl, file: Path, right: str, wrong: str, expected: str | None) -> None:
     file.write_text(file.read_text() + EVENTS.replace(right, wrong, 1))
-    finished = ssoctl("check", file)
-    assert (finished.code, says is None or says in finished.err) == (0 if says is None else 2, True), finished.err
-    assert CANARY not in finished.err
+    result = ssoctl("check", file)
+    assert (result.code, expected is None or expected in result.err) == (0 if expected is None else 2, True), result.err
+    assert CANARY not in result.err
 
 
 @pytest.mark.parametrize("listen", ["", "127.0.0.1:7480", "127.1.2.3:1", "[::1]:7480"])
@@ -181,6 +181,6 @@ def test_check_refuses_other_addresses_for_the_status_page(ssoctl: Ssoctl, file:
     file or a name server.
     """
     file.write_text(f'{file.read_text()}[page]\nlisten = "{listen}"\n')
-    finished = ssoctl("check", file)
-    assert finished.code == 2
-    assert "page" in finished.err
+    result = ssoctl("check", file)
+    assert result.code == 2
+    assert "page" in result.err

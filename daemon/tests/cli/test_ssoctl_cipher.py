@@ -13,7 +13,7 @@ VALUES = [b"", b"word", b"line\n", b"\r\n\x00\xff\xfe", bytes(range(256)) * 400]
 
 
 @pytest.fixture
-def reversing(fake: FakeSsod) -> FakeSsod:
+def reversing_ssod(fake: FakeSsod) -> FakeSsod:
     """The fake's ciphertext is the reversed plaintext. That is enough to check that every byte arrived."""
 
     def encrypt(request: Request) -> Reply:
@@ -32,14 +32,14 @@ def reversing(fake: FakeSsod) -> FakeSsod:
 
 
 @pytest.mark.parametrize("value", VALUES)
-def test_decrypt_returns_every_encrypted_byte(reversing: FakeSsod, ssoctl: Ssoctl, value: bytes) -> None:
+def test_decrypt_returns_every_encrypted_byte(reversing_ssod: FakeSsod, ssoctl: Ssoctl, value: bytes) -> None:
     encrypted = ssoctl("encrypt", "billing", "users/7", stdin=value)
     assert encrypted.code == 0
     assert encrypted.out.startswith("hf1.") and encrypted.out.count("\n") == 1
     assert ssoctl("decrypt", "billing", "users/7", stdin=encrypted.raw).raw == value
 
 
-def test_encrypt_and_decrypt_can_read_a_file(reversing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_encrypt_and_decrypt_can_read_a_file(reversing_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     file = tmp_path / "value"
     file.write_bytes(b"\x00value\n")
     encrypted = ssoctl("encrypt", "billing", "users/7", "--file", file)
@@ -51,36 +51,36 @@ def test_encrypt_refuses_a_file_that_is_too_large(fake: FakeSsod, ssoctl: Ssoctl
     """The file has one terabyte. ssoctl checks its size and does not read it."""
     with (tmp_path / "disk").open("wb") as file:
         file.truncate(1 << 40)
-    finished = ssoctl("encrypt", "app", "somewhere", "--file", tmp_path / "disk")
-    assert (finished.code, "more than 24 MiB" in finished.err) == (2, True)
+    result = ssoctl("encrypt", "app", "somewhere", "--file", tmp_path / "disk")
+    assert (result.code, "more than 24 MiB" in result.err) == (2, True)
     assert fake.requests == []
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
-def test_decrypt_accepts_ciphertext_that_an_editor_saved(reversing: FakeSsod, ssoctl: Ssoctl, encoding: str) -> None:
+def test_decrypt_accepts_ciphertext_that_an_editor_saved(reversing_ssod: FakeSsod, ssoctl: Ssoctl, encoding: str) -> None:
     encrypted = ssoctl("encrypt", "billing", "users/7", stdin=b"x").out.replace("\n", "\r\n")
-    finished = ssoctl("decrypt", "billing", "users/7", stdin=encrypted.encode(encoding))
-    assert (finished.code, finished.raw) == (0, b"x")
+    result = ssoctl("decrypt", "billing", "users/7", stdin=encrypted.encode(encoding))
+    assert (result.code, result.raw) == (0, b"x")
 
 
-def test_decrypt_fails_with_another_context(reversing: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_decrypt_fails_with_another_context(reversing_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     encrypted = ssoctl("encrypt", "billing", "users/7", stdin=b"x")
-    finished = ssoctl("decrypt", "billing", "users/8", stdin=encrypted.raw)
-    assert (finished.code, finished.raw) == (1, b"")
+    result = ssoctl("decrypt", "billing", "users/8", stdin=encrypted.raw)
+    assert (result.code, result.raw) == (1, b"")
 
 
-def test_decrypt_does_not_send_binary_input(reversing: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_decrypt_does_not_send_binary_input(reversing_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert ssoctl("decrypt", "billing", "users/7", stdin=b"\xff").code == 2
-    assert reversing.requests == []
+    assert reversing_ssod.requests == []
 
 
 def test_a_detached_server_refuses_to_encrypt_with_exit_code_5(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["POST /v1/encrypt"] = problem(503, "master-lost")
-    finished = ssoctl("encrypt", "billing", "users/7", stdin=b"x")
-    assert (finished.code, finished.raw) == (5, b"")
+    result = ssoctl("encrypt", "billing", "users/7", stdin=b"x")
+    assert (result.code, result.raw) == (5, b"")
 
 
 def test_decrypt_refuses_an_answer_that_is_not_base64(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["POST /v1/decrypt"] = {"plaintext": "*"}
-    finished = ssoctl("decrypt", "billing", "users/7", stdin=b"hf1.x")
-    assert (finished.code, finished.raw) == (6, b"")
+    result = ssoctl("decrypt", "billing", "users/7", stdin=b"hf1.x")
+    assert (result.code, result.raw) == (6, b"")

@@ -10,13 +10,13 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import KEY, Ssoctl
 from test_ssoctl_applications import APPLICATION
-from test_ssoctl_terminal import at_a_terminal
+from test_ssoctl_terminal import run_in_terminal
 
 from ssod.core.limits import FIELD_CHARACTERS
 
 CANARY = "canary-5f1d-secret"
 PATH = "/v1/applications/billing/config/db"
-HIDDEN = {
+MASKED_CONFIG = {
     "application": "billing",
     "name": "db",
     "version": 3,
@@ -25,47 +25,47 @@ HIDDEN = {
     "properties": {"host": "h"},
     "masked": ["password"],
 }
-REVEALED = HIDDEN | {"properties": {"host": "h", "password": CANARY}}
-WRITTEN = {"version": 4, "changes": {"added": [], "changed": ["host"], "removed": []}}
+REVEALED_CONFIG = MASKED_CONFIG | {"properties": {"host": "h", "password": CANARY}}
+PUT_RESPONSE = {"version": 4, "changes": {"added": [], "changed": ["host"], "removed": []}}
 
 
 @pytest.fixture
-def filled(fake: FakeSsod) -> FakeSsod:
+def config_ssod(fake: FakeSsod) -> FakeSsod:
     fake.answers |= {
         "GET /v1/applications/billing": APPLICATION,
-        f"GET {PATH}": HIDDEN,
-        f"GET {PATH}?reveal=true": REVEALED,
-        f"PUT {PATH}": WRITTEN,
-        f"PUT {PATH}?dry_run=true": WRITTEN,
+        f"GET {PATH}": MASKED_CONFIG,
+        f"GET {PATH}?reveal=true": REVEALED_CONFIG,
+        f"PUT {PATH}": PUT_RESPONSE,
+        f"PUT {PATH}?dry_run=true": PUT_RESPONSE,
         f"DELETE {PATH}": {"version": 3},
         f"DELETE {PATH}?dry_run=true": {"version": 3},
     }
     return fake
 
 
-def test_list_shows_the_names_of_configurations(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_list_shows_the_names_of_configurations(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     document = {"configs": [{"name": "db", "version": 3, "updated_at": "2026-11-23T10:00:00Z", "fields": ["host"]}]}
-    filled.answers["GET /v1/applications/billing/config"] = document
+    config_ssod.answers["GET /v1/applications/billing/config"] = document
     assert ssoctl("config", "list", "billing").out.splitlines()[-1].split() == ["db", "3", "2026-11-23T10:00:00Z", "host"]
     assert json.loads(ssoctl("config", "list", "billing", "--json").out) == document
 
 
-def test_get_does_not_request_masked_values(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("config", "get", "billing", "db")
-    assert [line.split() for line in finished.out.splitlines()[4:]] == [["host", "h"], ["password", "(masked)"]]
-    assert filled.asked() == [f"GET {PATH}"]
+def test_get_does_not_request_masked_values(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    result = ssoctl("config", "get", "billing", "db")
+    assert [line.split() for line in result.out.splitlines()[4:]] == [["host", "h"], ["password", "(masked)"]]
+    assert config_ssod.request_lines() == [f"GET {PATH}"]
 
 
-def test_get_shows_masked_values_with_reveal(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_get_shows_masked_values_with_reveal(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert CANARY in ssoctl("config", "get", "billing", "db", "--reveal").out
-    assert json.loads(ssoctl("config", "get", "billing", "db", "--reveal", "--json").out) == REVEALED
+    assert json.loads(ssoctl("config", "get", "billing", "db", "--reveal", "--json").out) == REVEALED_CONFIG
 
 
-def test_get_warns_if_values_come_from_the_cache(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    filled.answers[f"GET {PATH}"] = HIDDEN | {"cached_at": "2026-11-23T09:00:00Z"}
-    finished = ssoctl("config", "get", "billing", "db")
-    assert finished.code == 0
-    assert "read at 2026-11-23T09:00:00Z" in finished.err
+def test_get_warns_if_values_come_from_the_cache(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    config_ssod.answers[f"GET {PATH}"] = MASKED_CONFIG | {"cached_at": "2026-11-23T09:00:00Z"}
+    result = ssoctl("config", "get", "billing", "db")
+    assert result.code == 0
+    assert "read at 2026-11-23T09:00:00Z" in result.err
 
 
 def test_get_exits_with_code_4_for_a_missing_configuration(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -73,125 +73,127 @@ def test_get_exits_with_code_4_for_a_missing_configuration(fake: FakeSsod, ssoct
     assert ssoctl("config", "get", "billing", "db").code == 4
 
 
-def test_put_replaces_all_properties_and_prints_only_names(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_put_replaces_all_properties_and_prints_only_names(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     properties = {"host": "new", "password": CANARY}
-    finished = ssoctl("config", "put", "billing", "db", "-", stdin=json.dumps(properties).encode())
-    assert finished.code == 0
-    assert finished.out == "billing/db, version 4\n  changed: host\n"
-    assert filled.requests[0].body == {"properties": properties}
+    result = ssoctl("config", "put", "billing", "db", "-", stdin=json.dumps(properties).encode())
+    assert result.code == 0
+    assert result.out == "billing/db, version 4\n  changed: host\n"
+    assert config_ssod.requests[0].body == {"properties": properties}
 
 
-def test_put_sends_the_expected_version(filled: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_put_sends_the_expected_version(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     file = tmp_path / "p.json"
     file.write_text('{"host": "new"}')
     ssoctl("config", "put", "billing", "db", file, "--if-version", "3")
-    assert filled.requests[0].body == {"properties": {"host": "new"}, "if_version": 3}
+    assert config_ssod.requests[0].body == {"properties": {"host": "new"}, "if_version": 3}
 
 
-def test_put_supports_a_dry_run(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("config", "put", "billing", "db", "-", "--dry-run", stdin=b"{}")
-    assert "dry run" in finished.out
-    assert filled.asked() == [f"PUT {PATH}?dry_run=true"]
+def test_put_supports_a_dry_run(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    result = ssoctl("config", "put", "billing", "db", "-", "--dry-run", stdin=b"{}")
+    assert "dry run" in result.out
+    assert config_ssod.request_lines() == [f"PUT {PATH}?dry_run=true"]
 
 
-def test_put_reports_if_nothing_changed(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    filled.answers[f"PUT {PATH}"] = {"version": 3, "changes": {"added": [], "changed": [], "removed": []}}
+def test_put_reports_if_nothing_changed(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    config_ssod.answers[f"PUT {PATH}"] = {"version": 3, "changes": {"added": [], "changed": [], "removed": []}}
     assert ssoctl("config", "put", "billing", "db", "-", stdin=b"{}").out == "billing/db, version 3: nothing to change\n"
 
 
-def test_put_names_the_properties_that_are_not_text(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_put_names_the_properties_that_are_not_text(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     text = json.dumps({"host": "h", "password": [CANARY], "port": 5432}).encode()
-    finished = ssoctl("config", "put", "billing", "db", "-", stdin=text)
-    assert finished.code == 2
-    assert "password, port" in finished.err
-    assert CANARY not in finished.err
-    assert filled.requests == []
+    result = ssoctl("config", "put", "billing", "db", "-", stdin=text)
+    assert result.code == 2
+    assert "password, port" in result.err
+    assert CANARY not in result.err
+    assert config_ssod.requests == []
 
 
-def test_answer_of_get_is_refused_with_the_way_to_change_a_field(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_answer_of_get_is_refused_with_the_way_to_change_a_field(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     """People save it, edit it and put it back, as they can with an application."""
-    finished = ssoctl("config", "put", "billing", "db", "-", stdin=ssoctl("config", "get", "billing", "db", "--json").raw)
-    assert (finished.code, "--set FIELD=VALUE" in finished.err) == (2, True)
+    result = ssoctl("config", "put", "billing", "db", "-", stdin=ssoctl("config", "get", "billing", "db", "--json").raw)
+    assert (result.code, "--set FIELD=VALUE" in result.err) == (2, True)
 
 
-def test_put_refuses_broken_json_without_quoting_it(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("config", "put", "billing", "db", "-", stdin=b'{"password": "%s" oops' % CANARY.encode())
-    assert finished.code == 2
-    assert CANARY not in finished.err + finished.out
+def test_put_refuses_broken_json_without_quoting_it(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    result = ssoctl("config", "put", "billing", "db", "-", stdin=b'{"password": "%s" oops' % CANARY.encode())
+    assert result.code == 2
+    assert CANARY not in result.err + result.out
 
 
-def test_set_keeps_other_properties_including_masked_ones(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("config", "put", "billing", "db", "--set", "host=new=er")
-    assert finished.code == 0
-    assert filled.requests[-1].body == {"properties": {"host": "new=er", "password": CANARY}, "if_version": 3}
-    assert CANARY not in finished.out + finished.err
+def test_set_keeps_other_properties_including_masked_ones(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    result = ssoctl("config", "put", "billing", "db", "--set", "host=new=er")
+    assert result.code == 0
+    assert config_ssod.requests[-1].body == {"properties": {"host": "new=er", "password": CANARY}, "if_version": 3}
+    assert CANARY not in result.out + result.err
 
 
-def test_set_does_not_request_masked_values_if_there_are_none(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    filled.answers[f"GET {PATH}"] = HIDDEN | {"masked": []}
+def test_set_does_not_request_masked_values_if_there_are_none(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    config_ssod.answers[f"GET {PATH}"] = MASKED_CONFIG | {"masked": []}
     ssoctl("config", "put", "billing", "db", "--set", "host=new")
-    assert not any("reveal" in asked for asked in filled.asked())
+    assert not any("reveal" in asked for asked in config_ssod.request_lines())
 
 
-def test_set_creates_a_missing_configuration(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_set_creates_a_missing_configuration(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     """Version 0 in the request means that the configuration must not exist yet."""
-    filled.answers[f"GET {PATH}"] = problem(404, "config-not-found")
+    config_ssod.answers[f"GET {PATH}"] = problem(404, "config-not-found")
     assert ssoctl("config", "put", "billing", "db", "--set", "host=new").code == 0
-    assert filled.requests[-1].body == {"properties": {"host": "new"}, "if_version": 0}
+    assert config_ssod.requests[-1].body == {"properties": {"host": "new"}, "if_version": 0}
 
 
-def test_set_with_a_file_does_not_read_the_stored_properties(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_set_with_a_file_does_not_read_the_stored_properties(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     stdin = json.dumps({"password": CANARY}).encode()
     assert ssoctl("config", "put", "billing", "db", "-", "--set", "host=new", stdin=stdin).code == 0
-    assert filled.requests[-1].body == {"properties": {"host": "new", "password": CANARY}}
-    assert filled.asked() == ["GET /v1/applications/billing", f"PUT {PATH}"]
+    assert config_ssod.requests[-1].body == {"properties": {"host": "new", "password": CANARY}}
+    assert config_ssod.request_lines() == ["GET /v1/applications/billing", f"PUT {PATH}"]
 
 
-def test_set_refuses_masked_fields_and_suggests_ask(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("config", "put", "billing", "db", "--set", f"password={CANARY}")
-    assert finished.code == 2
-    assert "masked fields, and nothing was changed: password" in finished.err
-    assert "disclosed" in finished.err and "ssoctl config put billing db --ask password" in finished.err
-    assert CANARY not in finished.err
-    assert filled.asked() == ["GET /v1/applications/billing"]
+def test_set_refuses_masked_fields_and_suggests_ask(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    result = ssoctl("config", "put", "billing", "db", "--set", f"password={CANARY}")
+    assert result.code == 2
+    assert "masked fields, and nothing was changed: password" in result.err
+    assert "disclosed" in result.err and "ssoctl config put billing db --ask password" in result.err
+    assert CANARY not in result.err
+    assert config_ssod.request_lines() == ["GET /v1/applications/billing"]
 
 
 @pytest.mark.parametrize("assignments", [[CANARY], [f"={CANARY}"], ["host=a", f"host={CANARY}"]])
-def test_set_refuses_invalid_assignments_without_quoting_them(filled: FakeSsod, ssoctl: Ssoctl, assignments: list[str]) -> None:
-    finished = ssoctl("config", "put", "billing", "db", *(word for text in assignments for word in ("--set", text)))
-    assert finished.code == 2
-    assert CANARY not in finished.err
-    assert filled.requests == []
+def test_set_refuses_invalid_assignments_without_quoting_them(
+    config_ssod: FakeSsod, ssoctl: Ssoctl, assignments: list[str]
+) -> None:
+    result = ssoctl("config", "put", "billing", "db", *(word for text in assignments for word in ("--set", text)))
+    assert result.code == 2
+    assert CANARY not in result.err
+    assert config_ssod.requests == []
 
 
-def test_put_requires_input(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_put_requires_input(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert ssoctl("config", "put", "billing", "db").code == 2
-    assert filled.requests == []
+    assert config_ssod.requests == []
 
 
-def test_set_fails_if_somebody_else_changed_the_configuration(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_set_fails_if_somebody_else_changed_the_configuration(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     def put(request: Request) -> Reply:
-        return problem(409, "version-conflict") if request.body["if_version"] == 3 else ok(WRITTEN)
+        return problem(409, "version-conflict") if request.body["if_version"] == 3 else ok(PUT_RESPONSE)
 
-    filled.answers[f"PUT {PATH}"] = put
+    config_ssod.answers[f"PUT {PATH}"] = put
     assert ssoctl("config", "put", "billing", "db", "--set", "host=new").code == 1
 
 
-def test_delete_requires_yes_except_for_a_dry_run(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_delete_requires_yes_except_for_a_dry_run(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     assert ssoctl("config", "delete", "billing", "db").code == 2
     assert ssoctl("config", "delete", "billing", "db", "--dry-run").out == "billing/db, version 3, would be deleted\n"
     assert ssoctl("config", "delete", "billing", "db", "--yes").out == "billing/db, version 3, is deleted\n"
-    assert filled.asked() == [f"DELETE {PATH}?dry_run=true", f"DELETE {PATH}"]
+    assert config_ssod.request_lines() == [f"DELETE {PATH}?dry_run=true", f"DELETE {PATH}"]
 
 
 @pytest.mark.parametrize("value", [f"{CANARY}\n", CANARY, f"{CANARY}\r\n"])
-def test_ask_reads_one_masked_field_from_standard_input(filled: FakeSsod, ssoctl: Ssoctl, value: str) -> None:
+def test_ask_reads_one_masked_field_from_standard_input(config_ssod: FakeSsod, ssoctl: Ssoctl, value: str) -> None:
     """The other properties stay the same."""
-    filled.answers[f"GET {PATH}?reveal=true"] = HIDDEN | {"properties": {"host": "h", "password": "old"}}
-    finished = ssoctl("config", "put", "billing", "db", "--ask", "password", stdin=value.encode())
-    assert finished.code == 0, finished.err
-    assert filled.requests[-1].body == {"properties": {"host": "h", "password": CANARY}, "if_version": 3}
-    assert CANARY not in finished.out + finished.err
+    config_ssod.answers[f"GET {PATH}?reveal=true"] = MASKED_CONFIG | {"properties": {"host": "h", "password": "old"}}
+    result = ssoctl("config", "put", "billing", "db", "--ask", "password", stdin=value.encode())
+    assert result.code == 0, result.err
+    assert config_ssod.requests[-1].body == {"properties": {"host": "h", "password": CANARY}, "if_version": 3}
+    assert CANARY not in result.out + result.err
 
 
 PUT = ("config", "put", "billing", "db")
@@ -208,20 +210,20 @@ SEVERAL_LINES = ["a\nb\n", "a\r\nb\r\n", "a\rb\r", "a\nb", "\ufeffa\nb\n", " a\n
         ("ø\r\n".encode("utf-8-sig"), "ø"),
     ],
 )
-def test_ask_changes_only_a_single_line(filled: FakeSsod, ssoctl: Ssoctl, piped: bytes, stored: str) -> None:
+def test_ask_changes_only_a_single_line(config_ssod: FakeSsod, ssoctl: Ssoctl, piped: bytes, stored: str) -> None:
     assert ssoctl(*PUT, "--ask", "password", stdin=piped).code == 0
-    assert filled.requests[-1].body["properties"]["password"] == stored
+    assert config_ssod.requests[-1].body["properties"]["password"] == stored
 
 
 @pytest.mark.parametrize("value", [*SEVERAL_LINES, "a\n", "\ufeffa", ""])
-def test_file_is_stored_byte_for_byte(filled: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, value: str) -> None:
+def test_file_is_stored_byte_for_byte(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, value: str) -> None:
     (tmp_path / "a=b").write_bytes(value.encode())
     assert ssoctl(*PUT, "--file", f"password={tmp_path}/a=b", "--file", "key=-", stdin=value.encode()).code == 0
-    assert filled.requests[-1].body == {"properties": {"host": "h", "password": value, "key": value}, "if_version": 3}
+    assert config_ssod.requests[-1].body == {"properties": {"host": "h", "password": value, "key": value}, "if_version": 3}
 
 
 @pytest.mark.parametrize(("value", "warned"), [(b"a\n", True), (b"a\n\n", True), (b"a\nb\n", False)])
-def test_file_warns_of_a_line_end_after_a_single_line(filled: FakeSsod, ssoctl: Ssoctl, value: bytes, warned: bool) -> None:
+def test_file_warns_of_a_line_end_after_a_single_line(config_ssod: FakeSsod, ssoctl: Ssoctl, value: bytes, warned: bool) -> None:
     assert ("line end around it" in ssoctl(*PUT, "--file", "password=-", stdin=value).err) is warned
 
 
@@ -238,12 +240,12 @@ def test_file_warns_of_a_line_end_after_a_single_line(filled: FakeSsod, ssoctl: 
     ids=["NUL", "binary", "UTF-16", "encrypted", "long"],
 )
 def test_value_that_cannot_be_stored_as_it_is_is_refused(
-    filled: FakeSsod, ssoctl: Ssoctl, option: tuple[str, str], content: bytes, words: str
+    config_ssod: FakeSsod, ssoctl: Ssoctl, option: tuple[str, str], content: bytes, words: str
 ) -> None:
-    finished = ssoctl(*PUT, *option, stdin=content)
-    assert (finished.code, filled.requests) == (2, [])
-    assert words in finished.err
-    assert CANARY not in finished.err
+    result = ssoctl(*PUT, *option, stdin=content)
+    assert (result.code, config_ssod.requests) == (2, [])
+    assert words in result.err
+    assert CANARY not in result.err
 
 
 @pytest.mark.parametrize(
@@ -257,68 +259,68 @@ def test_value_that_cannot_be_stored_as_it_is_is_refused(
         (["--file", "host=-", "-"], "only one of"),
     ],
 )
-def test_unclear_source_of_a_value_is_refused(filled: FakeSsod, ssoctl: Ssoctl, options: list[str], words: str) -> None:
-    finished = ssoctl(*PUT, *options)
-    assert (finished.code, filled.requests) == (2, [])
-    assert words in finished.err
+def test_unclear_source_of_a_value_is_refused(config_ssod: FakeSsod, ssoctl: Ssoctl, options: list[str], words: str) -> None:
+    result = ssoctl(*PUT, *options)
+    assert (result.code, config_ssod.requests) == (2, [])
+    assert words in result.err
 
 
-def test_ask_reads_a_line_at_a_terminal_without_echo(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    code, screen = at_a_terminal(ssoctl, [*PUT, "--ask", "password"], [("password: ", f"ø {CANARY}\n")])
-    assert (code, filled.requests[-1].body["properties"]["password"]) == (0, f"ø {CANARY}")
+def test_ask_reads_a_line_at_a_terminal_without_echo(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    code, screen = run_in_terminal(ssoctl, [*PUT, "--ask", "password"], [("password: ", f"ø {CANARY}\n")])
+    assert (code, config_ssod.requests[-1].body["properties"]["password"]) == (0, f"ø {CANARY}")
     assert CANARY not in screen
 
 
 @pytest.mark.parametrize("pasted", [f"a\n{CANARY}\n", f"a\n{CANARY}", "x" * 5000 + "\n"], ids=["lines", "no line end", "long"])
-def test_ask_refuses_what_a_terminal_would_cut(filled: FakeSsod, ssoctl: Ssoctl, pasted: str) -> None:
-    code, screen = at_a_terminal(ssoctl, [*PUT, "--ask", "password"], [("password: ", pasted)])
-    assert (code, filled.requests) == (2, [])
+def test_ask_refuses_what_a_terminal_would_cut(config_ssod: FakeSsod, ssoctl: Ssoctl, pasted: str) -> None:
+    code, screen = run_in_terminal(ssoctl, [*PUT, "--ask", "password"], [("password: ", pasted)])
+    assert (code, config_ssod.requests) == (2, [])
     assert "--file password=PATH" in screen
     assert CANARY not in screen
 
 
-class WithALog(Ssoctl):
+class SsoctlWithErrorLog(Ssoctl):
     """Writes its error messages to a file."""
 
     def command(self, *arguments: str | Path) -> list[str]:
         return ["sh", "-c", '"$@" 2>/dev/null', "sh", *super().command(*arguments)]
 
 
-@pytest.mark.parametrize("kind", [Ssoctl, WithALog])
+@pytest.mark.parametrize("kind", [Ssoctl, SsoctlWithErrorLog])
 @pytest.mark.parametrize(("answer", "code", "written"), [("y\n", 0, 1), ("\n", 1, 0)])
 def test_put_asks_in_a_terminal_before_it_removes_properties(
-    filled: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, answer: str, code: int, written: int, kind: type[Ssoctl]
+    config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, answer: str, code: int, written: int, kind: type[Ssoctl]
 ) -> None:
-    filled.answers[f"PUT {PATH}?dry_run=true"] = {
+    config_ssod.answers[f"PUT {PATH}?dry_run=true"] = {
         "version": 4,
         "changes": {"added": [], "changed": [], "removed": ["host", "port"]},
     }
     file = tmp_path / "p.json"
     file.write_text(json.dumps({"password": CANARY}))
-    ended, screen = at_a_terminal(
+    exit_code, screen = run_in_terminal(
         kind(ssoctl.socket, ssoctl.monkeypatch), ["config", "put", "billing", "db", file], [("[y/N]", answer)]
     )
-    assert (ended, filled.asked().count(f"PUT {PATH}")) == (code, written)
+    assert (exit_code, config_ssod.request_lines().count(f"PUT {PATH}")) == (code, written)
     assert "remove host, port from billing/db" in screen
 
 
-def test_put_does_not_ask_in_a_task_of_ansible(filled: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_put_does_not_ask_in_a_task_of_ansible(config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """Without pipelining, Ansible gives its tasks a terminal as standard input, and nobody can answer there."""
 
     class Task(Ssoctl):
         def command(self, *arguments: str | Path) -> list[str]:
             return ["sh", "-c", '"$@" >/dev/null 2>&1', "sh", *super().command(*arguments)]
 
-    filled.answers[f"PUT {PATH}?dry_run=true"] = {"version": 4, "changes": {"added": [], "changed": [], "removed": ["host"]}}
+    config_ssod.answers[f"PUT {PATH}?dry_run=true"] = {"version": 4, "changes": {"added": [], "changed": [], "removed": ["host"]}}
     file = tmp_path / "p.json"
     file.write_text(json.dumps({"password": CANARY}))
     task = Task(ssoctl.socket, ssoctl.monkeypatch)
-    ended, screen = at_a_terminal(task, ["config", "put", "billing", "db", file], [("[y/N]", "\n")])
-    assert (ended, screen, filled.asked().count(f"PUT {PATH}")) == (0, "", 1)
+    exit_code, screen = run_in_terminal(task, ["config", "put", "billing", "db", file], [("[y/N]", "\n")])
+    assert (exit_code, screen, config_ssod.request_lines().count(f"PUT {PATH}")) == (0, "", 1)
 
 
-def test_get_escapes_characters_that_the_locale_lacks(filled: FakeSsod, ssoctl: Ssoctl) -> None:
-    filled.answers[f"GET {PATH}"] = HIDDEN | {"properties": {"host": "Köln"}, "masked": []}
+def test_get_escapes_characters_that_the_locale_lacks(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    config_ssod.answers[f"GET {PATH}"] = MASKED_CONFIG | {"properties": {"host": "Köln"}, "masked": []}
     told = []
     for option in ([], ["--json"]):
         command = ssoctl.command("config", "get", "billing", "db", *option)
@@ -329,25 +331,29 @@ def test_get_escapes_characters_that_the_locale_lacks(filled: FakeSsod, ssoctl: 
     assert json.loads(told[1])["properties"] == {"host": "Köln"}
 
 
-def test_get_prints_json_that_is_utf_8_in_every_locale(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_get_prints_json_that_is_utf_8_in_every_locale(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     """In LANG=de_DE, Python would write the ISO-8859-1 byte of the letter."""
-    sent = json.dumps(HIDDEN | {"properties": {"host": "Köln"}, "masked": []}, ensure_ascii=False)
-    filled.answers[f"GET {PATH}"] = Reply(200, sent.encode())
+    sent = json.dumps(MASKED_CONFIG | {"properties": {"host": "Köln"}, "masked": []}, ensure_ascii=False)
+    config_ssod.answers[f"GET {PATH}"] = Reply(200, sent.encode())
     environment = ssoctl.environment | {"PYTHONIOENCODING": "iso-8859-1"}
     command = ssoctl.command("config", "get", "billing", "db", "--json")
     printed = subprocess.run(command, env=environment, capture_output=True, check=True).stdout
     assert json.loads(printed.decode())["properties"] == {"host": "Köln"}
 
 
-def test_put_refuses_half_a_surrogate_pair(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_put_refuses_half_a_surrogate_pair(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     """JSON can contain half a character as an escape sequence, but valid text cannot."""
-    finished = ssoctl("config", "put", "billing", "db", "-", stdin=b'{"host": "\\ud83d"}')
-    assert (finished.code, "save the file as UTF-8" in finished.err, filled.requests) == (2, True, [])
+    result = ssoctl("config", "put", "billing", "db", "-", stdin=b'{"host": "\\ud83d"}')
+    assert (result.code, "save the file as UTF-8" in result.err, config_ssod.requests) == (2, True, [])
 
 
-def test_put_refuses_a_key_that_lost_its_line_breaks_and_warns_of_spaces(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_put_refuses_a_key_that_lost_its_line_breaks_and_warns_of_spaces(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     refused = ssoctl("config", "put", "billing", "db", "-", stdin=b'{"host": "-----BEGIN PRIVATE KEY----- MIIE"}')
-    assert (refused.code, "host has a key or certificate without its line breaks" in refused.err, filled.requests) == (2, True, [])
+    assert (refused.code, "host has a key or certificate without its line breaks" in refused.err, config_ssod.requests) == (
+        2,
+        True,
+        [],
+    )
     for value in ("h1 ", "h\u200b1"):
         assert (
             "an invisible character: host"
@@ -355,8 +361,8 @@ def test_put_refuses_a_key_that_lost_its_line_breaks_and_warns_of_spaces(filled:
         )
 
 
-def test_account_with_a_single_backslash_is_refused_before_it_is_sent(filled: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_account_with_a_single_backslash_is_refused_before_it_is_sent(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     """JSON reads the backslash and the b as a control character."""
-    finished = ssoctl("config", "put", "billing", "db", "-", stdin=rb'{"host": "h", "user": "CORP\bob"}')
-    assert (finished.code, "in user; nothing was changed" in finished.err, filled.requests) == (2, True, [])
-    assert r"write \\ for a backslash" in finished.err
+    result = ssoctl("config", "put", "billing", "db", "-", stdin=rb'{"host": "h", "user": "CORP\bob"}')
+    assert (result.code, "in user; nothing was changed" in result.err, config_ssod.requests) == (2, True, [])
+    assert r"write \\ for a backslash" in result.err

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from ssoctl_harness import Ssoctl
-from test_ssoctl_check import GOOD
+from test_ssoctl_check import VALID_CONFIG
 
 from ssod.db.engine import connect
 
@@ -15,7 +15,7 @@ from ssod.db.engine import connect
 @pytest.fixture
 def file(tmp_path: Path) -> Path:
     path = tmp_path / "ssod.toml"
-    path.write_text(GOOD.format(database=str(tmp_path / "sso.db").lstrip("/")))
+    path.write_text(VALID_CONFIG.format(database=str(tmp_path / "sso.db").lstrip("/")))
     return path
 
 
@@ -26,9 +26,9 @@ def last_word(text: str) -> str:
 def test_migrate_changes_the_schema_only_once(ssoctl: Ssoctl, file: Path) -> None:
     words = []
     for option in (["--check"], [], [], ["--check"]):
-        finished = ssoctl("database", "migrate", "--config", file, *option)
-        assert finished.code == 0, finished.err
-        words.append(last_word(finished.out))
+        result = ssoctl("database", "migrate", "--config", file, *option)
+        assert result.code == 0, result.err
+        words.append(last_word(result.out))
     assert words == ["changed", "changed", "unchanged", "unchanged"]
 
 
@@ -43,11 +43,11 @@ def test_migrate_refuses_an_invalid_configuration(ssoctl: Ssoctl, file: Path) ->
 
 
 def test_migrate_exits_with_code_5_if_the_database_cannot_be_opened(ssoctl: Ssoctl, file: Path) -> None:
-    file.write_text(GOOD.format(database="absent/sso.db"))
-    finished = ssoctl("database", "migrate", "--config", file)
-    assert finished.code == 5
-    assert finished.err.startswith("ssoctl: the SSO database cannot be used: unable to open database file")
-    assert finished.out == ""
+    file.write_text(VALID_CONFIG.format(database="absent/sso.db"))
+    result = ssoctl("database", "migrate", "--config", file)
+    assert result.code == 5
+    assert result.err.startswith("ssoctl: the SSO database cannot be used: unable to open database file")
+    assert result.out == ""
 
 
 @pytest.mark.parametrize(
@@ -60,17 +60,17 @@ def test_migrate_exits_with_code_5_if_the_database_cannot_be_opened(ssoctl: Ssoc
     ],
 )
 def test_migrate_refuses_an_invalid_password_file(
-    ssoctl: Ssoctl, file: Path, tmp_path: Path, content: bytes | None, why: str
+    ssoctl: Ssoctl, file: Path, tmp_path: Path, content: bytes | None, reason: str
 ) -> None:
     password = tmp_path / "password"
     if content is not None:
         password.write_bytes(content)
     file.write_text(file.read_text().replace("[access]", f'password_file = "{password}"\n[access]'))
-    finished = ssoctl("database", "migrate", "--config", file)
-    assert finished.code == 2
-    assert f"database.password_file: {password}" in finished.err
-    assert why in finished.err
-    assert "canary" not in finished.err
+    result = ssoctl("database", "migrate", "--config", file)
+    assert result.code == 2
+    assert f"database.password_file: {password}" in result.err
+    assert reason in result.err
+    assert "canary" not in result.err
 
 
 @pytest.mark.parametrize("saved", ["Zoë 7", "Zoë 7\r\n", "\n\nZoë 7\n\n"])
@@ -94,13 +94,13 @@ def test_password_in_the_url_may_contain_a_question_mark() -> None:
 
 def test_migrate_refuses_an_invalid_url_without_quoting_it(ssoctl: Ssoctl, file: Path) -> None:
     url = "postgresql+psycopg://u@h:canary-port/x?sslmode=verify-full"
-    file.write_text(GOOD.replace("sqlite:////{database}", url))
-    finished = ssoctl("database", "migrate", "--config", file)
-    assert finished.code == 2
-    assert "canary" not in finished.err
+    file.write_text(VALID_CONFIG.replace("sqlite:////{database}", url))
+    result = ssoctl("database", "migrate", "--config", file)
+    assert result.code == 2
+    assert "canary" not in result.err
 
 
-def tell(path: Path, oldest: str) -> None:
+def set_future_schema(path: Path, oldest: str) -> None:
     """Change the database as a later version would. `oldest` is the oldest schema whose ssod can still use it."""
     connection = sqlite3.connect(path)
     connection.execute("UPDATE alembic_version SET version_num = '9999'")
@@ -113,14 +113,14 @@ def test_migrate_keeps_the_schema_of_a_later_version(ssoctl: Ssoctl, file: Path,
     """The command succeeds if the schema still supports this version. Otherwise it fails. With --check, the result is the same."""
     ssoctl("database", "migrate", "--config", file)
     for option in (["--check"], []):
-        tell(tmp_path / "sso.db", "0002")
-        finished = ssoctl("database", "migrate", "--config", file, *option)
-        assert (finished.code, last_word(finished.out)) == (0, "unchanged")
-        tell(tmp_path / "sso.db", "9999")
-        finished = ssoctl("database", "migrate", "--config", file, *option)
-        assert finished.code == 1
-        assert "by ssod 99.1" in finished.err
-        assert "install ssod 99.1" in finished.err
+        set_future_schema(tmp_path / "sso.db", "0002")
+        result = ssoctl("database", "migrate", "--config", file, *option)
+        assert (result.code, last_word(result.out)) == (0, "unchanged")
+        set_future_schema(tmp_path / "sso.db", "9999")
+        result = ssoctl("database", "migrate", "--config", file, *option)
+        assert result.code == 1
+        assert "by ssod 99.1" in result.err
+        assert "install ssod 99.1" in result.err
 
 
 def test_copy_refuses_a_missing_dump_and_an_sqlite_target(ssoctl: Ssoctl, tmp_path: Path) -> None:
@@ -133,5 +133,5 @@ def test_copy_refuses_a_missing_dump_and_an_sqlite_target(ssoctl: Ssoctl, tmp_pa
 def test_copy_refuses_a_file_that_is_not_sqlite(ssoctl: Ssoctl, tmp_path: Path) -> None:
     dump = tmp_path / "dump"
     dump.write_bytes(b"PGDMP" * 1000)
-    finished = ssoctl("database", "copy", dump, "--database", "postgresql+psycopg://ssod@/sso")
-    assert (finished.code, "file is not a database" in finished.err) == (1, True)
+    result = ssoctl("database", "copy", dump, "--database", "postgresql+psycopg://ssod@/sso")
+    assert (result.code, "file is not a database" in result.err) == (1, True)

@@ -34,7 +34,7 @@ Run = Callable[..., "subprocess.CompletedProcess[bytes]"]
 def run(ssoctl: Ssoctl) -> Run:
     """`ssoctl exec` with these arguments, in a separate process."""
 
-    def finished(*arguments: str, **variables: str) -> subprocess.CompletedProcess[bytes]:
+    def result(*arguments: str, **variables: str) -> subprocess.CompletedProcess[bytes]:
         kept = {name: value for name, value in ssoctl.environment.items() if name not in ("PASSWORD", "CREDENTIALS_DIRECTORY")}
         command, pipe = ssoctl.command("exec", *arguments), subprocess.PIPE
         # A forked process does not read the locale again.
@@ -43,22 +43,22 @@ def run(ssoctl: Ssoctl) -> Run:
             out, err = process.communicate(timeout=LIMIT)
         return subprocess.CompletedProcess(command, process.returncode, out, err)
 
-    return finished
+    return result
 
 
 def test_exec_passes_values_as_environment_variables(run: Run) -> None:
     """The values arrive unchanged. The program gets the arguments after the dashes, including its own options."""
     script = 'printf %s "$DB_HOST|$PASSWORD|$1|$2"'
-    finished = run("billing", "prod", "--", "sh", "-c", script, "sh", "--json", "--")
-    assert finished.stdout.decode() == f"db1|{VALUES['password']}|--json|--"
-    assert (finished.returncode, finished.stderr) == (0, b"")
+    result = run("billing", "prod", "--", "sh", "-c", script, "sh", "--json", "--")
+    assert result.stdout.decode() == f"db1|{VALUES['password']}|--json|--"
+    assert (result.returncode, result.stderr) == (0, b"")
 
 
 def test_exec_passes_values_as_utf_8_in_every_locale(run: Run) -> None:
     """A password has the same bytes on a host whose locale lacks its characters."""
     script = 'printf %s "$PASSWORD"'
-    finished = run("billing", "prod", "--", "sh", "-c", script, LC_ALL="C", PYTHONUTF8="0", PYTHONCOERCECLOCALE="0")
-    assert (finished.stdout, finished.stderr) == (VALUES["password"].encode(), b"")
+    result = run("billing", "prod", "--", "sh", "-c", script, LC_ALL="C", PYTHONUTF8="0", PYTHONCOERCECLOCALE="0")
+    assert (result.stdout, result.stderr) == (VALUES["password"].encode(), b"")
 
 
 def test_exec_adds_the_prefix_to_each_variable(run: Run) -> None:
@@ -85,9 +85,9 @@ def test_exec_can_pass_values_as_private_files_in_memory(run: Run) -> None:
     cd "$CREDENTIALS_DIRECTORY" && ls && cat password && sh -c 'cat "$CREDENTIALS_DIRECTORY/db-host"' && echo
     stat --format %a . password && stat --file-system --format %T . && env | grep -c canary
     """
-    finished = run("billing", "prod", "--files", "--", "sh", "-c", script)
-    lines = finished.stdout.decode().splitlines()
-    assert lines == ["db-host", "password", "canary-7f3a91 ü", "db1", "500", "400", "ramfs", "0"], finished
+    result = run("billing", "prod", "--files", "--", "sh", "-c", script)
+    lines = result.stdout.decode().splitlines()
+    assert lines == ["db-host", "password", "canary-7f3a91 ü", "db1", "500", "400", "ramfs", "0"], result
 
 
 def test_exec_can_use_another_variable_for_the_directory(run: Run) -> None:
@@ -137,9 +137,9 @@ def test_exec_refuses_invalid_arguments_before_it_requests_values(
     fake: FakeSsod, run: Run, arguments: list[str], variables: dict[str, str], reason: str
 ) -> None:
     """ssod gets no request."""
-    finished = run(*arguments, **variables)
-    assert finished.returncode == 2
-    assert reason in finished.stderr.decode()
+    result = run(*arguments, **variables)
+    assert result.returncode == 2
+    assert reason in result.stderr.decode()
     assert fake.requests == []
 
 
@@ -164,25 +164,25 @@ def test_exec_refuses_unsafe_or_invalid_variables(
     contain the value.
     """
     fake.answers[READ] = CONFIG | {"properties": properties}
-    finished = run("billing", "prod", "--", "sh", "-c", "echo ran", **variables)
-    assert (finished.returncode, finished.stdout) == (2, b"")
-    assert reason in finished.stderr.decode()
-    assert b"evil" not in finished.stderr
+    result = run("billing", "prod", "--", "sh", "-c", "echo ran", **variables)
+    assert (result.returncode, result.stdout) == (2, b"")
+    assert reason in result.stderr.decode()
+    assert b"evil" not in result.stderr
 
 
 def test_exec_does_not_run_the_program_if_ssod_refuses(fake: FakeSsod, run: Run) -> None:
     """The exit code is the usual one for this error."""
     fake.answers[READ] = problem(403, "forbidden")
-    finished = run("billing", "prod", "--", "sh", "-c", "echo ran")
-    assert (finished.returncode, finished.stdout) == (3, b"")
+    result = run("billing", "prod", "--", "sh", "-c", "echo ran")
+    assert (result.returncode, result.stdout) == (3, b"")
 
 
 def test_exec_warns_if_values_come_from_the_cache(fake: FakeSsod, run: Run) -> None:
     """The program still runs."""
     fake.answers[READ] = CONFIG | {"cached_at": "2026-11-23T10:00:00Z"}
-    finished = run("billing", "prod", "--", "sh", "-c", "echo ran")
-    assert finished.stdout == b"ran\n"
-    assert b"read at 2026-11-23T10:00:00Z" in finished.stderr
+    result = run("billing", "prod", "--", "sh", "-c", "echo ran")
+    assert result.stdout == b"ran\n"
+    assert b"read at 2026-11-23T10:00:00Z" in result.stderr
 
 
 def test_exec_help_shows_where_to_write_the_program(run: Run) -> None:

@@ -21,24 +21,24 @@ from waiting import LIMIT
 from ssod.cli.fast.fastpath import COMMANDS, DEFAULT_SOCKET, FastCommand, match_command
 
 FIT = {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}
-TAKEN = {"changed": True, "epoch": 3, "master": "m2", "servers": []}
-LEFT = {"changed": True, "epoch": 3, "recorded": True}
+ACTIVATED = {"changed": True, "epoch": 3, "master": "m2", "servers": []}
+DEACTIVATED = {"changed": True, "epoch": 3, "recorded": True}
 UNFIT = {"mastership": "unconfirmed", "mandate": True, "score": 0, "reason": "its certificate\nexpired; \x1b[31mno keyring"}
 
 
 def test_fitness_prints_one_value_per_line(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/master/fitness"] = FIT
-    finished = ssoctl("master", "fitness")
-    assert (finished.code, finished.out, finished.err) == (0, "mastership=passive\nmandate=no\nscore=100\nreason=\n", "")
+    result = ssoctl("master", "fitness")
+    assert (result.code, result.out, result.err) == (0, "mastership=passive\nmandate=no\nscore=100\nreason=\n", "")
 
 
 def test_fitness_prints_the_reason_on_one_line(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """The exit code does not depend on the score."""
     fake.answers["GET /v1/master/fitness"] = UNFIT
-    finished = ssoctl("master", "fitness")
-    assert finished.code == 0
+    result = ssoctl("master", "fitness")
+    assert result.code == 0
     lines = ["mastership=unconfirmed", "mandate=yes", "score=0", "reason=its certificate expired;  [31mno keyring"]
-    assert finished.out.splitlines() == lines
+    assert result.out.splitlines() == lines
 
 
 def test_fitness_prints_the_answer_of_ssod_as_json(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -49,11 +49,15 @@ def test_fitness_prints_the_answer_of_ssod_as_json(fake: FakeSsod, ssoctl: Ssoct
 @pytest.mark.parametrize("words", COMMANDS, ids=" ".join)
 def test_cluster_commands_load_no_slow_modules(fake: FakeSsod, ssoctl: Ssoctl, words: tuple[str, ...]) -> None:
     """The cluster checks every member every few seconds. While it moves the master, nothing can be encrypted."""
-    fake.answers |= {"GET /v1/master/fitness": FIT, "POST /v1/master/activate": TAKEN, "POST /v1/master/deactivate": LEFT}
+    fake.answers |= {
+        "GET /v1/master/fitness": FIT,
+        "POST /v1/master/activate": ACTIVATED,
+        "POST /v1/master/deactivate": DEACTIVATED,
+    }
     command = [sys.executable, "-X", "importtime", *ssoctl.command(*words)[1:]]
-    finished = subprocess.run(command, env=ssoctl.environment, capture_output=True, text=True, check=True)
-    assert finished.stdout
-    loaded = {line.rpartition("|")[2].strip().partition(".")[0] for line in finished.stderr.splitlines()}
+    result = subprocess.run(command, env=ssoctl.environment, capture_output=True, text=True, check=True)
+    assert result.stdout
+    loaded = {line.rpartition("|")[2].strip().partition(".")[0] for line in result.stderr.splitlines()}
     assert "json" in loaded
     assert not loaded & {"typer", "rich", "msgspec", "http", "asyncio", "cryptography", "click"}
 
@@ -61,9 +65,9 @@ def test_cluster_commands_load_no_slow_modules(fake: FakeSsod, ssoctl: Ssoctl, w
 @pytest.mark.parametrize("answer", [Reply(200, b"no json"), Reply(200, b"{}"), Reply(200, b"[]")])
 def test_fitness_exits_with_code_6_for_an_unexpected_answer(fake: FakeSsod, ssoctl: Ssoctl, answer: Reply) -> None:
     fake.answers["GET /v1/master/fitness"] = answer
-    finished = ssoctl("master", "fitness")
-    assert (finished.code, finished.out) == (6, "")
-    assert str(ssoctl.socket) in finished.err
+    result = ssoctl("master", "fitness")
+    assert (result.code, result.out) == (6, "")
+    assert str(ssoctl.socket) in result.err
 
 
 def test_fitness_exits_with_code_2_if_ssod_does_not_support_it(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -73,9 +77,9 @@ def test_fitness_exits_with_code_2_if_ssod_does_not_support_it(fake: FakeSsod, s
 
 def test_fitness_exits_with_code_6_if_ssod_is_not_running(ssoctl: Ssoctl, tmp_path: Path) -> None:
     command = [sys.executable, "-m", "ssod.cli", "--socket", str(tmp_path / "absent"), "master", "fitness"]
-    finished = subprocess.run(command, env=ssoctl.environment, capture_output=True, text=True, check=False)
-    assert finished.returncode == 6
-    assert "systemctl status ssod" in finished.stderr
+    result = subprocess.run(command, env=ssoctl.environment, capture_output=True, text=True, check=False)
+    assert result.returncode == 6
+    assert "systemctl status ssod" in result.stderr
 
 
 @pytest.mark.parametrize(
@@ -104,47 +108,47 @@ def test_cluster_commands_use_the_socket_from_the_environment(monkeypatch: pytes
     assert match_command(["master", "fitness"]) == ("/elsewhere", COMMANDS["master", "fitness"])
 
 
-ACTS = [words for words in COMMANDS if "--brief" in words]
+BRIEF_COMMANDS = [words for words in COMMANDS if "--brief" in words]
 
 
 def test_brief_commands_print_the_same_as_full_commands(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    fake.answers |= {"POST /v1/master/activate": TAKEN, "POST /v1/master/deactivate": LEFT}
-    for words in ACTS:
+    fake.answers |= {"POST /v1/master/activate": ACTIVATED, "POST /v1/master/deactivate": DEACTIVATED}
+    for words in BRIEF_COMMANDS:
         whole = [word for word in words if word != "--brief"]
-        assert _alone(ssoctl, *words) == _alone(ssoctl, *whole)
+        assert run_in_subprocess(ssoctl, *words) == run_in_subprocess(ssoctl, *whole)
 
 
 def test_brief_deactivate_warns_if_the_database_did_not_record_it(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    fake.answers["POST /v1/master/deactivate"] = LEFT | {"recorded": False}
-    code, out, err = _alone(ssoctl, "master", "deactivate", "--yes", "--brief")
+    fake.answers["POST /v1/master/deactivate"] = DEACTIVATED | {"recorded": False}
+    code, out, err = run_in_subprocess(ssoctl, "master", "deactivate", "--yes", "--brief")
     assert (code, out) == (0, "this server has left the role of master, epoch 3\n")
     assert "may have to wait for 6 s" in err
 
 
-@pytest.mark.parametrize("words", ACTS, ids=" ".join)
+@pytest.mark.parametrize("words", BRIEF_COMMANDS, ids=" ".join)
 def test_brief_commands_explain_a_refusal_like_full_commands(fake: FakeSsod, ssoctl: Ssoctl, words: tuple[str, ...]) -> None:
     """They send the request only once."""
     fake.answers[f"POST /v1/master/{words[1]}"] = problem(409, "activation-refused", conditions=["no backup"])
-    code, out, err = _alone(ssoctl, *words)
+    code, out, err = run_in_subprocess(ssoctl, *words)
     assert len(fake.requests) == 1
     assert (code, out) == (1, "") and "  - no backup\n" in err and "  next: next after activation-refused\n" in err
-    assert (code, out, err) == _alone(ssoctl, *(word for word in words if word != "--brief"))
+    assert (code, out, err) == run_in_subprocess(ssoctl, *(word for word in words if word != "--brief"))
 
 
-@pytest.mark.parametrize("words", ACTS, ids=" ".join)
+@pytest.mark.parametrize("words", BRIEF_COMMANDS, ids=" ".join)
 @pytest.mark.parametrize("answer", [Reply(200, b"no json"), Reply(200, b"{}")])
 def test_brief_commands_report_an_unknown_result_after_an_invalid_answer(
     fake: FakeSsod, ssoctl: Ssoctl, words: tuple[str, ...], answer: Reply
 ) -> None:
     fake.answers[f"POST /v1/master/{words[1]}"] = answer
-    code, out, err = _alone(ssoctl, *words)
+    code, out, err = run_in_subprocess(ssoctl, *words)
     assert (code, out) == (6, "") and "`ssoctl master status` shows whether the change was made" in err
 
 
-def _alone(ssoctl: Ssoctl, *words: str) -> tuple[int, str, str]:
+def run_in_subprocess(ssoctl: Ssoctl, *words: str) -> tuple[int, str, str]:
     """Run the command in a separate process, like `ssoctl` itself. Returns exit code, output and errors."""
-    finished = forked.run(ssoctl.command(*words), env=ssoctl.environment)
-    return finished.returncode, finished.stdout, finished.stderr
+    result = forked.run(ssoctl.command(*words), env=ssoctl.environment)
+    return result.returncode, result.stdout, result.stderr
 
 
 def test_ctrl_c_while_fitness_waits_says_what_to_do(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -172,5 +176,7 @@ def test_fitness_ends_quietly_if_its_output_is_closed(fake: FakeSsod, ssoctl: Ss
     os.close(read)
     buffered = ssoctl.environment | {"PYTHONUNBUFFERED": ""}
     with os.fdopen(write, "wb") as nobody:
-        done = subprocess.run(ssoctl.command("master", "fitness"), env=buffered, stdout=nobody, stderr=subprocess.PIPE, check=False)
-    assert (done.returncode, done.stderr) == (0, b"")
+        process = subprocess.run(
+            ssoctl.command("master", "fitness"), env=buffered, stdout=nobody, stderr=subprocess.PIPE, check=False
+        )
+    assert (process.returncode, process.stderr) == (0, b"")

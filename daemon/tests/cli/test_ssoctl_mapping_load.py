@@ -18,7 +18,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from ssoctl_harness import Ssoctl
 from test_ssoctl_mappings import MAPPING
-from test_ssoctl_terminal import at_a_terminal
+from test_ssoctl_terminal import run_in_terminal
 
 from ssod.cli.data import mapping_load
 from ssod.cli.formats.csv_reader import LineError
@@ -71,24 +71,24 @@ def test_csv_reader_returns_each_mapping_with_its_line() -> None:
     ]
 
 
-PLAIN = "principal,external_id,position,PIN\nuser:a,A,1,0815\nuser:b,Zoë,,\n"
+PLAIN_CSV = "principal,external_id,position,PIN\nuser:a,A,1,0815\nuser:b,Zoë,,\n"
 
 
 @pytest.mark.parametrize(
     ("saved", "first"),
     [
-        (PLAIN.replace(",", ";").replace("\n", "\r\n").encode("utf-8-sig"), 2),
-        (PLAIN.replace(",", "\t").replace("\n", "\r\n").encode("utf-16"), 2),
-        (PLAIN.replace("principal,external_id,position,PIN", "Principal,External ID,Position,Pin").encode(), 2),
-        (PLAIN.replace("principal,external_id,position,PIN", "principal\u200b,“external_id”,Position:,PIN\u200b").encode(), 2),
-        (PLAIN.replace("position", "POSITION ").replace(",1,", ",1.0,").encode(), 2),
-        (b"sep=,\r\n" + PLAIN.encode(), 3),
-        (b"Accounts of the gateway,,,\n,,,\n" + PLAIN.encode(), 4),
-        (PLAIN.replace("\n", ",,\n").encode(), 2),
-        (PLAIN.replace(",", ", ").encode(), 2),
-        (PLAIN.replace("\nuser:b", "\n,,,\nuser:b").encode(), 2),
-        (PLAIN.replace("\n", " \n").encode(), 2),
-        (PLAIN.replace("\n", "\t\r\n").encode(), 2),
+        (PLAIN_CSV.replace(",", ";").replace("\n", "\r\n").encode("utf-8-sig"), 2),
+        (PLAIN_CSV.replace(",", "\t").replace("\n", "\r\n").encode("utf-16"), 2),
+        (PLAIN_CSV.replace("principal,external_id,position,PIN", "Principal,External ID,Position,Pin").encode(), 2),
+        (PLAIN_CSV.replace("principal,external_id,position,PIN", "principal\u200b,“external_id”,Position:,PIN\u200b").encode(), 2),
+        (PLAIN_CSV.replace("position", "POSITION ").replace(",1,", ",1.0,").encode(), 2),
+        (b"sep=,\r\n" + PLAIN_CSV.encode(), 3),
+        (b"Accounts of the gateway,,,\n,,,\n" + PLAIN_CSV.encode(), 4),
+        (PLAIN_CSV.replace("\n", ",,\n").encode(), 2),
+        (PLAIN_CSV.replace(",", ", ").encode(), 2),
+        (PLAIN_CSV.replace("\nuser:b", "\n,,,\nuser:b").encode(), 2),
+        (PLAIN_CSV.replace("\n", " \n").encode(), 2),
+        (PLAIN_CSV.replace("\n", "\t\r\n").encode(), 2),
         ("PIN  , principal , external_id , position\n0815 , user:a    , A , 1\n     , user:b    , Zoë         ,\n".encode(), 2),
     ],
     ids=[
@@ -124,7 +124,7 @@ def test_csv_reader_finds_a_field_that_is_named_like_another_column() -> None:
 
 
 def test_csv_reader_uses_the_given_encoding() -> None:
-    found = read_mappings(io.BytesIO(PLAIN.encode("cp1252")), Format.CSV, lambda: ["PIN"], "cp1252")
+    found = read_mappings(io.BytesIO(PLAIN_CSV.encode("cp1252")), Format.CSV, lambda: ["PIN"], "cp1252")
     assert [each.mapping["external_id"] for each in found] == ["A", "Zoë"]
 
 
@@ -138,12 +138,12 @@ def test_yaml_reader_ignores_comments() -> None:
 @pytest.mark.parametrize("size", [1, 2, 3, 5, 7, 11, 4096])
 def test_json_reader_accepts_escaped_characters(size: int) -> None:
     """This also works if a chunk of the text ends inside an escape sequence."""
-    wanted = [{"principal": "user:a", "external_id": "\U00020bb7 \U0001f40e \\ud83d\\udc0e \\ é\n"}]
-    text = io.StringIO(json.dumps(wanted))
+    expected = [{"principal": "user:a", "external_id": "\U00020bb7 \U0001f40e \\ud83d\\udc0e \\ é\n"}]
+    text = io.StringIO(json.dumps(expected))
     source = JsonAsYaml(text)
     parts = iter(lambda: source.read(size), "")
-    assert yaml.safe_load("".join(parts)) == wanted
-    assert [mapping for _, mapping in read(json.dumps(wanted), Format.JSON)] == wanted
+    assert yaml.safe_load("".join(parts)) == expected
+    assert [mapping for _, mapping in read(json.dumps(expected), Format.JSON)] == expected
 
 
 @pytest.mark.parametrize(
@@ -202,10 +202,10 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
         (b"- principal: user:a\n  external_id: a\x00b", 1, "UTF-8"),
     ],
 )
-def test_yaml_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, what: str) -> None:
-    with pytest.raises(LineError, match=what) as bad:
+def test_yaml_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, message: str) -> None:
+    with pytest.raises(LineError, match=message) as raised:
         read(text, Format.YAML)
-    assert (bad.value.line, CANARY in bad.value.message) == (line, False)
+    assert (raised.value.line, CANARY in raised.value.message) == (line, False)
 
 
 @pytest.mark.parametrize("name", ["alice", "bob", "eva", "Lena", "Nina", "victor", "carol"])
@@ -218,9 +218,9 @@ def test_json_with_a_single_backslash_is_refused(name: str) -> None:
 
 
 @pytest.mark.parametrize(("value", "what"), [("NaN", "in quotes"), ('"two\nlines"', r"write \\n")])
-def test_json_with_other_values_than_text_is_refused(value: str, what: str) -> None:
+def test_json_with_other_values_than_text_is_refused(value: str, message: str) -> None:
     """YAML would take them for text. Python writes NaN for a missing value."""
-    with pytest.raises(LineError, match=f"pin .*{what}"):
+    with pytest.raises(LineError, match=f"pin .*{message}"):
         read(f'[{{"principal": "user:a", "external_id": "A", "credentials": {{"pin": {value}}}}}]', Format.JSON)
 
 
@@ -249,10 +249,10 @@ def test_json_with_other_values_than_text_is_refused(value: str, what: str) -> N
         (f'principal,external_id,pin\nuser:a,A,"=""{CANARY}"""\n', 2, "pin is a formula"),
     ],
 )
-def test_csv_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, what: str) -> None:
-    with pytest.raises(LineError, match=what) as bad:
+def test_csv_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, message: str) -> None:
+    with pytest.raises(LineError, match=message) as raised:
         read(text, Format.CSV)
-    assert (bad.value.line, CANARY in bad.value.message) == (line, False)
+    assert (raised.value.line, CANARY in raised.value.message) == (line, False)
 
 
 @given(
@@ -262,8 +262,8 @@ def test_csv_errors_name_the_line_without_quoting_it(text: str | bytes, line: in
 def test_readers_return_mappings_or_a_line_error_for_any_input(content: bytes | str, form: Format) -> None:
     try:
         assert all("principal" in mapping for _, mapping in read(content, form))
-    except LineError as bad:
-        assert bad.line >= 1
+    except LineError as raised:
+        assert raised.line >= 1
 
 
 class Store:
@@ -290,7 +290,7 @@ def store(fake: FakeSsod) -> Store:
     return Store(fake)
 
 
-def csv_of(path: Path, count: int, first: int = 0) -> Path:
+def write_csv(path: Path, count: int, first: int = 0) -> Path:
     lines = [f"user:u{n:06},A{n},{CANARY}{n}" for n in range(first, first + count)]
     path.write_text("\n".join(["principal,external_id,password", *lines, ""]))
     path.chmod(0o600)
@@ -298,13 +298,13 @@ def csv_of(path: Path, count: int, first: int = 0) -> Path:
 
 
 def test_load_sends_batches_in_file_order(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    file = csv_of(tmp_path / "m.csv", 2500)
-    finished = ssoctl("mapping", "load", "app", file)
-    assert finished.code == 0
+    file = write_csv(tmp_path / "m.csv", 2500)
+    result = ssoctl("mapping", "load", "app", file)
+    assert result.code == 0
     assert [len(batch) for batch in store.batches] == [1000, 1000, 500]
     assert store.principals == [f"user:u{n:06}" for n in range(2500)]
-    assert finished.out.startswith("app: 2500 created, 0 changed, 0 unchanged; ")
-    assert finished.err.count("\n") == 1 and "does not know user:u000000, " in finished.err
+    assert result.out.startswith("app: 2500 created, 0 changed, 0 unchanged; ")
+    assert result.err.count("\n") == 1 and "does not know user:u000000, " in result.err
     assert not (tmp_path / "m.csv.progress").exists()
 
 
@@ -312,20 +312,20 @@ def test_large_credentials_make_smaller_batches(
     store: Store, ssoctl: Ssoctl, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(mapping_load, "BATCH_CHARACTERS", 100)
-    assert ssoctl("mapping", "load", "app", csv_of(tmp_path / "m.csv", 12)).code == 0
+    assert ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 12)).code == 0
     assert [len(batch) for batch in store.batches] == [6, 6]
 
 
 def test_load_continues_after_an_interruption(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    file = csv_of(tmp_path / "m.csv", 2500)
+    file = write_csv(tmp_path / "m.csv", 2500)
     store.fail_at = 2
-    finished = ssoctl("mapping", "load", "app", file)
-    assert finished.code == 5
-    assert "none of the mappings in lines 2002 to 2501 was loaded" in finished.err
-    assert "the 2000 mappings before it are loaded; the same command continues after them" in finished.err
+    result = ssoctl("mapping", "load", "app", file)
+    assert result.code == 5
+    assert "none of the mappings in lines 2002 to 2501 was loaded" in result.err
+    assert "the 2000 mappings before it are loaded; the same command continues after them" in result.err
     progress = tmp_path / "m.csv.progress"
     assert progress.stat().st_mode & 0o777 == 0o600
-    assert CANARY not in progress.read_text() + finished.err
+    assert CANARY not in progress.read_text() + result.err
     store.fail_at = None
     again = ssoctl("mapping", "load", "app", file)
     assert [len(batch) for batch in store.batches] == [1000, 1000, 500]
@@ -334,12 +334,12 @@ def test_load_continues_after_an_interruption(store: Store, ssoctl: Ssoctl, tmp_
 
 
 def test_load_continues_after_a_faulty_line_is_corrected(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    file = csv_of(tmp_path / "m.csv", 1500)
+    file = write_csv(tmp_path / "m.csv", 1500)
     file.write_text(file.read_text() + "user:last\n")
-    finished = ssoctl("mapping", "load", "app", file)
-    assert (finished.code, f"{file}:1502: it has 1 cells" in finished.err) == (2, True)
-    assert "the 1000 mappings before it are loaded" in finished.err
-    csv_of(file, 1500)
+    result = ssoctl("mapping", "load", "app", file)
+    assert (result.code, f"{file}:1502: it has 1 cells" in result.err) == (2, True)
+    assert "the 1000 mappings before it are loaded" in result.err
+    write_csv(file, 1500)
     assert ssoctl("mapping", "load", "app", file).code == 0
     assert [len(batch) for batch in store.batches] == [1000, 500]
 
@@ -348,20 +348,20 @@ def test_load_continues_after_a_faulty_line_is_corrected(store: Store, ssoctl: S
 def test_load_refuses_progress_that_does_not_match(
     store: Store, ssoctl: Ssoctl, tmp_path: Path, fake: FakeSsod, change: str
 ) -> None:
-    file = csv_of(tmp_path / "m.csv", 1500)
+    file = write_csv(tmp_path / "m.csv", 1500)
     store.fail_at = 1
     assert ssoctl("mapping", "load", "app", file).code == 5
     store.fail_at, application, progress = None, "app", tmp_path / "m.csv.progress"
     if change == "first line":
         file.write_text(file.read_text().replace("A0,", "B0,", 1))
     elif change == "shorter":
-        csv_of(file, 500)
+        write_csv(file, 500)
     elif change == "damaged":
         progress.write_bytes(b"{")
     else:
         application = "other"
-    finished = ssoctl("mapping", "load", application, file)
-    assert (finished.code, "remove it to load the whole file" in finished.err) == (2, True)
+    result = ssoctl("mapping", "load", application, file)
+    assert (result.code, "remove it to load the whole file" in result.err) == (2, True)
     assert len(store.batches) == 1
     progress.unlink()
     assert ssoctl("mapping", "load", "app", file).code == 0
@@ -370,30 +370,30 @@ def test_load_refuses_progress_that_does_not_match(
 def test_load_names_file_and_line_of_each_refused_mapping(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     conditions = ["user:u000001: the application has no field x", "something of none of them"]
     fake.answers[LOAD] = problem(422, "invalid-value", conditions=conditions)
-    file = csv_of(tmp_path / "m.csv", 3)
-    finished = ssoctl("mapping", "load", "app", file)
-    assert finished.code == 1
-    assert f"  - {file}:3: user:u000001: the application has no field x\n  - something of none of them\n" in finished.err
-    assert "nothing was changed" in finished.err
+    file = write_csv(tmp_path / "m.csv", 3)
+    result = ssoctl("mapping", "load", "app", file)
+    assert result.code == 1
+    assert f"  - {file}:3: user:u000001: the application has no field x\n  - something of none of them\n" in result.err
+    assert "nothing was changed" in result.err
 
 
 def test_load_names_the_line_of_a_malformed_mapping(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     fake.answers[LOAD] = problem(
         400, "malformed-request", detail="Expected `str` of length <= 512 - at `$.mappings[2].external_id`"
     )
-    finished = ssoctl("mapping", "load", "app", csv_of(tmp_path / "m.csv", 3))
-    assert (finished.code, "m.csv:4: this mapping" in finished.err) == (2, True)
+    result = ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 3))
+    assert (result.code, "m.csv:4: this mapping" in result.err) == (2, True)
 
 
 def test_a_dry_run_loads_nothing_and_leaves_no_progress(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """This also holds if it finds a faulty line after the first batch."""
     fake.answers[f"{LOAD}?dry_run=true"] = {"created": 1000, "changed": 0, "unchanged": 0}
-    file = csv_of(tmp_path / "m.csv", 1000)
+    file = write_csv(tmp_path / "m.csv", 1000)
     assert "1000 would be created" in ssoctl("mapping", "load", "app", file, "--dry-run").out
     file.write_text(file.read_text() + "user:last\n")
     assert ssoctl("mapping", "load", "app", file, "--dry-run").code == 2
-    assert fake.asked().count(f"{LOAD}?dry_run=true") == 2
-    assert all(each.endswith("?dry_run=true") for each in fake.asked())
+    assert fake.request_lines().count(f"{LOAD}?dry_run=true") == 2
+    assert all(each.endswith("?dry_run=true") for each in fake.request_lines())
     assert sorted(os.listdir(tmp_path)) == ["m.csv", "s"]  # s is the socket of the fake ssod
 
 
@@ -403,10 +403,10 @@ def test_table_without_a_column_shows_what_it_would_remove(fake: FakeSsod, ssoct
     written = MAPPING | {"principal": "user:u000000", "changes": change}
     fake.answers[f"PUT {LOAD.removeprefix('POST ').removesuffix('load')}user%3Au000000?dry_run=true"] = written
     fake.answers |= {f"{LOAD}?dry_run=true": {"created": 0, "changed": 1, "unchanged": 0}}
-    file = csv_of(tmp_path / "m.csv", 1)
+    file = write_csv(tmp_path / "m.csv", 1)
     assert "this would remove pin from mappings of app" in ssoctl("mapping", "load", "app", file, "--dry-run").err
-    ended, screen = at_a_terminal(ssoctl, ["mapping", "load", "app", file], [("[y/N]", "\n")])
-    assert (ended, LOAD in fake.asked(), "remove pin from mappings of app" in screen) == (1, False, True)
+    exit_code, screen = run_in_terminal(ssoctl, ["mapping", "load", "app", file], [("[y/N]", "\n")])
+    assert (exit_code, LOAD in fake.request_lines(), "remove pin from mappings of app" in screen) == (1, False, True)
 
 
 def test_load_warns_about_principals_that_this_host_does_not_know(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
@@ -414,9 +414,9 @@ def test_load_warns_about_principals_that_this_host_does_not_know(store: Store, 
     names = [f"user:nobody-{number}" for number in range(12)]
     file = tmp_path / "m.csv"
     file.write_text("principal,external_id\nuser:root,R\n" + "".join(f"{name},{name}\n" for name in names))
-    finished = ssoctl("mapping", "load", "app", file)
-    assert finished.code == 0
-    assert f"does not know {', '.join(names[:10])} and 2 more: this gives nobody access" in finished.err
+    result = ssoctl("mapping", "load", "app", file)
+    assert result.code == 0
+    assert f"does not know {', '.join(names[:10])} and 2 more: this gives nobody access" in result.err
 
 
 def test_spaces_around_credentials_are_kept_with_a_warning(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
@@ -432,14 +432,14 @@ def test_spaces_around_credentials_are_kept_with_a_warning(store: Store, ssoctl:
 def test_line_end_after_a_password_is_kept_with_a_warning(store: Store, ssoctl: Ssoctl, value: str, warned: int) -> None:
     """YAML adds it to a value that stands below `password: |`."""
     text = f"- principal: user:root\n  external_id: R\n  credentials:\n    password: |\n      {value}\n    pin: ''\n"
-    finished = ssoctl("mapping", "load", "app", "-", "--format", "yaml", stdin=text.encode())
-    assert finished.err.count("line end around it") == warned
+    result = ssoctl("mapping", "load", "app", "-", "--format", "yaml", stdin=text.encode())
+    assert result.err.count("line end around it") == warned
 
 
 @pytest.mark.parametrize("name", ["excel", "base64"])
 def test_encoding_that_is_not_one_of_text_is_refused(ssoctl: Ssoctl, tmp_path: Path, name: str) -> None:
-    finished = ssoctl("mapping", "load", "app", csv_of(tmp_path / "m.csv", 1), "--encoding", name)
-    assert (finished.code, f"--encoding {name} is not known" in finished.err) == (2, True)
+    result = ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 1), "--encoding", name)
+    assert (result.code, f"--encoding {name} is not known" in result.err) == (2, True)
 
 
 def test_load_reads_standard_input_if_the_format_is_given(store: Store, ssoctl: Ssoctl) -> None:
@@ -449,21 +449,21 @@ def test_load_reads_standard_input_if_the_format_is_given(store: Store, ssoctl: 
 
 
 def test_load_warns_if_others_can_read_the_file(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    file = csv_of(tmp_path / "m.csv", 1)
+    file = write_csv(tmp_path / "m.csv", 1)
     file.chmod(0o644)
     assert "can be read by others" in ssoctl("mapping", "load", "app", file).err
     assert ssoctl("mapping", "load", "app", tmp_path / "absent.csv").code == 2
 
 
 def test_load_prints_only_the_counts_as_json(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    finished = ssoctl("mapping", "load", "app", csv_of(tmp_path / "m.csv", 3), "--json")
-    assert json.loads(finished.out) == {"created": 3, "changed": 0, "unchanged": 0}
+    result = ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 3), "--json")
+    assert json.loads(result.out) == {"created": 3, "changed": 0, "unchanged": 0}
 
 
 def test_load_shows_a_progress_bar_in_a_terminal(store: Store, ssoctl: Ssoctl, tmp_path: Path) -> None:
     ours, theirs = pty.openpty()
-    command = ssoctl.command("mapping", "load", "app", csv_of(tmp_path / "m.csv", 2500))
-    done = subprocess.run(command, env=ssoctl.environment, stdout=subprocess.PIPE, stderr=theirs, timeout=60, check=False)
+    command = ssoctl.command("mapping", "load", "app", write_csv(tmp_path / "m.csv", 2500))
+    process = subprocess.run(command, env=ssoctl.environment, stdout=subprocess.PIPE, stderr=theirs, timeout=60, check=False)
     os.close(theirs)
     shown = b""
     while True:
@@ -475,7 +475,7 @@ def test_load_shows_a_progress_bar_in_a_terminal(store: Store, ssoctl: Ssoctl, t
             break
         shown += part
     os.close(ours)
-    assert done.returncode == 0
+    assert process.returncode == 0
     assert b"2,500 mappings, " in shown and b"100%" in shown and CANARY.encode() not in shown
 
 

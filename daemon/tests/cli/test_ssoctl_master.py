@@ -36,26 +36,26 @@ def test_status_shows_the_master_and_the_role_of_this_server(fake: FakeSsod, sso
 
 def test_status_reports_that_there_is_no_master(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/master"] = master_document(master=None, mastership="passive", sentence="detached: no master")
-    finished = ssoctl("master", "status")
-    assert finished.code == 0
-    assert finished.out.startswith("detached: no master\n")
-    assert ["master", "none"] in [line.split() for line in finished.out.splitlines()]
+    result = ssoctl("master", "status")
+    assert result.code == 0
+    assert result.out.startswith("detached: no master\n")
+    assert ["master", "none"] in [line.split() for line in result.out.splitlines()]
 
 
 def test_activate_shows_the_result_of_each_server(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """It does not ask for confirmation."""
     fake.answers["POST /v1/master/activate"] = ACTIVATED
-    finished = ssoctl("master", "activate")
-    assert finished.code == 0
-    assert finished.out.startswith("m2 is now the master, epoch 4\n")
-    assert "timed out" in finished.out and "0.12" in finished.out
+    result = ssoctl("master", "activate")
+    assert result.code == 0
+    assert result.out.startswith("m2 is now the master, epoch 4\n")
+    assert "timed out" in result.out and "0.12" in result.out
     assert fake.requests[0].body == {"dry_run": False}
 
 
 def test_activate_supports_an_expected_epoch_and_a_dry_run(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["POST /v1/master/activate"] = {"changed": True, "master": None, "epoch": 3, "servers": []}
-    finished = ssoctl("master", "activate", "--expected-epoch", "3", "--dry-run")
-    assert finished.out == "this server would become the master; now it is none, epoch 3\n"
+    result = ssoctl("master", "activate", "--expected-epoch", "3", "--dry-run")
+    assert result.out == "this server would become the master; now it is none, epoch 3\n"
     assert fake.requests[0].body == {"dry_run": True, "expected_epoch": 3}
 
 
@@ -65,26 +65,26 @@ def test_activate_reports_if_the_server_was_already_the_master(fake: FakeSsod, s
 
 
 def test_deactivate_requires_yes_without_a_terminal(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("master", "deactivate")
-    assert finished.code == 2
-    assert "--yes" in finished.err
+    result = ssoctl("master", "deactivate")
+    assert result.code == 2
+    assert "--yes" in result.err
     assert fake.requests == []
 
 
 @pytest.mark.parametrize(("changed", "words"), [(True, "has left"), (False, "was not the master")])
 def test_deactivate_reports_whether_the_server_was_the_master(fake: FakeSsod, ssoctl: Ssoctl, changed: bool, words: str) -> None:
     fake.answers["POST /v1/master/deactivate"] = {"changed": changed, "epoch": 3}
-    finished = ssoctl("master", "deactivate", "--yes")
-    assert finished.code == 0
-    assert words in finished.out
+    result = ssoctl("master", "deactivate", "--yes")
+    assert result.code == 0
+    assert words in result.out
 
 
 def test_deactivate_succeeds_with_a_warning_if_the_database_is_unreachable(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """The cluster can continue, because this server is not the master any more."""
     fake.answers["POST /v1/master/deactivate"] = {"changed": True, "epoch": 3, "recorded": False}
-    finished = ssoctl("master", "deactivate", "--yes")
-    assert finished.code == 0
-    assert "the SSO database cannot be reached" in finished.err
+    result = ssoctl("master", "deactivate", "--yes")
+    assert result.code == 0
+    assert "the SSO database cannot be reached" in result.err
 
 
 def test_deactivate_dry_run_does_not_require_yes(fake: FakeSsod, ssoctl: Ssoctl) -> None:

@@ -12,6 +12,6 @@ def test_openapi_prints_the_complete_description(fake: FakeSsod, ssoctl: Ssoctl)
     """Other programs can read the output."""
     document = {"openapi": "3.1.0", "paths": {"/v1/health": {"get": {"summary": "One sentence"}}}}
     fake.answers["GET /v1/openapi.json"] = document
-    finished = ssoctl("openapi")
-    assert (finished.code, finished.err) == (0, "")
-    assert json.loads(finished.out) == document
+    result = ssoctl("openapi")
+    assert (result.code, result.err) == (0, "")
+    assert json.loads(result.out) == document

@@ -21,7 +21,7 @@ STORE = (
     f'<field ordinal="0" label="Host" masked="no">{CANARY}-1</field><field ordinal="1" label="Pin">{CANARY}</field>'
     '<flags configStoreApp="yes" enableApp="yes"/></application></SSO>'
 )
-HERE = {
+EXISTING_APPLICATION = {
     "name": "Quay",
     "enabled": True,
     "administrators": [],
@@ -29,7 +29,7 @@ HERE = {
     "fields": [{"name": "Host", "masked": False, "label": "Host"}],
     "version": 4,
 }
-STORED = {
+STORED_MAPPING = {
     "principal": "user:root",
     "external_id": "7",
     "position": 0,
@@ -57,18 +57,18 @@ def accounts(tmp_path: Path) -> Path:
     return path
 
 
-def written(added: list[str], changed: list[str], version: int = 2, removed: list[str] | None = None) -> dict[str, object]:
+def put_response(added: list[str], changed: list[str], version: int = 2, removed: list[str] | None = None) -> dict[str, object]:
     return {"version": version, "changes": {"added": added, "changed": changed, "removed": removed or []}}
 
 
-def changing(fake: FakeSsod) -> list[Request]:
+def write_requests(fake: FakeSsod) -> list[Request]:
     return [each for each in fake.requests if each.method != "GET" and "dry_run" not in each.path]
 
 
 def test_accounts_adds_missing_accounts_and_keeps_existing_lines(ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
     accounts.write_text("# mine\n'd\\CREW': group:root # yes")
-    finished = ssoctl("original", "accounts", store, "--output", accounts)
-    assert (finished.code, finished.err) == (0, "")
+    result = ssoctl("original", "accounts", store, "--output", accounts)
+    assert (result.code, result.err) == (0, "")
     assert accounts.read_text() == "# mine\n'd\\CREW': group:root # yes\n'D\\Pilots':  # users of Quay\n"
     ssoctl("original", "accounts", store, "--output", accounts)
     assert accounts.read_text().count("Pilots") == 1
@@ -90,9 +90,9 @@ def test_an_account_that_is_nobody_and_somebody_is_refused(ssoctl: Ssoctl, store
 def test_an_account_without_a_space_after_its_colon_is_refused(ssoctl: Ssoctl, store: Path, accounts: Path, lines: str) -> None:
     """The file is not read as an empty one, and new accounts are not added to it."""
     accounts.write_text(lines)
-    finished = ssoctl("original", "accounts", store, "--output", accounts)
-    assert finished.code == 2
-    assert "with a space after the colon" in finished.err
+    result = ssoctl("original", "accounts", store, "--output", accounts)
+    assert result.code == 2
+    assert "with a space after the colon" in result.err
     assert accounts.read_text() == lines
 
 
@@ -127,17 +127,17 @@ def test_accounts_need_no_password_of_an_encrypted_export(ssoctl: Ssoctl, tmp_pa
     """PowerShell adds a byte-order mark to a file that it copies as text."""
     export = tmp_path / "Quay.sso"
     export.write_text("A" * 32, encoding)
-    finished = ssoctl("original", "accounts", export, "--output", tmp_path / "accounts.yml")
-    assert (finished.code, finished.err) == (0, "")
+    result = ssoctl("original", "accounts", export, "--output", tmp_path / "accounts.yml")
+    assert (result.code, result.err) == (0, "")
 
 
 def test_each_unreadable_file_is_listed_with_its_own_next_step(ssoctl: Ssoctl, tmp_path: Path) -> None:
     empty, book = tmp_path / "empty.xml", tmp_path / "book.xlsx"
     empty.write_bytes(b"")
     book.write_bytes(b"PK\x03\x04")
-    finished = ssoctl("original", "accounts", empty, book, "--output", tmp_path / "accounts.yml")
-    assert f"{empty}: it is empty\n" in finished.err
-    assert f'{book}: it is a workbook: save it as "XML Spreadsheet 2003"\n' in finished.err
+    result = ssoctl("original", "accounts", empty, book, "--output", tmp_path / "accounts.yml")
+    assert f"{empty}: it is empty\n" in result.err
+    assert f'{book}: it is a workbook: save it as "XML Spreadsheet 2003"\n' in result.err
 
 
 def test_import_creates_a_new_application_with_its_values(fake: FakeSsod, ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
@@ -145,11 +145,11 @@ def test_import_creates_a_new_application_with_its_values(fake: FakeSsod, ssoctl
     fake.answers |= {
         "GET /v1/applications": {"applications": []},
         "POST /v1/import": {"created": {"applications": 1}, "unchanged": {}},
-        f"PUT {CONFIG}": written(["Host", "Pin"], []),
+        f"PUT {CONFIG}": put_response(["Host", "Pin"], []),
     }
-    finished = ssoctl("original", "import", store, "--accounts", accounts)
-    assert finished.code == 0, finished.err
-    application, config = (each.body for each in changing(fake))
+    result = ssoctl("original", "import", store, "--accounts", accounts)
+    assert result.code == 0, result.err
+    application, config = (each.body for each in write_requests(fake))
     assert application["applications"] == [
         {
             "name": "Quay",
@@ -164,8 +164,8 @@ def test_import_creates_a_new_application_with_its_values(fake: FakeSsod, ssoctl
         }
     ]
     assert config == {"properties": {"Host": f"{CANARY}-1", "Pin": CANARY}, "if_version": 0}
-    assert CANARY not in finished.out + finished.err
-    assert "Host, Pin (masked)" in finished.out
+    assert CANARY not in result.out + result.err
+    assert "Host, Pin (masked)" in result.out
 
 
 @pytest.mark.parametrize(
@@ -177,8 +177,8 @@ def test_import_replaces_different_values_only_with_replace(
     fake: FakeSsod, ssoctl: Ssoctl, store: Path, accounts: Path, options: tuple[str, ...], sent: dict[str, str]
 ) -> None:
     fake.answers |= {
-        "GET /v1/applications": {"applications": [HERE]},
-        f"PUT {CONFIG}?dry_run=true": written([], ["Host"]),
+        "GET /v1/applications": {"applications": [EXISTING_APPLICATION]},
+        f"PUT {CONFIG}?dry_run=true": put_response([], ["Host"]),
         f"GET {CONFIG}?reveal=true": {
             "application": "Quay",
             "name": "ConfigProperties",
@@ -186,43 +186,43 @@ def test_import_replaces_different_values_only_with_replace(
             "properties": {"Host": "old"},
             "masked": [],
         },
-        "PUT /v1/applications/Quay": HERE | {"plan": {"changes": [], "destroys": []}},
-        f"PUT {CONFIG}": written([], []),
+        "PUT /v1/applications/Quay": EXISTING_APPLICATION | {"plan": {"changes": [], "destroys": []}},
+        f"PUT {CONFIG}": put_response([], []),
     }
-    finished = ssoctl("original", "import", store, "--accounts", accounts, *options)
-    assert finished.code == 0, finished.err
-    application, config = (each.body for each in changing(fake))
+    result = ssoctl("original", "import", store, "--accounts", accounts, *options)
+    assert result.code == 0, result.err
+    application, config = (each.body for each in write_requests(fake))
     assert [each["name"] for each in application["fields"]] == ["Host", "Pin"]
     assert (application["if_version"], config) == (4, {"properties": sent, "if_version": 2})
-    assert CANARY not in finished.out + finished.err
+    assert CANARY not in result.out + result.err
 
 
 def test_a_type_that_would_delete_data_is_reported_with_the_plan(
     fake: FakeSsod, ssoctl: Ssoctl, store: Path, accounts: Path
 ) -> None:
     """Without --replace, the type stays, and the values that it cannot keep are left out."""
-    both = [*HERE["fields"], {"name": "Pin", "masked": True, "label": "Pin"}]  # type: ignore[misc]
+    both = [*EXISTING_APPLICATION["fields"], {"name": "Pin", "masked": True, "label": "Pin"}]  # type: ignore[misc]
     fake.answers |= {
-        "GET /v1/applications": {"applications": [HERE | {"type": "individual", "fields": both}]},
+        "GET /v1/applications": {"applications": [EXISTING_APPLICATION | {"type": "individual", "fields": both}]},
         "PUT /v1/applications/Quay?dry_run=true": problem(409, "data-loss"),
-        f"PUT {CONFIG}?dry_run=true": written(["Host", "Pin"], [], 0),
+        f"PUT {CONFIG}?dry_run=true": put_response(["Host", "Pin"], [], 0),
     }
-    finished = ssoctl("original", "import", store, "--accounts", accounts)
-    assert (finished.code, "its values are left out" in finished.out) == (0, True)
+    result = ssoctl("original", "import", store, "--accounts", accounts)
+    assert (result.code, "its values are left out" in result.out) == (0, True)
     refused = ssoctl("original", "import", store, "--accounts", accounts, "--replace")
     assert (refused.code, "add --without Quay, or delete it first" in refused.err) == (2, True)
-    assert changing(fake) == []
+    assert write_requests(fake) == []
 
 
 def test_import_does_not_change_equal_applications(fake: FakeSsod, ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
-    both = [*HERE["fields"], {"name": "Pin", "masked": True, "label": "Pin"}]  # type: ignore[misc]
+    both = [*EXISTING_APPLICATION["fields"], {"name": "Pin", "masked": True, "label": "Pin"}]  # type: ignore[misc]
     fake.answers |= {
-        "GET /v1/applications": {"applications": [HERE | {"fields": both}]},
-        f"PUT {CONFIG}?dry_run=true": written([], []),
+        "GET /v1/applications": {"applications": [EXISTING_APPLICATION | {"fields": both}]},
+        f"PUT {CONFIG}?dry_run=true": put_response([], []),
     }
-    finished = ssoctl("original", "import", store, "--accounts", accounts, "--json")
-    assert json.loads(finished.out) == {"changes": 0, "equal": 1, "plan": [], "tables": []}
-    assert changing(fake) == []
+    result = ssoctl("original", "import", store, "--accounts", accounts, "--json")
+    assert json.loads(result.out) == {"changes": 0, "equal": 1, "plan": [], "tables": []}
+    assert write_requests(fake) == []
 
 
 def test_a_value_that_the_file_no_longer_has_is_reported(fake: FakeSsod, ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
@@ -230,14 +230,14 @@ def test_a_value_that_the_file_no_longer_has_is_reported(fake: FakeSsod, ssoctl:
     matches the file.
     """
     store.write_text(STORE.replace(f">{CANARY}<", "><"))
-    both = [*HERE["fields"], {"name": "Pin", "masked": True, "label": "Pin"}]  # type: ignore[misc]
+    both = [*EXISTING_APPLICATION["fields"], {"name": "Pin", "masked": True, "label": "Pin"}]  # type: ignore[misc]
     fake.answers |= {
-        "GET /v1/applications": {"applications": [HERE | {"fields": both}]},
-        f"PUT {CONFIG}?dry_run=true": written([], [], removed=["Pin", "Port"]),
+        "GET /v1/applications": {"applications": [EXISTING_APPLICATION | {"fields": both}]},
+        f"PUT {CONFIG}?dry_run=true": put_response([], [], removed=["Pin", "Port"]),
     }
-    finished = ssoctl("original", "import", store, "--accounts", accounts, "--replace")
-    assert "without a value in the file, and keeps its value here: Pin\n" in finished.out
-    assert changing(fake) == []
+    result = ssoctl("original", "import", store, "--accounts", accounts, "--replace")
+    assert "without a value in the file, and keeps its value here: Pin\n" in result.out
+    assert write_requests(fake) == []
 
 
 def test_import_reports_every_problem_before_it_changes_anything(
@@ -245,11 +245,11 @@ def test_import_reports_every_problem_before_it_changes_anything(
 ) -> None:
     fake.answers["GET /v1/applications"] = {"applications": []}
     accounts.write_text("D\\Crew: group:no-such-group\n")
-    finished = ssoctl("original", "import", store, "--accounts", accounts, "--open", "Pni")
-    assert finished.code == 2
-    assert changing(fake) == []
-    for why in ("--open pni", "D\\Pilots is not filled in", "group:no-such-group, for D\\Crew: this host does not know it"):
-        assert why in finished.err
+    result = ssoctl("original", "import", store, "--accounts", accounts, "--open", "Pni")
+    assert result.code == 2
+    assert write_requests(fake) == []
+    for reason in ("--open pni", "D\\Pilots is not filled in", "group:no-such-group, for D\\Crew: this host does not know it"):
+        assert reason in result.err
 
 
 def test_the_case_of_a_certificate_makes_no_difference(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, accounts: Path) -> None:
@@ -261,14 +261,17 @@ def test_the_case_of_a_certificate_makes_no_difference(fake: FakeSsod, ssoctl: S
         "<externalUserId>7</externalUserId></mapping><globalInfo><ssoAdminAccount>D\\Gw</ssoAdminAccount></globalInfo></SSO>"
     )
     accounts.write_text(f"D\\Gw: {certificate}\n")
-    pier = HERE | {"name": "Pier", "type": "individual", "users": [certificate]}
+    pier = EXISTING_APPLICATION | {"name": "Pier", "type": "individual", "users": [certificate]}
     fake.answers |= {
         "GET /v1/applications": {"applications": [pier]},
-        "GET /v1/applications/Pier/mappings?after=&limit=1000": {"mappings": [STORED | {"principal": certificate}], "next": None},
+        "GET /v1/applications/Pier/mappings?after=&limit=1000": {
+            "mappings": [STORED_MAPPING | {"principal": certificate}],
+            "next": None,
+        },
         "GET /v1/roles": {"roles": [{"role": "sso_administrator", "members": [certificate], "configured": []}]},
     }
-    finished = ssoctl("original", "import", file, "--accounts", accounts, "--json")
-    assert (finished.code, json.loads(finished.out)["changes"]) == (0, 0), finished.err
+    result = ssoctl("original", "import", file, "--accounts", accounts, "--json")
+    assert (result.code, json.loads(result.out)["changes"]) == (0, 0), result.err
 
 
 def test_an_account_of_somebody_else_is_reported_with_the_plan(
@@ -282,13 +285,13 @@ def test_an_account_of_somebody_else_is_reported_with_the_plan(
     )
     accounts.write_text("Eve: user:man\n")
     fake.answers |= {
-        "GET /v1/applications": {"applications": [HERE | {"name": "Pier", "type": "individual"}]},
-        "GET /v1/applications/Pier/mappings?after=&limit=1000": {"mappings": [STORED], "next": None},
+        "GET /v1/applications": {"applications": [EXISTING_APPLICATION | {"name": "Pier", "type": "individual"}]},
+        "GET /v1/applications/Pier/mappings?after=&limit=1000": {"mappings": [STORED_MAPPING], "next": None},
     }
-    finished = ssoctl("original", "import", file, "--accounts", accounts)
-    assert finished.code == 2
-    assert "`ssoctl mapping delete Pier user:root`" in finished.err
-    assert changing(fake) == []
+    result = ssoctl("original", "import", file, "--accounts", accounts)
+    assert result.code == 2
+    assert "`ssoctl mapping delete Pier user:root`" in result.err
+    assert write_requests(fake) == []
 
 
 def test_import_creates_mappings_and_a_table_for_mapping_load(
@@ -303,8 +306,8 @@ def test_import_creates_mappings_and_a_table_for_mapping_load(
     )
     file.write_text(f"<sso>{people}</sso>")
     accounts.write_text("'D\\root': user:root\n'D\\man': user:man\n")
-    pier = HERE | {"name": "Pier", "type": "individual", "fields": [{"name": "Pin", "masked": True}]}
-    there = STORED | {"principal": "user:man", "external_id": "00man"}
+    pier = EXISTING_APPLICATION | {"name": "Pier", "type": "individual", "fields": [{"name": "Pin", "masked": True}]}
+    there = STORED_MAPPING | {"principal": "user:man", "external_id": "00man"}
 
     def imported(request: Request) -> Reply:
         return ok({"created": {"mappings": len(request.body["mappings"])}, "unchanged": {}})
@@ -314,9 +317,9 @@ def test_import_creates_mappings_and_a_table_for_mapping_load(
         "GET /v1/applications/Pier/mappings?after=&limit=1000": {"mappings": [there], "next": None},
         "POST /v1/import": imported,
     }
-    finished = ssoctl("original", "import", file, "--accounts", accounts)
-    assert finished.code == 0, finished.err
-    (request,) = changing(fake)
+    result = ssoctl("original", "import", file, "--accounts", accounts)
+    assert result.code == 0, result.err
+    (request,) = write_requests(fake)
     assert request.body["mappings"] == [
         {"application": "Pier", "principal": "user:root", "external_id": "00root", "position": 0, "ciphertexts": {}}
     ]
@@ -338,18 +341,18 @@ def test_import_decrypts_an_export_of_a_running_server(fake: FakeSsod, ssoctl: S
     exported = {"format": "holdfast original 1", "applications": [application]}
     file.write_bytes(pyrage.encrypt(json.dumps(exported).encode(), [recipient]))
     fake.answers["GET /v1/applications"] = {"applications": []}
-    finished = ssoctl("original", "import", file, "--identity-file", key, "--dry-run")
-    assert (finished.code, finished.err) == (0, "")
-    assert "configuration ConfigProperties: new, with Pin" in finished.out
-    assert CANARY not in finished.out
+    result = ssoctl("original", "import", file, "--identity-file", key, "--dry-run")
+    assert (result.code, result.err) == (0, "")
+    assert "configuration ConfigProperties: new, with Pin" in result.out
+    assert CANARY not in result.out
     assert "--identity-file" in ssoctl("original", "import", file).err
 
 
 @pytest.mark.parametrize("word", ["-listapps", "listApps", "–ListApps", "/listapps"])
 def test_ssoctl_suggests_a_replacement_for_commands_of_the_original(ssoctl: Ssoctl, word: str) -> None:
-    finished = ssoctl(word)
-    assert finished.code == 2
-    assert "use `ssoctl application list`" in finished.err
+    result = ssoctl(word)
+    assert result.code == 2
+    assert "use `ssoctl application list`" in result.err
 
 
 def test_commands_of_ssops_are_answered_only_with_their_dash(ssoctl: Ssoctl) -> None:
@@ -359,9 +362,9 @@ def test_commands_of_ssops_are_answered_only_with_their_dash(ssoctl: Ssoctl) -> 
 
 @pytest.mark.parametrize("command", [("import",), ("mapping", "load", "Quay")])
 def test_other_import_commands_suggest_original_import_for_xml(ssoctl: Ssoctl, store: Path, command: tuple[str, ...]) -> None:
-    finished = ssoctl(*command, store)
-    assert finished.code == 2
-    assert "ssoctl original import" in finished.err
+    result = ssoctl(*command, store)
+    assert result.code == 2
+    assert "ssoctl original import" in result.err
 
 
 def test_every_hint_is_documented_and_names_an_existing_command(ssoctl: Ssoctl) -> None:
@@ -375,12 +378,12 @@ def test_every_hint_is_documented_and_names_an_existing_command(ssoctl: Ssoctl) 
 def test_import_stops_if_ssod_refuses(fake: FakeSsod, ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
     fake.answers |= {"GET /v1/applications": {"applications": []}, "POST /v1/import": problem(403, "forbidden")}
     assert ssoctl("original", "import", store, "--accounts", accounts).code == 3
-    assert len(changing(fake)) == 1
+    assert len(write_requests(fake)) == 1
 
 
 def test_account_in_double_quotes_is_refused_by_its_line(fake: FakeSsod, store: Path, accounts: Path, ssoctl: Ssoctl) -> None:
     """YAML reads \\b there as a control character, so the account would seem not to be filled in."""
     fake.answers["GET /v1/applications"] = {"applications": []}
     accounts.write_text('D\\crew: group:root\n"D\\boat": group:root\n')
-    finished = ssoctl("original", "import", store, "--accounts", accounts)
-    assert (finished.code, f"{accounts}:2: the account has a control character" in finished.err) == (2, True)
+    result = ssoctl("original", "import", store, "--accounts", accounts)
+    assert (result.code, f"{accounts}:2: the account has a control character" in result.err) == (2, True)

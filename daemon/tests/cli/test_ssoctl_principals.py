@@ -17,6 +17,6 @@ def test_application_accepts_an_unknown_group_with_a_warning(fake: FakeSsod, sso
     written = APPLICATION | {"users": users, "administrators": [], "plan": {"changes": ["x"], "destroys": []}}
     fake.answers |= {"GET /v1/applications/billing": APPLICATION, "PUT /v1/applications/billing": written}
     for arguments in (["put", "billing", "-"], ["enable", "billing"]):
-        finished = ssoctl("application", *arguments, stdin=json.dumps({"users": users}).encode())
-        assert finished.code == 0
-        assert f"this host does not know {UNKNOWN}: this gives nobody access" in finished.err
+        result = ssoctl("application", *arguments, stdin=json.dumps({"users": users}).encode())
+        assert result.code == 0
+        assert f"this host does not know {UNKNOWN}: this gives nobody access" in result.err

@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
-from fake_ssod import FakeSsod, HangUp, Reply, Request, problem
+from fake_ssod import CloseConnection, FakeSsod, Reply, Request, problem
 from ssoctl_harness import Ssoctl, master_document
 
 from ssod.cli.common.exit_codes import DESCRIPTIONS
@@ -34,23 +34,23 @@ def test_each_error_of_ssod_has_an_exit_code_and_a_message(
     fake: FakeSsod, ssoctl: Ssoctl, status: int, name: str, code: int
 ) -> None:
     fake.answers["GET /v1/servers"] = problem(status, name)
-    finished = ssoctl("servers", "list")
-    assert finished.code == code
-    assert finished.out == ""
-    assert finished.err == (f"ssoctl: title of {name}: detail of {name}\n  next: next after {name}\n  tracking id: 0123abcd\n")
+    result = ssoctl("servers", "list")
+    assert result.code == code
+    assert result.out == ""
+    assert result.err == (f"ssoctl: title of {name}: detail of {name}\n  next: next after {name}\n  tracking id: 0123abcd\n")
 
 
 def test_each_failed_condition_is_printed_on_its_own_line(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["POST /v1/master/activate"] = problem(409, "activation-refused", conditions=["one", "two"])
-    finished = ssoctl("master", "activate")
-    assert finished.code == 1
-    assert "\n  - one\n  - two\n" in finished.err
+    result = ssoctl("master", "activate")
+    assert result.code == 1
+    assert "\n  - one\n  - two\n" in result.err
 
 
 def test_an_error_with_only_a_title_is_printed(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/master"] = Reply(503, b'{"title": "no", "detail": null, "next": null, "conditions": null}')
-    finished = ssoctl("master", "status")
-    assert (finished.code, finished.err) == (5, "ssoctl: no\n")
+    result = ssoctl("master", "status")
+    assert (result.code, result.err) == (5, "ssoctl: no\n")
 
 
 @pytest.mark.parametrize(
@@ -60,9 +60,9 @@ def test_an_error_with_only_a_title_is_printed(fake: FakeSsod, ssoctl: Ssoctl) -
 )
 def test_ssoctl_exits_with_code_6_for_an_unexpected_answer(fake: FakeSsod, ssoctl: Ssoctl, reply: Reply) -> None:
     fake.answers["GET /v1/servers"] = reply
-    finished = ssoctl("servers", "list")
-    assert finished.code == 6
-    assert "the same version" in finished.err
+    result = ssoctl("servers", "list")
+    assert result.code == 6
+    assert "the same version" in result.err
 
 
 def test_detail_is_omitted_if_it_repeats_the_title(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -71,25 +71,25 @@ def test_detail_is_omitted_if_it_repeats_the_title(fake: FakeSsod, ssoctl: Ssoct
 
 
 def test_too_large_input_is_reported_even_if_ssod_stops_reading(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    finished = ssoctl("encrypt", "billing", "users/7", stdin=bytes(20_000_000))
-    assert finished.code == 2
-    assert "body-too-large" in finished.err
+    result = ssoctl("encrypt", "billing", "users/7", stdin=bytes(20_000_000))
+    assert result.code == 2
+    assert "body-too-large" in result.err
 
 
 def test_lost_answer_to_a_read_reports_no_possible_change(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["GET /v1/servers"] = hang_up
-    finished = ssoctl("servers", "list")
-    assert finished.code == 6
-    assert "perhaps" not in finished.err
+    result = ssoctl("servers", "list")
+    assert result.code == 6
+    assert "perhaps" not in result.err
 
 
 def test_lost_answer_to_a_change_reports_a_possible_change(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """The message names the command that shows the current state."""
     fake.answers["POST /v1/master/activate"] = hang_up
-    finished = ssoctl("master", "activate")
-    assert finished.code == 6
-    assert "perhaps done: this server was made the master" in finished.err
-    assert "check with: ssoctl master status" in finished.err
+    result = ssoctl("master", "activate")
+    assert result.code == 6
+    assert "perhaps done: this server was made the master" in result.err
+    assert "check with: ssoctl master status" in result.err
 
 
 def test_ssoctl_exits_with_code_6_if_nothing_listens_on_the_socket(ssoctl: Ssoctl) -> None:
@@ -133,4 +133,4 @@ def test_help_and_documentation_list_every_exit_code(ssoctl: Ssoctl) -> None:
 
 
 def hang_up(_: Request) -> Reply:
-    raise HangUp
+    raise CloseConnection

@@ -27,11 +27,11 @@ ABOUT = {
     "sha256": DIGEST,
 }
 PLACE = {"kind": "config", "application": "a", "owner": "in", "field": "x"}
-BACKED_UP = ["backup", "verify", "verify"]
-RENEWED = ["renew"] * (1500 // BATCH_SIZE + 1)  # the last batch is empty
+BACKUP_REQUESTS = ["backup", "verify", "verify"]
+RENEW_REQUESTS = ["renew"] * (1500 // BATCH_SIZE + 1)  # the last batch is empty
 
 
-class Master:
+class FakeMaster:
     """Simulates the master: how many values are left, and which secret is next."""
 
     def __init__(self, fake: FakeSsod) -> None:
@@ -68,8 +68,8 @@ class Master:
 
 
 @pytest.fixture
-def master(fake: FakeSsod) -> Master:
-    return Master(fake)
+def master(fake: FakeSsod) -> FakeMaster:
+    return FakeMaster(fake)
 
 
 @pytest.fixture
@@ -77,18 +77,18 @@ def arguments(tmp_path: Path) -> list[str]:
     return ["secret", "rotate", "--output", str(tmp_path / "b.age"), "--recipient", "age1" + "q" * 58, "--yes", "--rate", "0"]
 
 
-def test_rotation_does_its_steps_in_order(master: Master, ssoctl: Ssoctl, arguments: list[str]) -> None:
+def test_rotation_does_its_steps_in_order(master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]) -> None:
     """There is no earlier rotation. A new secret is created, and everything is re-encrypted with it."""
     master.left = 0
-    master.fake.answers["POST /v1/secret/rotation/switch"] = switched(master)
-    finished = ssoctl(*arguments)
-    assert finished.code == 0, finished.err
-    assert master.steps() == ["prepare", *BACKED_UP, "switch", *RENEWED, *BACKED_UP]
-    assert "5/5 1500 values were re-encrypted" in finished.out
-    assert f"1/5 the next secret is {KEY}" in finished.out
+    master.fake.answers["POST /v1/secret/rotation/switch"] = switch_handler(master)
+    result = ssoctl(*arguments)
+    assert result.code == 0, result.err
+    assert master.steps() == ["prepare", *BACKUP_REQUESTS, "switch", *RENEW_REQUESTS, *BACKUP_REQUESTS]
+    assert "5/5 1500 values were re-encrypted" in result.out
+    assert f"1/5 the next secret is {KEY}" in result.out
 
 
-def switched(master: Master) -> Any:
+def switch_handler(master: FakeMaster) -> Any:
     def switch(_: Request) -> Reply:
         master.left = 1500
         return ok({"changed": True, "current_key_id": KEY, "servers": []})
@@ -96,41 +96,43 @@ def switched(master: Master) -> Any:
     return switch
 
 
-def test_rotation_continues_if_it_was_interrupted_after_the_switch(master: Master, ssoctl: Ssoctl, arguments: list[str]) -> None:
+def test_rotation_continues_if_it_was_interrupted_after_the_switch(
+    master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]
+) -> None:
     """No new secret is created. Each batch begins where the last one ended."""
-    finished = ssoctl(*arguments)
-    assert finished.code == 0, finished.err
-    assert master.steps() == [*RENEWED, *BACKED_UP]
+    result = ssoctl(*arguments)
+    assert result.code == 0, result.err
+    assert master.steps() == [*RENEW_REQUESTS, *BACKUP_REQUESTS]
     batches = [request.body["after"] for request in master.fake.requests if request.path.endswith("renew")]
     assert batches[0] is None
     assert batches[1:] == [PLACE] * (1500 // BATCH_SIZE)
-    assert "is not finished, and continues now" in finished.out
+    assert "is not finished, and continues now" in result.out
 
 
-def test_rotation_stops_if_a_server_does_not_have_the_new_secret(master: Master, ssoctl: Ssoctl, arguments: list[str]) -> None:
+def test_rotation_stops_if_a_server_does_not_have_the_new_secret(master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]) -> None:
     """The values do not change, and the output lists the completed steps."""
     master.left = 0
     refusal = problem(409, "rotation-refused", conditions=["s1 does not hold it"])
     master.fake.answers["POST /v1/secret/rotation/switch"] = refusal
-    finished = ssoctl(*arguments, "--without", "s2")
-    assert finished.code == 1
-    assert "s1 does not hold it" in finished.err
-    assert [line.split()[0] for line in finished.out.splitlines()] == ["1/5", "2/5"]
+    result = ssoctl(*arguments, "--without", "s2")
+    assert result.code == 1
+    assert "s1 does not hold it" in result.err
+    assert [line.split()[0] for line in result.out.splitlines()] == ["1/5", "2/5"]
     assert master.steps()[-1] == "switch"
     assert master.fake.requests[-1].body == {"without": ["s2"]}
 
 
-def test_rotation_reports_values_that_cannot_be_decrypted(master: Master, ssoctl: Ssoctl, arguments: list[str]) -> None:
+def test_rotation_reports_values_that_cannot_be_decrypted(master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]) -> None:
     """The other values are re-encrypted first."""
     master.damaged = [PLACE]
-    finished = ssoctl(*arguments)
-    assert finished.code == 1
-    assert "config a/in, field x cannot be decrypted" in finished.err
-    assert "1 values are still encrypted with a retired secret" in finished.err
+    result = ssoctl(*arguments)
+    assert result.code == 1
+    assert "config a/in, field x cannot be decrypted" in result.err
+    assert "1 values are still encrypted with a retired secret" in result.err
     assert master.left == 1
 
 
-def test_secret_rotation_shows_the_progress(master: Master, ssoctl: Ssoctl) -> None:
+def test_secret_rotation_shows_the_progress(master: FakeMaster, ssoctl: Ssoctl) -> None:
     """The output shows the next secret, and how many values are left."""
     master.next = {"key_id": KEY, "created_at": "2026-11-23T10:00:00Z", "backup": None}
     out = ssoctl("secret", "rotation").out
@@ -138,7 +140,7 @@ def test_secret_rotation_shows_the_progress(master: Master, ssoctl: Ssoctl) -> N
     assert "1,500 values" in out
 
 
-def test_prune_lists_deleted_and_kept_keys_and_requires_yes(master: Master, ssoctl: Ssoctl) -> None:
+def test_prune_lists_deleted_and_kept_keys_and_requires_yes(master: FakeMaster, ssoctl: Ssoctl) -> None:
     """With --dry-run, nothing is deleted."""
     answer = {"pruned": [OLD_KEY], "kept": [{"key_id": KEY, "reason": "it is young"}]}
     master.fake.answers["POST /v1/secret/prune"] = answer

@@ -10,15 +10,17 @@ import pytest
 from ssoctl_harness import Ssoctl
 
 # A fake systemd-creds. It records its arguments and its input, and writes `sealed:` and the input to the output file.
-STAND_IN = """#!/bin/sh
+FAKE_SYSTEMD_CREDS = """#!/bin/sh
 printf '%s\\n' "$@" > "$(dirname "$0")/arguments"
 cat > "$(dirname "$0")/piped"
 { printf 'sealed:'; cat "$(dirname "$0")/piped"; } > "$5"
 """
 # The same, but it can also decrypt its files.
-BOTH_WAYS = STAND_IN.replace("#!/bin/sh\n", '#!/bin/sh\n[ "$1" = encrypt ] || { cut -c8- "$3" | tr -d \'\\n\'; exit; }\n')
+DECRYPTING_SYSTEMD_CREDS = FAKE_SYSTEMD_CREDS.replace(
+    "#!/bin/sh\n", '#!/bin/sh\n[ "$1" = encrypt ] || { cut -c8- "$3" | tr -d \'\\n\'; exit; }\n'
+)
 
-FAILING = "#!/bin/sh\ncat > /dev/null\necho 'no TPM2 device' >&2\necho half > \"$5\"\nexit 4\n"
+FAILING_SYSTEMD_CREDS = "#!/bin/sh\ncat > /dev/null\necho 'no TPM2 device' >&2\necho half > \"$5\"\nexit 4\n"
 
 
 @pytest.fixture
@@ -38,7 +40,7 @@ def install(programs: Path, script: str) -> None:
 
 
 def test_create_pipes_the_key_and_writes_a_private_file(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    install(programs, STAND_IN)
+    install(programs, FAKE_SYSTEMD_CREDS)
     output = tmp_path / "key"
     assert ssoctl("sealing", "create", "--output", output).code == 0
     key = (programs / "piped").read_bytes()
@@ -51,7 +53,7 @@ def test_create_pipes_the_key_and_writes_a_private_file(programs: Path, ssoctl: 
 
 
 def test_create_passes_the_name_and_key_type_to_systemd_creds(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    install(programs, STAND_IN)
+    install(programs, FAKE_SYSTEMD_CREDS)
     output = tmp_path / "sealing-key-host+tpm2.cred"
     assert ssoctl("sealing", "create", "--output", output, "--with-key", "host+tpm2").code == 0
     assert (programs / "arguments").read_text().split()[1:3] == ["--name=sealing-key-host+tpm2", "--with-key=host+tpm2"]
@@ -59,7 +61,7 @@ def test_create_passes_the_name_and_key_type_to_systemd_creds(programs: Path, ss
 
 def test_pin_is_written_only_if_it_changed(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The PIN goes through a pipe, complete and without its line end. --check reports the change, but does not write."""
-    install(programs, BOTH_WAYS)
+    install(programs, DECRYPTING_SYSTEMD_CREDS)
     output, given = tmp_path / "sealing-pin.cred", tmp_path / "pin"
     given.write_text("1234\n")
     asked = ("sealing", "pin", "--output", output, "--pin-file", given)
@@ -78,7 +80,7 @@ def test_pin_is_written_only_if_it_changed(programs: Path, ssoctl: Ssoctl, tmp_p
 
 
 def test_create_makes_a_different_key_each_time(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    install(programs, STAND_IN)
+    install(programs, FAKE_SYSTEMD_CREDS)
     for name in ("one", "two"):
         ssoctl("sealing", "create", "--output", tmp_path / name)
     assert (tmp_path / "one").read_bytes() != (tmp_path / "two").read_bytes()
@@ -86,31 +88,31 @@ def test_create_makes_a_different_key_each_time(programs: Path, ssoctl: Ssoctl, 
 
 @pytest.mark.parametrize("dangling", [False, True])
 def test_create_never_replaces_an_existing_key(programs: Path, ssoctl: Ssoctl, tmp_path: Path, dangling: bool) -> None:
-    install(programs, STAND_IN)
+    install(programs, FAKE_SYSTEMD_CREDS)
     output = tmp_path / "key"
     if dangling:
         output.symlink_to(tmp_path / "elsewhere")
     else:
         output.write_text("precious")
-    finished = ssoctl("sealing", "create", "--output", output)
-    assert finished.code == 2
-    assert "exists already" in finished.err
+    result = ssoctl("sealing", "create", "--output", output)
+    assert result.code == 2
+    assert "exists already" in result.err
     assert not (programs / "piped").exists()
     assert dangling or output.read_text() == "precious"
 
 
 def test_create_does_not_replace_a_key_that_appears_meanwhile(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     output = tmp_path / "key"
-    install(programs, STAND_IN + f"echo precious > {output}\n")
+    install(programs, FAKE_SYSTEMD_CREDS + f"echo precious > {output}\n")
     assert ssoctl("sealing", "create", "--output", output).code == 2
     assert output.read_text() == "precious\n"
 
 
 def test_create_leaves_no_file_if_systemd_creds_fails(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    install(programs, FAILING)
-    finished = ssoctl("sealing", "create", "--output", tmp_path / "key")
-    assert finished.code == 2
-    assert "no TPM2 device" in finished.err
+    install(programs, FAILING_SYSTEMD_CREDS)
+    result = ssoctl("sealing", "create", "--output", tmp_path / "key")
+    assert result.code == 2
+    assert "no TPM2 device" in result.err
     assert sorted(path.name for path in tmp_path.iterdir()) == ["bin"]
 
 
@@ -119,9 +121,9 @@ def test_create_suggests_another_provider_without_systemd_creds(
     ssoctl: Ssoctl, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
-    finished = ssoctl("sealing", "create", "--output", tmp_path / "key")
-    assert finished.code == 2
-    assert 'provider = "file"' in finished.err
+    result = ssoctl("sealing", "create", "--output", tmp_path / "key")
+    assert result.code == 2
+    assert 'provider = "file"' in result.err
 
 
 def test_create_requires_root(ssoctl: Ssoctl, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -54,9 +54,9 @@ def test_show_reports_that_there_is_no_secret_yet(fake: FakeSsod, ssoctl: Ssoctl
 
 def test_generate_tells_the_user_to_make_a_backup(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["POST /v1/secret/generate"] = SECRET | {"backup": None}
-    finished = ssoctl("secret", "generate")
-    assert finished.code == 0
-    assert KEY in finished.out and "ssoctl secret backup" in finished.out
+    result = ssoctl("secret", "generate")
+    assert result.code == 0
+    assert KEY in result.out and "ssoctl secret backup" in result.out
     assert fake.requests[0].body == {}
     assert json.loads(ssoctl("secret", "generate", "--json").out)["current_key_id"] == KEY
 

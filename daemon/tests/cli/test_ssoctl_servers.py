@@ -39,8 +39,8 @@ def test_list_prints_the_answer_of_ssod_as_json(fake: FakeSsod, ssoctl: Ssoctl) 
 
 def test_enrol_can_add_a_standby(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["PUT /v1/servers/m2"] = server_document("m2")
-    finished = ssoctl("servers", "enrol", "m2", "m2.example:7443", "--may-become-master")
-    assert (finished.code, finished.out) == (0, "m2 at m2.example:7443 is enrolled, as a standby\n")
+    result = ssoctl("servers", "enrol", "m2", "m2.example:7443", "--may-become-master")
+    assert (result.code, result.out) == (0, "m2 at m2.example:7443 is enrolled, as a standby\n")
     assert fake.requests[0].body == {"address": "m2.example:7443", "may_become_master": True}
 
 
@@ -52,7 +52,7 @@ def test_enrol_adds_an_ordinary_server_by_default(fake: FakeSsod, ssoctl: Ssoctl
 
 def test_enrol_escapes_the_server_name_in_the_url(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     ssoctl("servers", "enrol", "a/../b?c", "x:1")
-    assert fake.asked() == ["PUT /v1/servers/a%2F..%2Fb%3Fc"]
+    assert fake.request_lines() == ["PUT /v1/servers/a%2F..%2Fb%3Fc"]
 
 
 def test_remove_requires_yes_without_a_terminal(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -62,8 +62,8 @@ def test_remove_requires_yes_without_a_terminal(fake: FakeSsod, ssoctl: Ssoctl) 
 
 def test_remove_reports_the_revoked_certificates(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["DELETE /v1/servers/s2"] = {"revoked": [REVOCATION]}
-    finished = ssoctl("servers", "remove", "s2", "--yes")
-    assert (finished.code, finished.out.splitlines()[0]) == (0, "s2 is removed, and 1 certificate of it refused everywhere")
+    result = ssoctl("servers", "remove", "s2", "--yes")
+    assert (result.code, result.out.splitlines()[0]) == (0, "s2 is removed, and 1 certificate of it refused everywhere")
     assert json.loads(ssoctl("servers", "remove", "s2", "--yes", "--json").out) == {"revoked": [REVOCATION]}
 
 
@@ -91,11 +91,11 @@ def test_revoke_reads_the_certificate_from_its_file(fake: FakeSsod, ssoctl: Ssoc
     der.write_bytes(shown.public_bytes(Encoding.DER))
     assert ssoctl("servers", "revoke", str(der), "--yes").code == 0
     fake.requests.clear()
-    finished = ssoctl("servers", "revoke", str(certificate), "--yes")
+    result = ssoctl("servers", "revoke", str(certificate), "--yes")
     expires_at = f"{shown.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}"
-    assert (finished.code, fake.asked()) == (0, [f"PUT /v1/revocations/{key}"])
+    assert (result.code, fake.request_lines()) == (0, [f"PUT /v1/revocations/{key}"])
     assert fake.requests[0].body == {"name": "job", "serial": f"{shown.serial_number:x}", "expires_at": expires_at}
-    assert f"ssoctl servers restore {key}" in finished.out
+    assert f"ssoctl servers restore {key}" in result.out
     fake.answers[f"DELETE /v1/revocations/{key}"] = {}
     assert ssoctl("servers", "restore", key, "--yes").code == 0
 

@@ -19,7 +19,7 @@ from ssoctl_harness import ENVIRONMENT, KEY, Ssoctl
 from ssod.core.crypto.shares import join
 
 COMPARE = "POST /v1/secret/backup/compare"
-FITS = {
+MATCHING_BACKUP = {
     "environment_id": ENVIRONMENT,
     "current_key_id": KEY,
     "key_ids": [KEY],
@@ -42,44 +42,46 @@ def holders(tmp_path: Path) -> dict[str, str]:
     return found
 
 
-def shares(ssoctl: Ssoctl, holders: dict[str, str], output: Path, threshold: int = 2) -> int:
+def create_shares(ssoctl: Ssoctl, holders: dict[str, str], output: Path, threshold: int = 2) -> int:
     options = [word for name, recipient in holders.items() for word in ("--holder", f"{name}={recipient}")]
     return ssoctl("backup", "shares", "--threshold", str(threshold), *options, "--output", output).code
 
 
-def opened(directory: Path, name: str) -> bytes:
+def decrypt_share(directory: Path, name: str) -> bytes:
     """Decrypt a holder's share with Debian's age and the holder's key."""
     command = ["/usr/bin/age", "-d", "-i", directory.parent / f"{name}.key", directory / f"{name}.age"]
     return subprocess.run(command, check=True, capture_output=True).stdout
 
 
 def test_enough_shares_decrypt_data_for_the_recipient(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
-    made = tmp_path / "escrow"
-    assert shares(ssoctl, holders, made) == 0
-    about = json.loads((made / "escrow.json").read_text())
+    directory = tmp_path / "escrow"
+    assert create_shares(ssoctl, holders, directory) == 0
+    about = json.loads((directory / "escrow.json").read_text())
     assert (about["threshold"], about["holders"]) == (2, holders)
-    assert sorted(path.name for path in made.iterdir()) == ["alice.age", "bob.age", "carol.age", "escrow.json"]
-    assert stat.S_IMODE(made.stat().st_mode) == 0o700
-    identity = join([opened(made, "carol"), opened(made, "alice")])
+    assert sorted(path.name for path in directory.iterdir()) == ["alice.age", "bob.age", "carol.age", "escrow.json"]
+    assert stat.S_IMODE(directory.stat().st_mode) == 0o700
+    identity = join([decrypt_share(directory, "carol"), decrypt_share(directory, "alice")])
     sealed = pyrage.encrypt(b"keyring", [pyrage.x25519.Recipient.from_str(about["recipient"])])
     assert pyrage.decrypt(sealed, [pyrage.x25519.Identity.from_str(identity.decode())]) == b"keyring"
-    assert not [path for path in made.iterdir() if b"AGE-SECRET-KEY" in path.read_bytes()]
-    wrong = subprocess.run(["/usr/bin/age", "-d", "-i", tmp_path / "bob.key", made / "alice.age"], check=False, capture_output=True)
+    assert not [path for path in directory.iterdir() if b"AGE-SECRET-KEY" in path.read_bytes()]
+    wrong = subprocess.run(
+        ["/usr/bin/age", "-d", "-i", tmp_path / "bob.key", directory / "alice.age"], check=False, capture_output=True
+    )
     assert wrong.returncode != 0, "one holder opens no other's share"
 
 
 def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
     """docs/reference/formats.md contains a program that needs only PyCryptodome. The test runs it exactly as printed there."""
-    made = tmp_path / "escrow"
-    assert shares(ssoctl, holders, made) == 0
+    directory = tmp_path / "escrow"
+    assert create_shares(ssoctl, holders, directory) == 0
     files = []
     for name in ("bob", "carol"):
         files.append(tmp_path / f"{name}.share")
-        files[-1].write_bytes(opened(made, name))
+        files[-1].write_bytes(decrypt_share(directory, name))
     page = (Path(__file__).parents[3] / "docs" / "reference" / "formats.md").read_text()
     program = page.split("```python\n")[1].split("```")[0]
-    done = subprocess.run([sys.executable, "-c", program, *files], check=True, capture_output=True)
-    assert done.stdout.strip() == join([file.read_bytes() for file in files])
+    process = subprocess.run([sys.executable, "-c", program, *files], check=True, capture_output=True)
+    assert process.stdout.strip() == join([file.read_bytes() for file in files])
 
 
 @pytest.mark.parametrize(
@@ -90,19 +92,21 @@ def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, 
         (["--threshold", "2", "--holder", "../alice=age1"], "cannot be the name of a file"),
     ],
 )
-def test_shares_refuses_invalid_holders_and_writes_nothing(ssoctl: Ssoctl, tmp_path: Path, arguments: list[str], says: str) -> None:
-    finished = ssoctl("backup", "shares", *arguments, "--output", tmp_path / "escrow")
-    assert (finished.code, says in finished.err) == (2, True), finished.err
+def test_shares_refuses_invalid_holders_and_writes_nothing(
+    ssoctl: Ssoctl, tmp_path: Path, arguments: list[str], expected: str
+) -> None:
+    result = ssoctl("backup", "shares", *arguments, "--output", tmp_path / "escrow")
+    assert (result.code, expected in result.err) == (2, True), result.err
     assert list(tmp_path.glob("*escrow*")) == []
 
 
 def test_shares_never_replaces_existing_shares(ssoctl: Ssoctl, holders: dict[str, str], tmp_path: Path) -> None:
-    made = tmp_path / "escrow"
-    assert shares(ssoctl, holders, made) == 0
-    before = {path.name: path.read_bytes() for path in made.iterdir()}
-    assert shares(ssoctl, holders, made) == 2
-    assert shares(ssoctl, holders, tmp_path / "one", threshold=1) == 2
-    assert {path.name: path.read_bytes() for path in made.iterdir()} == before
+    directory = tmp_path / "escrow"
+    assert create_shares(ssoctl, holders, directory) == 0
+    before = {path.name: path.read_bytes() for path in directory.iterdir()}
+    assert create_shares(ssoctl, holders, directory) == 2
+    assert create_shares(ssoctl, holders, tmp_path / "one", threshold=1) == 2
+    assert {path.name: path.read_bytes() for path in directory.iterdir()} == before
     assert not (tmp_path / "one").exists()
 
 
@@ -112,12 +116,12 @@ def test_verify_reports_whether_a_backup_fits_the_database(fake: FakeSsod, ssoct
     share.touch(0o600)
     share.write_text("{}")
     command = ("backup", "verify", backup, "--share-file", share, "--share-file", share)
-    fake.answers |= {COMPARE: FITS}
-    finished = ssoctl(*command)
-    assert (finished.code, "it fits the database of this server" in finished.out) == (0, True)
-    fake.answers |= {COMPARE: FITS | {"fits": False, "reasons": ["it is of environment x, and this is y"]}}
-    finished = ssoctl(*command)
-    assert (finished.code, "it is of environment x" in finished.err) == (1, True)
+    fake.answers |= {COMPARE: MATCHING_BACKUP}
+    result = ssoctl(*command)
+    assert (result.code, "it fits the database of this server" in result.out) == (0, True)
+    fake.answers |= {COMPARE: MATCHING_BACKUP | {"fits": False, "reasons": ["it is of environment x, and this is y"]}}
+    result = ssoctl(*command)
+    assert (result.code, "it is of environment x" in result.err) == (1, True)
     fake.answers |= {COMPARE: problem(422, "shares-refused")}
     assert ssoctl(*command).code == 1
     share.write_bytes(b"age-encryption.org/v1\n")

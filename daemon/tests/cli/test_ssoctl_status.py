@@ -14,19 +14,19 @@ from ssoctl_harness import KEY, Ssoctl, server_document, status_document
 def test_status_exits_with_code_0_while_attached(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """The first line describes the state."""
     fake.answers["GET /v1/status"] = status_document()
-    finished = ssoctl("status")
-    assert finished.code == 0
-    assert finished.out.splitlines()[0] == "attached: master m1, epoch 3"
-    assert finished.err == ""
+    result = ssoctl("status")
+    assert result.code == 0
+    assert result.out.splitlines()[0] == "attached: master m1, epoch 3"
+    assert result.err == ""
 
 
 def test_status_exits_with_code_5_while_detached(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """It still prints the complete status."""
     fake.answers["GET /v1/status"] = status_document(state="detached", sentence="detached: master m1 not seen for 74 s")
-    finished = ssoctl("status")
-    assert finished.code == 5
-    assert finished.out.startswith("detached: master m1 not seen for 74 s\n")
-    assert "s2.example:7443" in finished.out
+    result = ssoctl("status")
+    assert result.code == 5
+    assert result.out.startswith("detached: master m1 not seen for 74 s\n")
+    assert "s2.example:7443" in result.out
 
 
 def test_status_shows_a_server_without_recent_reports_as_silent(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -59,18 +59,18 @@ def test_status_exits_with_code_5_while_starting(fake: FakeSsod, ssoctl: Ssoctl)
 
 def test_status_exits_with_code_6_if_ssod_is_not_running(ssoctl: Ssoctl) -> None:
     """The message names the socket."""
-    finished = ssoctl("status")
-    assert finished.code == 6
-    assert str(ssoctl.socket) in finished.err
-    assert "systemctl status ssod" in finished.err
+    result = ssoctl("status")
+    assert result.code == 6
+    assert str(ssoctl.socket) in result.err
+    assert "systemctl status ssod" in result.err
 
 
 def test_status_json_keeps_members_that_this_version_does_not_know(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     document = status_document(of_a_later_version={}) | {"of_a_later_version": [1]}
     fake.answers["GET /v1/status"] = document
-    finished = ssoctl("status", "--json")
-    assert finished.code == 0
-    assert json.loads(finished.out) == document
+    result = ssoctl("status", "--json")
+    assert result.code == 0
+    assert json.loads(result.out) == document
 
 
 def test_status_marks_a_standby_with_another_sealed_key(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -136,10 +136,10 @@ def test_status_escapes_line_ends_in_names(fake: FakeSsod, ssoctl: Ssoctl) -> No
 
 
 def test_status_json_escapes_control_characters(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    said = "Zo\xeb \U0001f511 \x7f\x9b31m\u2028\u202e\U000e0001\n\x1b[2J"
-    fake.answers["GET /v1/status"] = lambda _: Reply(200, msgspec.json.encode(status_document(sentence=said)))
+    expected = "Zo\xeb \U0001f511 \x7f\x9b31m\u2028\u202e\U000e0001\n\x1b[2J"
+    fake.answers["GET /v1/status"] = lambda _: Reply(200, msgspec.json.encode(status_document(sentence=expected)))
     out = ssoctl("status", "--json").out
-    assert json.loads(out)["server"]["sentence"] == said
+    assert json.loads(out)["server"]["sentence"] == expected
     assert all(line.isprintable() for line in out.split("\n"))
     assert "Zo\xeb \U0001f511 " in out
 
@@ -148,15 +148,15 @@ def test_ssoctl_refuses_arguments_that_are_not_utf8(fake: FakeSsod, ssoctl: Ssoc
     """A terminal with another encoding sends bytes that are not valid UTF-8."""
     wrong = os.fsdecode(b"M\xfcller")
     for command in (["application", "show", wrong], ["encrypt", "app", wrong], ["mapping", "list", "app", "--external-id", wrong]):
-        finished = ssoctl(*command)
-        assert (finished.code, "is not valid UTF-8" in finished.err) == (2, True), finished.err
+        result = ssoctl(*command)
+        assert (result.code, "is not valid UTF-8" in result.err) == (2, True), result.err
     assert fake.requests == []
 
 
 def test_selftest_names_the_key_it_used(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     fake.answers["POST /v1/selftest"] = {"ok": True, "key_id": KEY, "micros": 42}
-    finished = ssoctl("selftest")
-    assert (finished.code, finished.out) == (0, f"ok: key id {KEY}, 42 microseconds\n")
+    result = ssoctl("selftest")
+    assert (result.code, result.out) == (0, f"ok: key id {KEY}, 42 microseconds\n")
     assert fake.requests[0].body == {}
 
 
@@ -187,8 +187,8 @@ def test_status_shows_sealing_problems_and_when_the_cache_expires(fake: FakeSsod
     }
     sealing = {"key": "pkcs11", "sealed_under": "sealing-key", "problem": "the token 'hsm' is not there", "cache": cache}
     fake.answers["GET /v1/status"] = status_document(sealing=sealing)
-    shown = " ".join(ssoctl("status").out.split())
-    assert "sealed with pkcs11, but the copy is still sealed with sealing-key" in shown
-    assert "confirmed by the master at 2026-11-23T10:00:00Z, usable for 28800 s" in shown
-    assert "; IN USE without the master until 2026-11-23T18:00:00Z" in shown
-    assert "SEALING the token 'hsm' is not there" in shown
+    output = " ".join(ssoctl("status").out.split())
+    assert "sealed with pkcs11, but the copy is still sealed with sealing-key" in output
+    assert "confirmed by the master at 2026-11-23T10:00:00Z, usable for 28800 s" in output
+    assert "; IN USE without the master until 2026-11-23T18:00:00Z" in output
+    assert "SEALING the token 'hsm' is not there" in output

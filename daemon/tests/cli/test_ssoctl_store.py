@@ -22,10 +22,10 @@ from ssod.cli.formats.import_batches import split_batches
 
 SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
 SFTP = {"name": "sftp", "type": "individual", "enabled": True, "fields": [{"name": "password", "masked": True, "label": "Paßwort"}]}
-ODD = "a\u0085b\u2028c\u202ed\x7f\U0001f600 'é\": #- {x}"
-ALICE = {"application": "sftp", "principal": "user:alice", "external_id": ODD, "ciphertexts": {"password": "hf1.AAAA"}}
+UNUSUAL_TEXT = "a\u0085b\u2028c\u202ed\x7f\U0001f600 'é\": #- {x}"
+ALICE = {"application": "sftp", "principal": "user:alice", "external_id": UNUSUAL_TEXT, "ciphertexts": {"password": "hf1.AAAA"}}
 BOB = ALICE | {"principal": "user:bob"}
-CHOICE = {"application": "sftp", "principal": "user:bob"}
+DISABLED_MAPPING = {"application": "sftp", "principal": "user:bob"}
 
 
 def page(after: str | None = None, **sections: object) -> dict[str, Any]:
@@ -34,18 +34,18 @@ def page(after: str | None = None, **sections: object) -> dict[str, Any]:
 
 
 @pytest.fixture
-def exporting(fake: FakeSsod) -> FakeSsod:
+def export_ssod(fake: FakeSsod) -> FakeSsod:
     """An export of three pages. One section continues on the next page, and the last page is empty."""
     fake.answers |= {
         "GET /v1/export": page('[3,["a b"]]', applications=[SFTP], mappings=[ALICE]),
-        "GET /v1/export?after=%5B3%2C%5B%22a+b%22%5D%5D": page("x", mappings=[BOB], disabled_by_user=[CHOICE]),
+        "GET /v1/export?after=%5B3%2C%5B%22a+b%22%5D%5D": page("x", mappings=[BOB], disabled_by_user=[DISABLED_MAPPING]),
         "GET /v1/export?after=x": page(),
     }
     return fake
 
 
 @pytest.fixture
-def importing(fake: FakeSsod) -> FakeSsod:
+def import_ssod(fake: FakeSsod) -> FakeSsod:
     """Answer that every entry of each part is new."""
 
     def taken(request: Request) -> Reply:
@@ -56,12 +56,12 @@ def importing(fake: FakeSsod) -> FakeSsod:
     return fake
 
 
-def stored(path: Path, **sections: object) -> Path:
+def write_export(path: Path, **sections: object) -> Path:
     path.write_text(json.dumps({"format": "holdfast store 1", **sections}))
     return path
 
 
-@pytest.mark.usefixtures("exporting")
+@pytest.mark.usefixtures("export_ssod")
 def test_export_writes_yaml_with_one_line_per_entry(ssoctl: Ssoctl) -> None:
     """Every section appears only once, even if it came in several pages. Every character is preserved."""
     out = ssoctl("export").out
@@ -74,14 +74,14 @@ def test_export_writes_yaml_with_one_line_per_entry(ssoctl: Ssoctl) -> None:
         "configs": [],
         "mappings": [ALICE, BOB],
         "unit_credentials": [],
-        "disabled_by_user": [CHOICE],
+        "disabled_by_user": [DISABLED_MAPPING],
     }
     assert [name for name in document if name in SECTIONS] == list(SECTIONS)
     assert sum(line.startswith("  - ") for line in out.split("\n")) == 4
     assert all(line.isprintable() for line in out.split("\n"))
 
 
-@pytest.mark.usefixtures("exporting")
+@pytest.mark.usefixtures("export_ssod")
 def test_export_writes_a_complete_private_file(ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The content is the same as on standard output."""
     target = tmp_path / "store.yml"
@@ -90,65 +90,65 @@ def test_export_writes_a_complete_private_file(ssoctl: Ssoctl, tmp_path: Path) -
     assert target.read_text() == ssoctl("export").out
 
 
-def test_export_keeps_the_older_file_if_it_fails(exporting: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_export_keeps_the_older_file_if_it_fails(export_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """Here, the last page fails."""
     target = tmp_path / "store.yml"
     target.write_text("older")
-    exporting.answers["GET /v1/export?after=x"] = problem(503, "database-unavailable")
+    export_ssod.answers["GET /v1/export?after=x"] = problem(503, "database-unavailable")
     assert ssoctl("export", "--output", target).code == 5
     assert target.read_text() == "older"
     assert list(tmp_path.glob("*store*")) == [target]
 
 
-def test_import_accepts_an_export(exporting: FakeSsod, importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_import_accepts_an_export(export_ssod: FakeSsod, import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The sections are sent in an order in which no entry refers to a later one."""
     target = tmp_path / "store.yml"
     ssoctl("export", "--output", target)
-    finished = ssoctl("import", target, "--json")
-    assert json.loads(finished.out)["created"] == {
+    result = ssoctl("import", target, "--json")
+    assert json.loads(result.out)["created"] == {
         "applications": 1,
         "roles": 0,
         "configs": 0,
         "mappings": 2,
         "unit_credentials": 0,
     }
-    bodies = [request.body for request in importing.requests if request.method == "POST"]
+    bodies = [request.body for request in import_ssod.requests if request.method == "POST"]
     assert bodies == [
         {"format": "holdfast store 1", "applications": [SFTP]},
-        {"format": "holdfast store 1", "mappings": [ALICE, BOB], "disabled_by_user": [CHOICE]},
+        {"format": "holdfast store 1", "mappings": [ALICE, BOB], "disabled_by_user": [DISABLED_MAPPING]},
     ]
 
 
-def test_import_sends_a_large_store_in_parts(importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_import_sends_a_large_store_in_parts(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The parts are limited by number and size. The settings of users are sent with their mapping."""
     many = [ALICE | {"principal": f"user:{number}"} for number in range(1200)]
     large = [{"application": "a", "name": str(n), "ciphertexts": {"v": "x" * (3 << 20)}} for n in range(3)]
     choice = {"application": "sftp", "principal": "user:1100"}
-    file = stored(tmp_path / "s.yml", configs=large, mappings=many, disabled_by_user=[choice])
+    file = write_export(tmp_path / "s.yml", configs=large, mappings=many, disabled_by_user=[choice])
     assert "mappings: 1200 added" in ssoctl("import", file).out
-    bodies = [request.body for request in importing.requests]
+    bodies = [request.body for request in import_ssod.requests]
     assert [len(body.get("configs", body.get("mappings"))) for body in bodies] == [1, 1, 1, 500, 500, 200]
     assert [body.get("disabled_by_user") for body in bodies[3:]] == [[], [], [choice]]
 
 
-def test_import_dry_run_sends_mappings_with_their_new_application(importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_import_dry_run_sends_mappings_with_their_new_application(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """In a dry run, earlier parts add nothing. So a mapping is sent together with its new application, but without that
     application's thousands of users. An existing application is not sent.
     """
-    importing.answers |= {
+    import_ssod.answers |= {
         "GET /v1/applications/sftp": problem(404, "application-not-found"),
         "GET /v1/applications/there": {"name": "there"},
     }
     applications = [SFTP | {"users": ["user:a"] * 1000}, SFTP | {"name": "there"}]
-    file = stored(tmp_path / "s.yml", applications=applications, mappings=[ALICE, ALICE | {"application": "there"}])
+    file = write_export(tmp_path / "s.yml", applications=applications, mappings=[ALICE, ALICE | {"application": "there"}])
     assert json.loads(ssoctl("import", file, "--dry-run", "--json").out)["created"]["applications"] == 2
-    assert [name for name in importing.asked() if name.startswith("POST")] == ["POST /v1/import?dry_run=true"] * 2
-    assert importing.requests[-1].body["applications"] == [
+    assert [name for name in import_ssod.request_lines() if name.startswith("POST")] == ["POST /v1/import?dry_run=true"] * 2
+    assert import_ssod.requests[-1].body["applications"] == [
         {"name": "sftp", "type": "individual", "enabled": False, "fields": [{"name": "password"}]}
     ]
 
 
-def test_import_reports_its_progress_if_ssod_refuses_a_part(importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_import_reports_its_progress_if_ssod_refuses_a_part(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The message adds that the same command continues from there."""
 
     def refuse_mappings(request: Request) -> Reply:
@@ -156,27 +156,27 @@ def test_import_reports_its_progress_if_ssod_refuses_a_part(importing: FakeSsod,
             return problem(409, "import-refused")
         return ok({"created": {"applications": 1}, "unchanged": {}})
 
-    importing.answers["POST /v1/import"] = refuse_mappings
-    finished = ssoctl("import", stored(tmp_path / "s.yml", applications=[SFTP], mappings=[ALICE]))
-    assert finished.code == 1
-    assert "imported before that: 1 entries; they stay, and the same command continues from there" in finished.err
+    import_ssod.answers["POST /v1/import"] = refuse_mappings
+    result = ssoctl("import", write_export(tmp_path / "s.yml", applications=[SFTP], mappings=[ALICE]))
+    assert result.code == 1
+    assert "imported before that: 1 entries; they stay, and the same command continues from there" in result.err
 
 
-def test_import_reports_its_progress_if_interrupted(importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
+def test_import_reports_its_progress_if_interrupted(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The message has one line, even after many parts."""
     many = [ALICE | {"principal": f"user:{number}"} for number in range(2000)]
-    command = ssoctl.command("import", stored(tmp_path / "s.yml", mappings=many))
-    taken = importing.answers["POST /v1/import"]
+    command = ssoctl.command("import", write_export(tmp_path / "s.yml", mappings=many))
+    taken = import_ssod.answers["POST /v1/import"]
     assert callable(taken)
 
     def interrupt(request: Request) -> Reply:
-        if len(importing.requests) == 3:
+        if len(import_ssod.requests) == 3:
             process.send_signal(signal.SIGINT)
             process.wait(60)
         reply: Reply = taken(request)
         return reply
 
-    importing.answers["POST /v1/import"] = interrupt
+    import_ssod.answers["POST /v1/import"] = interrupt
     process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=ssoctl.environment)
     err = process.communicate(timeout=60)[1]
     assert process.returncode == 130
@@ -212,15 +212,15 @@ def test_import_refuses_a_file_that_is_not_a_valid_store(
     """This happens before any request, and the message contains nothing of the file's content."""
     file = tmp_path / "s.yml"
     file.write_text(text)
-    finished = ssoctl("import", file)
-    assert finished.code == 2
-    assert words in finished.err
-    assert "CANARY" not in finished.err
-    assert fake.asked() == []
+    result = ssoctl("import", file)
+    assert result.code == 2
+    assert words in result.err
+    assert "CANARY" not in result.err
+    assert fake.request_lines() == []
 
 
-REPEATED = "format: holdfast store 1\nroles:\n- members: &a [x]\n"
-REPEATED += "".join(f"- members: &{after} [{f'*{name}, ' * 10}]\n" for name, after in pairwise("abcdefghijk"))
+ALIAS_BOMB = "format: holdfast store 1\nroles:\n- members: &a [x]\n"
+ALIAS_BOMB += "".join(f"- members: &{after} [{f'*{name}, ' * 10}]\n" for name, after in pairwise("abcdefghijk"))
 
 
 @pytest.mark.parametrize(
@@ -232,7 +232,7 @@ REPEATED += "".join(f"- members: &{after} [{f'*{name}, ' * 10}]\n" for name, aft
         ),
         ("format: holdfast store 1\nroles: " + "[" * 100_000 + "]" * 100_000, "it is nested more than 16 levels deep"),
         ("[" * 100_000, "it does not say `format"),
-        (REPEATED, "aliases (*) expanded, this entry has more than 24 MiB"),
+        (ALIAS_BOMB, "aliases (*) expanded, this entry has more than 24 MiB"),
         ("format: holdfast store 1\nroles: [&a [*a]]", "an alias (*) refers to an unknown anchor"),
         ("format: holdfast store 1\nroles: [{role: " + "x" * (25 << 20), "an entry of more than 24 MiB"),
         ("\0" * 1000, "it is not YAML"),
@@ -245,14 +245,14 @@ def test_import_refuses_files_that_would_fill_the_memory(
     """The message names the cause and a next step."""
     file = tmp_path / "s.yml"
     file.write_text(text)
-    finished = ssoctl("import", file)
-    assert finished.code == 2
-    assert words in finished.err
-    assert "next: fix it, or use a file that `ssoctl export` wrote" in finished.err
-    assert fake.asked() == []
+    result = ssoctl("import", file)
+    assert result.code == 2
+    assert words in result.err
+    assert "next: fix it, or use a file that `ssoctl export` wrote" in result.err
+    assert fake.request_lines() == []
 
 
-BY_HAND = """\
+HANDWRITTEN = """\
 # Ours
 mappings:
 - &alice
@@ -266,7 +266,7 @@ mappings:
 applications: [{name: sftp, type: individual, enabled: yes}]
 format: holdfast store 1
 """
-FOUND = [
+HANDWRITTEN_MAPPINGS = [
     {"application": "sftp", "principal": "user:alice", "external_id": "4711", "ciphertexts": {"password": "hf1.AAAA"}},
     {
         "application": "sftp",
@@ -279,36 +279,36 @@ FOUND = [
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_import_accepts_a_file_written_by_hand(importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, encoding: str) -> None:
+def test_import_accepts_a_file_written_by_hand(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, encoding: str) -> None:
     """The sections may be in any order, with YAML's short forms, and in the encoding of the editor."""
     file = tmp_path / "s.yml"
-    file.write_bytes(BY_HAND.replace("\n", "\r\n").encode(encoding))
+    file.write_bytes(HANDWRITTEN.replace("\n", "\r\n").encode(encoding))
     assert ssoctl("import", file).code == 0
-    applications, mappings = [request.body for request in importing.requests]
+    applications, mappings = [request.body for request in import_ssod.requests]
     assert applications["applications"] == [{"name": "sftp", "type": "individual", "enabled": True}]
-    assert mappings["mappings"] == FOUND
+    assert mappings["mappings"] == HANDWRITTEN_MAPPINGS
 
 
 @pytest.mark.parametrize("indent", [None, 2])
-def test_import_accepts_json(importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, indent: int | None) -> None:
+def test_import_accepts_json(import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, indent: int | None) -> None:
     """This also works if non-ASCII characters are escaped."""
     file = tmp_path / "s.json"
     file.write_text(json.dumps({"format": "holdfast store 1", "mappings": [ALICE]}, indent=indent))
     assert ssoctl("import", file).code == 0
-    assert importing.requests[0].body["mappings"] == [ALICE]
+    assert import_ssod.requests[0].body["mappings"] == [ALICE]
 
 
 def test_import_accepts_an_export_that_was_edited_by_hand(
-    exporting: FakeSsod, importing: FakeSsod, ssoctl: Ssoctl, tmp_path: Path
+    export_ssod: FakeSsod, import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path
 ) -> None:
     """The other values keep their meaning."""
     file = tmp_path / "s.yml"
     ssoctl("export", "--output", file)
     file.write_text(file.read_text() + "  - {application: sftp, principal: user:alice}  # ours\n")
     assert ssoctl("import", file).code == 0
-    assert importing.requests[-1].body["mappings"] == [ALICE, BOB]
-    assert importing.requests[-1].body["disabled_by_user"] == [CHOICE | {"principal": "user:alice"}, CHOICE]
-    assert exporting is importing
+    assert import_ssod.requests[-1].body["mappings"] == [ALICE, BOB]
+    assert import_ssod.requests[-1].body["disabled_by_user"] == [DISABLED_MAPPING | {"principal": "user:alice"}, DISABLED_MAPPING]
+    assert export_ssod is import_ssod
 
 
 def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
@@ -331,7 +331,7 @@ def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("text", ["*secret", "format: *secret", "roles: [{role: ! secret}]"])
 def test_import_advises_quotes_for_text_that_yaml_takes_for_markup(ssoctl: Ssoctl, text: str) -> None:
-    finished = ssoctl("import", "-", stdin=text.encode())
-    assert finished.code == 2
-    assert "in quotes" in finished.err
-    assert "secret" not in finished.err
+    result = ssoctl("import", "-", stdin=text.encode())
+    assert result.code == 2
+    assert "in quotes" in result.err
+    assert "secret" not in result.err

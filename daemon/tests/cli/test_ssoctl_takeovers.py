@@ -66,18 +66,18 @@ def test_candidates_prints_a_common_reason_once(fake: FakeSsod, ssoctl: Ssoctl) 
     ],
 )
 def test_pause_shows_when_it_ends(
-    fake: FakeSsod, ssoctl: Ssoctl, arguments: list[str], body: dict[str, object], until: str | None, said: str
+    fake: FakeSsod, ssoctl: Ssoctl, arguments: list[str], body: dict[str, object], until: str | None, expected: str
 ) -> None:
     fake.answers["POST /v1/master/pause"] = PAUSE | {"until": until}
-    assert said in ssoctl("master", "pause", *arguments).out
+    assert expected in ssoctl("master", "pause", *arguments).out
     assert fake.requests[0].body == body
 
 
 @pytest.mark.parametrize("text", ["2", "two hours", "0h", "-1h", "99999999999999d"])
 def test_pause_refuses_an_invalid_duration(fake: FakeSsod, ssoctl: Ssoctl, text: str) -> None:
-    finished = ssoctl("master", "pause", f"--for={text}")
-    assert finished.code == 2
-    assert "write 30m, 2h or 1d" in finished.err
+    result = ssoctl("master", "pause", f"--for={text}")
+    assert result.code == 2
+    assert "write 30m, 2h or 1d" in result.err
     assert fake.requests == []
 
 
@@ -108,8 +108,8 @@ def test_status_shows_whether_a_standby_would_take_over(fake: FakeSsod, ssoctl: 
     fake.answers["GET /v1/status"] = status_document()
     assert "takeover" not in ssoctl("status").out.lower()
     fake.answers["GET /v1/status"] = status_document() | {"takeovers": TAKEOVERS | {"last": LAST}}
-    said = " ".join(ssoctl("status").out.split())
-    assert "takeover by a standby, 10 s after the master was last heard of" in said
-    assert "last takeover 2026-11-23T10:00:00Z, by m2 from m1, which took 12.3 s: m1 was silent" in said
+    expected = " ".join(ssoctl("status").out.split())
+    assert "takeover by a standby, 10 s after the master was last heard of" in expected
+    assert "last takeover 2026-11-23T10:00:00Z, by m2 from m1, which took 12.3 s: m1 was silent" in expected
     fake.answers["GET /v1/status"] = status_document() | {"takeovers": TAKEOVERS | {"prevented": ["takeovers are paused"]}}
     assert "NO TAKEOVER takeovers are paused" in " ".join(ssoctl("status").out.split())

@@ -16,25 +16,25 @@ from pathlib import Path
 import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok
 from ssoctl_harness import Ssoctl, master_document, status_document
-from test_ssoctl_backup import ABOUT, BACKUP, CANARY, VERIFY, verified
+from test_ssoctl_backup import ABOUT, BACKUP, CANARY, VERIFY, verify_backup
 from test_ssoctl_master import ACTIVATED
 from waiting import LIMIT
 
 from ssod.cli.main import COMMANDS
 
 
-def at_a_terminal(ssoctl: Ssoctl, arguments: Sequence[str | Path], answers: Sequence[tuple[str, str]]) -> tuple[int, str]:
+def run_in_terminal(ssoctl: Ssoctl, arguments: Sequence[str | Path], answers: Sequence[tuple[str, str]]) -> tuple[int, str]:
     """Run `ssoctl` in its own terminal, and type each answer as soon as its question appears."""
-    terminal, inner = pty.openpty()
+    terminal, child_side = pty.openpty()
     # This must be the controlling terminal of the process, because passphrases are read from /dev/tty, and Ctrl-C comes from it.
     process = subprocess.Popen(
         ["setsid", "--ctty", *ssoctl.command(*arguments)],  # noqa: S607  the path of setsid differs between systems
         env=ssoctl.environment,
-        stdin=inner,
-        stdout=inner,
-        stderr=inner,
+        stdin=child_side,
+        stdout=child_side,
+        stderr=child_side,
     )
-    os.close(inner)
+    os.close(child_side)
     screen = ""
     waiting = list(answers)
     while True:
@@ -53,19 +53,19 @@ def at_a_terminal(ssoctl: Ssoctl, arguments: Sequence[str | Path], answers: Sequ
 
 @pytest.mark.parametrize(("answer", "code", "asked"), [("y\n", 0, 1), ("n\n", 1, 0), ("\n", 1, 0), ("\x04", 1, 0)])
 def test_remove_asks_for_confirmation_and_accepts_only_yes(
-    fake: FakeSsod, ssoctl: Ssoctl, answer: str, code: int, asked: int
+    fake: FakeSsod, ssoctl: Ssoctl, answer: str, code: int, request_count: int
 ) -> None:
     fake.answers["DELETE /v1/servers/s2"] = {}
-    ended, screen = at_a_terminal(ssoctl, ["servers", "remove", "s2"], [("[y/N]", answer)])
-    assert (ended, len(fake.requests)) == (code, asked)
+    exit_code, screen = run_in_terminal(ssoctl, ["servers", "remove", "s2"], [("[y/N]", answer)])
+    assert (exit_code, len(fake.requests)) == (code, request_count)
     assert "This will remove server s2" in screen
 
 
 def test_status_folds_no_name_on_a_narrow_terminal(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     """The terminal wraps a long line, and the name can still be copied."""
     fake.answers["GET /v1/status"] = status_document()
-    ended, screen = at_a_terminal(ssoctl, ["status"], [])
-    assert ended == 0
+    exit_code, screen = run_in_terminal(ssoctl, ["status"], [])
+    assert exit_code == 0
     assert all(whole in screen for whole in ("s1.example:7443", "2026-11-23T10:00:00Z", "last heard of"))
 
 
@@ -75,26 +75,26 @@ def test_backup_asks_twice_for_a_new_passphrase_and_hides_it(fake: FakeSsod, sso
     fake.answers |= {
         "GET /v1/master": master_document(),
         "POST /v1/secret/backup": {"backup": base64.b64encode(BACKUP).decode(), "about": ABOUT},
-        VERIFY: verified,
+        VERIFY: verify_backup,
     }
-    typed = [("for this backup: ", CANARY + "\n"), ("again: ", CANARY + "\n")]
-    ended, screen = at_a_terminal(ssoctl, ["secret", "backup", "--output", tmp_path / "b.age"], typed)
-    assert ended == 0, screen
+    answers_to_type = [("for this backup: ", CANARY + "\n"), ("again: ", CANARY + "\n")]
+    exit_code, screen = run_in_terminal(ssoctl, ["secret", "backup", "--output", tmp_path / "b.age"], answers_to_type)
+    assert exit_code == 0, screen
     assert CANARY not in screen
     assert fake.requests[1].body == {"passphrase": CANARY}
 
 
 def test_backup_refuses_two_different_passphrases(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
-    typed = [("for this backup: ", CANARY + "\n"), ("again: ", "another\n")]
-    ended, screen = at_a_terminal(ssoctl, ["secret", "backup", "--output", tmp_path / "b.age"], typed)
-    assert ended == 2
+    answers_to_type = [("for this backup: ", CANARY + "\n"), ("again: ", "another\n")]
+    exit_code, screen = run_in_terminal(ssoctl, ["secret", "backup", "--output", tmp_path / "b.age"], answers_to_type)
+    assert exit_code == 2
     assert "differ" in screen
     assert fake.requests == []
 
 
 def test_ctrl_c_at_a_question_reports_that_nothing_changed(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    ended, screen = at_a_terminal(ssoctl, ["servers", "remove", "s2"], [("[y/N]", "\x03")])
-    assert ended == 130
+    exit_code, screen = run_in_terminal(ssoctl, ["servers", "remove", "s2"], [("[y/N]", "\x03")])
+    assert exit_code == 130
     assert "interrupted" in screen and "nothing was changed" in screen
     assert fake.requests == []
 
@@ -122,13 +122,13 @@ def test_ctrl_c_during_a_change_reports_a_possible_change(fake: FakeSsod, ssoctl
 
 def test_status_does_not_load_database_or_cryptography_modules(ssoctl: Ssoctl) -> None:
     probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
-    finished = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
-    loaded = {name.partition(".")[0] for name in finished.stdout.split()}
+    result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
+    loaded = {name.partition(".")[0] for name in result.stdout.split()}
     assert not loaded & {"sqlalchemy", "alembic", "cryptography", "psycopg", "uvicorn", "pyrage", "httpcore"}
 
 
 def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
     probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
-    finished = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
+    result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
     commands = {f"ssod.cli.{module}" for module, _attribute in COMMANDS.values()}
-    assert commands & set(finished.stdout.split()) == {"ssod.cli.server.status"}
+    assert commands & set(result.stdout.split()) == {"ssod.cli.server.status"}

@@ -36,4 +36,4 @@ def test_delete_requires_yes_except_for_a_dry_run(fake: FakeSsod, ssoctl: Ssoctl
     assert fake.requests == []
     assert ssoctl(*command, "--dry-run").out == "db would be taken away from job@.service\n"
     assert ssoctl(*command, "--yes").out == "db is taken away from job@.service\n"
-    assert fake.asked() == [f"{path}?dry_run=true", path]
+    assert fake.request_lines() == [f"{path}?dry_run=true", path]

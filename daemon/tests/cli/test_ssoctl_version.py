@@ -11,5 +11,5 @@ from ssod import __version__
 
 
 def test_version_is_printed_without_asking_ssod(fake: FakeSsod, ssoctl: Ssoctl) -> None:
-    done = subprocess.run(ssoctl.command("--version"), env=ssoctl.environment, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stdout, fake.requests) == (0, f"{__version__}\n", [])
+    process = subprocess.run(ssoctl.command("--version"), env=ssoctl.environment, capture_output=True, text=True, check=False)
+    assert (process.returncode, process.stdout, fake.requests) == (0, f"{__version__}\n", [])

@@ -36,7 +36,7 @@ def http(document: object, status: int = 200, headers: str = "") -> bytes:
     return f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n{headers}\r\n".encode() + body
 
 
-class Scripted:
+class ScriptedServer:
     """Each connection answers with a prepared list of bytes, and is closed after the last one. `None` closes it without an
     answer.
     """
@@ -87,18 +87,18 @@ class Scripted:
 
 
 @pytest.fixture
-def scripted(tmp_path: Path) -> Iterator[Scripted]:
-    made = Scripted(tmp_path / "s")
+def server(tmp_path: Path) -> Iterator[ScriptedServer]:
+    made = ScriptedServer(tmp_path / "s")
     yield made
     made.close()
 
 
-Story = Callable[[Scripted, list[tuple[str, tuple[Any, ...]]]], list[object]]
+CallRunner = Callable[[ScriptedServer, list[tuple[str, tuple[Any, ...]]]], list[object]]
 
 
-def blocking(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
-    client, outcomes = c.Client(scripted.path, timeout=LIMIT), []
-    for name, arguments in questions:
+def call_blocking(server: ScriptedServer, calls: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
+    client, outcomes = c.Client(server.path, timeout=LIMIT), []
+    for name, arguments in calls:
         try:
             outcomes.append(getattr(client, name)(*arguments))
         except c.HoldfastError as error:
@@ -107,10 +107,10 @@ def blocking(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]]) -
     return outcomes
 
 
-def asynchronous(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
+def call_async(server: ScriptedServer, calls: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
     async def story() -> list[object]:
-        client, outcomes = c.AsyncClient(scripted.path, timeout=LIMIT), []
-        for name, arguments in questions:
+        client, outcomes = c.AsyncClient(server.path, timeout=LIMIT), []
+        for name, arguments in calls:
             try:
                 outcomes.append(await getattr(client, name)(*arguments))
             except c.HoldfastError as error:
@@ -121,8 +121,8 @@ def asynchronous(scripted: Scripted, questions: list[tuple[str, tuple[Any, ...]]
     return asyncio.run(story())
 
 
-@pytest.fixture(params=[blocking, asynchronous])
-def ask(request: pytest.FixtureRequest) -> Story:
+@pytest.fixture(params=[call_blocking, call_async])
+def call(request: pytest.FixtureRequest) -> CallRunner:
     return request.param  # type: ignore[no-any-return]
 
 
@@ -130,35 +130,35 @@ ENCRYPT = ("encrypt", ("a", "c", b""))
 REDEEM = ("redeem_ticket", ("a", "hft1.x"))
 
 
-def test_client_sends_all_requests_on_one_connection(scripted: Scripted, ask: Story) -> None:
+def test_client_sends_all_requests_on_one_connection(server: ScriptedServer, call: CallRunner) -> None:
     """The connection is opened with the first request."""
-    scripted.script = [[http(OK)] * 3]
-    assert ask(scripted, [ENCRYPT] * 3) == ["hf1.x"] * 3
-    assert scripted.connections == 1
+    server.script = [[http(OK)] * 3]
+    assert call(server, [ENCRYPT] * 3) == ["hf1.x"] * 3
+    assert server.connections == 1
 
 
-def test_client_reconnects_if_an_existing_connection_was_closed(scripted: Scripted, ask: Story) -> None:
+def test_client_reconnects_if_an_existing_connection_was_closed(server: ScriptedServer, call: CallRunner) -> None:
     """It sends the request again."""
-    scripted.script = [[http(OK), None], [http(OK)]]
-    assert ask(scripted, [ENCRYPT] * 2) == ["hf1.x"] * 2
-    assert scripted.connections == 2
+    server.script = [[http(OK), None], [http(OK)]]
+    assert call(server, [ENCRYPT] * 2) == ["hf1.x"] * 2
+    assert server.connections == 2
 
 
-def test_client_does_not_retry_if_a_new_connection_is_closed(scripted: Scripted, ask: Story) -> None:
+def test_client_does_not_retry_if_a_new_connection_is_closed(server: ScriptedServer, call: CallRunner) -> None:
     """The request may have been carried out, and the error says so."""
-    scripted.script = [[None], [http(OK)]]
-    (lost,) = ask(scripted, [ENCRYPT])
+    server.script = [[None], [http(OK)]]
+    (lost,) = call(server, [ENCRYPT])
     assert isinstance(lost, c.Unreachable)
     assert lost.perhaps_done
-    assert scripted.connections == 1
+    assert server.connections == 1
 
 
-def test_a_ticket_is_never_redeemed_twice(scripted: Scripted, ask: Story) -> None:
+def test_a_ticket_is_never_redeemed_twice(server: ScriptedServer, call: CallRunner) -> None:
     """Redeeming a ticket uses a new connection, because an existing one might just be closing."""
-    scripted.script = [[http(OK), http(OK)], [http(OK)], [None]]
-    outcomes = ask(scripted, [ENCRYPT, REDEEM, REDEEM])
+    server.script = [[http(OK), http(OK)], [http(OK)], [None]]
+    outcomes = call(server, [ENCRYPT, REDEEM, REDEEM])
     assert [type(each).__name__ for each in outcomes] == ["str", "Credentials", "Unreachable"]
-    assert scripted.connections == 3
+    assert server.connections == 3
     assert "'v'" not in repr(outcomes[1])
 
 
@@ -174,19 +174,19 @@ def test_a_ticket_is_never_redeemed_twice(scripted: Scripted, ask: Story) -> Non
         http({"type": 1}, 404),
     ],
 )
-def test_invalid_answer_raises_an_error_of_the_client(scripted: Scripted, ask: Story, answer: bytes) -> None:
+def test_invalid_answer_raises_an_error_of_the_client(server: ScriptedServer, call: CallRunner, answer: bytes) -> None:
     """No other exception appears. The next request uses a new connection only if the answer was not HTTP."""
-    scripted.script = [[answer, http(OK)], [http(OK)]]
-    first, second = ask(scripted, [ENCRYPT, ENCRYPT])
+    server.script = [[answer, http(OK)], [http(OK)]]
+    first, second = call(server, [ENCRYPT, ENCRYPT])
     assert isinstance(first, c.NotUnderstood | c.Unreachable)
     assert second == "hf1.x"
-    assert scripted.connections == (1 if answer.startswith(b"HTTP/") else 2)
+    assert server.connections == (1 if answer.startswith(b"HTTP/") else 2)
 
 
-def test_incomplete_answer_raises_an_error(scripted: Scripted, ask: Story) -> None:
+def test_incomplete_answer_raises_an_error(server: ScriptedServer, call: CallRunner) -> None:
     """The incomplete answer is not used."""
-    scripted.script = [[http(OK)[:-4]], [http(OK)]]
-    first, second = ask(scripted, [ENCRYPT, ENCRYPT])
+    server.script = [[http(OK)[:-4]], [http(OK)]]
+    first, second = call(server, [ENCRYPT, ENCRYPT])
     assert isinstance(first, c.Unreachable)
     assert first.perhaps_done
     assert second == "hf1.x"

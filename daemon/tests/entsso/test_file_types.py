@@ -24,13 +24,13 @@ DECLARED = '<?xml version="1.0" encoding="{}"?>\n'
 APPLICATION = '<SSO><application name="Quay">{}</application></SSO>'
 
 
-def parsed(text: str | bytes, **options: str) -> ParsedFile:
+def parse(text: str | bytes, **options: str) -> ParsedFile:
     content = text if isinstance(text, bytes) else text.encode()
     return parse_file(content, lambda: PASSWORD, **options)
 
 
-def only(text: str | bytes, **options: str) -> Application:
-    (application,) = parsed(text, **options).applications
+def parse_application(text: str | bytes, **options: str) -> Application:
+    (application,) = parse(text, **options).applications
     return application
 
 
@@ -38,13 +38,13 @@ def values(application: Application) -> dict[str, str | None]:
     return {each.label: each.value for each in application.settings}
 
 
-def encrypted(text: str, password: str = PASSWORD) -> bytes:
+def encrypt(text: str, password: str = PASSWORD) -> bytes:
     key = hashlib.md5(password.encode(), usedforsecurity=False).digest()
     return base64.b64encode(DES3.new(key, DES3.MODE_ECB).encrypt(pad(text.encode(), 8)))
 
 
 def test_application_is_read_with_old_element_names_in_any_case() -> None:
-    application = only(
+    application = parse_application(
         '<sso><APPLICATION Name=" Quay "><Description>Near\n the sea</Description><UserGroup>D\\A; D \\ B,d\\a</UserGroup>'
         '<appAdminGroup/><FIELD ordinal="1" LABEL="Pin" masked="YES">\n  0042\n </FIELD><field ordinal="0" label="Id"/>'
         '<Flags groupapp="On" allowLocalGroups="yes" appTicketTimeOut="5"/></APPLICATION></sso>'
@@ -60,13 +60,13 @@ def test_application_is_read_with_old_element_names_in_any_case() -> None:
 
 def test_an_unknown_setting_is_named_whatever_its_value_is() -> None:
     """It is not refused: the plan says that it is left out. A misspelled element is also an unknown setting."""
-    application = only(APPLICATION.format('<flags numFields="2" enableApp="yes"/><appUserAcount>D\\A</appUserAcount>'))
+    application = parse_application(APPLICATION.format('<flags numFields="2" enableApp="yes"/><appUserAcount>D\\A</appUserAcount>'))
     assert application.flags == {"numfields": True, "enableapp": True, "appuseracount": True}
 
 
 def test_an_empty_windows_account_is_no_account() -> None:
     """Generators write every element, with or without a value."""
-    assert only(APPLICATION.format("<appUserAccount>D\\A</appUserAccount><windowsAccount />")).windows_account is None
+    assert parse_application(APPLICATION.format("<appUserAccount>D\\A</appUserAccount><windowsAccount />")).windows_account is None
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,7 @@ def test_an_empty_windows_account_is_no_account() -> None:
     ids=["inside another document", "as text of another document", "in a namespace", "as text after an element, in a namespace"],
 )
 def test_sso_element_is_found_anywhere_in_a_file(text: str) -> None:
-    assert [(each.account, each.application) for each in parsed(text).mappings] == [("u", "Q")]
+    assert [(each.account, each.application) for each in parse(text).mappings] == [("u", "Q")]
 
 
 @pytest.mark.parametrize(
@@ -98,44 +98,48 @@ def test_sso_element_is_found_anywhere_in_a_file(text: str) -> None:
     ids=["with a mark", "UTF-16", "UTF-16 without a mark", "declared as UTF-16, and is none", "declared as UTF-8, and is UTF-16"],
 )
 def test_settings_are_read_in_any_encoding(content: bytes) -> None:
-    application = only(content)
+    application = parse_application(content)
     assert (application.users, application.administrators) == (("D\\U", "D\\V"), ("BizTalk Server Administrators",))
     assert values(application) == {"Mail.Host": "m1"}
 
 
 def test_code_page_must_be_declared_or_given() -> None:
     text = '<settings><property name="City">Tromsø</property></settings>'
-    assert values(only((DECLARED.format("windows-1252") + text).encode("cp1252"))) == {"City": "Tromsø"}
-    assert values(only(text.encode("cp865"), encoding="cp865")) == {"City": "Tromsø"}
+    assert values(parse_application((DECLARED.format("windows-1252") + text).encode("cp1252"))) == {"City": "Tromsø"}
+    assert values(parse_application(text.encode("cp865"), encoding="cp865")) == {"City": "Tromsø"}
     with pytest.raises(InvalidFile, match="line 1 is not text in UTF-8"):
-        only(text.encode("cp1252"))
+        parse_application(text.encode("cp1252"))
 
 
 @pytest.mark.parametrize("declared", ["utf-8", "utf-16", "us-ascii"])
 def test_a_file_that_declares_a_wrong_encoding_needs_its_code_page(declared: str) -> None:
     content = (DECLARED.format(declared) + '<settings><property name="City">Tromsø</property></settings>').encode("cp850")
     with pytest.raises(InvalidFile) as refused:
-        only(content)
+        parse_application(content)
     assert refused.value.message == "line 2 is not text in UTF-8"
     assert "--encoding" in refused.value.next_step
-    assert values(only(content, encoding="cp850")) == {"City": "Tromsø"}
+    assert values(parse_application(content, encoding="cp850")) == {"City": "Tromsø"}
 
 
-@pytest.mark.parametrize("wrap", [str.encode, encrypted], ids=["open", "encrypted"])
+@pytest.mark.parametrize("wrap", [str.encode, encrypt], ids=["open", "encrypted"])
 def test_an_export_keeps_every_character_of_a_value(wrap: object) -> None:
     """This includes line breaks, which XML would replace by spaces. The tool may or may not have escaped the value."""
     escaped = (
         '<add key="A" value="x &amp; &#10;y" />\r\n<add\nvalue="p\r\nq" key="B"/><add key="C" value="" /><add key="" value="z"/>'
     )
     assert callable(wrap)
-    assert values(only(wrap("<!--<?xml version='1.0'?>-->" + EXPORT.format(escaped)))) == {"A": "x & \ny", "B": "p\r\nq", "C": None}
+    assert values(parse_application(wrap("<!--<?xml version='1.0'?>-->" + EXPORT.format(escaped)))) == {
+        "A": "x & \ny",
+        "B": "p\r\nq",
+        "C": None,
+    }
     joined = '<add key="A" value="a"b&c<d>" /><add key="B & C" value="" /><add key="D" value="1=2" />'
-    assert values(only(wrap(EXPORT.format(joined)))) == {"A": 'a"b&c<d>', "B & C": None, "D": "1=2"}
+    assert values(parse_application(wrap(EXPORT.format(joined)))) == {"A": 'a"b&c<d>', "B & C": None, "D": "1=2"}
 
 
 @pytest.mark.parametrize("value", ["<!-- a note -->text", "<!\u2014 a note - >text"])
 def test_an_export_keeps_markup_in_a_value(value: str) -> None:
-    assert values(only(EXPORT.format(f'<add key="A" value="{value}" />'))) == {"A": value}
+    assert values(parse_application(EXPORT.format(f'<add key="A" value="{value}" />'))) == {"A": value}
 
 
 @pytest.mark.parametrize(
@@ -145,14 +149,14 @@ def test_an_export_keeps_markup_in_a_value(value: str) -> None:
 )
 def test_ambiguous_entry_is_refused_without_revealing_its_value(entry: str) -> None:
     with pytest.raises(InvalidFile) as refused:
-        only(EXPORT.format(f'<add key="Other" value="x&y" />{entry}'))
+        parse_application(EXPORT.format(f'<add key="Other" value="x&y" />{entry}'))
     assert "entry 2 (Pin)" in refused.value.message
     assert "0815" not in refused.value.message + refused.value.next_step
 
 
 def test_wrong_password_is_refused() -> None:
     with pytest.raises(InvalidFile, match="the password does not decrypt it"):
-        only(encrypted(EXPORT.format(""), "another"))
+        parse_application(encrypt(EXPORT.format(""), "another"))
 
 
 @pytest.mark.parametrize(
@@ -164,12 +168,12 @@ def test_wrong_password_is_refused() -> None:
 )
 def test_a_dtd_is_refused(text: str) -> None:
     with pytest.raises(InvalidFile, match="DTD"):
-        only(text)
+        parse_application(text)
 
 
 def test_invalid_xml_is_refused_with_its_line_but_not_its_text() -> None:
     with pytest.raises(InvalidFile) as refused:
-        only("\n\n" + APPLICATION.format('\n<field label="a">pass&word;</field>'))
+        parse_application("\n\n" + APPLICATION.format('\n<field label="a">pass&word;</field>'))
     assert refused.value.message.startswith("line 4, column")
     assert "word" not in refused.value.message
 
@@ -186,21 +190,23 @@ def test_invalid_xml_is_refused_with_its_line_but_not_its_text() -> None:
     ids=["from a browser", "from a browser, with a declaration", "long dash", "closed by its beginning", "typographic quotes"],
 )
 def test_known_mistakes_in_the_manuals_are_corrected(text: str) -> None:
-    application = only(text)
+    application = parse_application(text)
     assert (application.name, application.description) == ("Quay", "d")
 
 
 def test_system_settings_are_read() -> None:
-    found = parsed("<UpdateConfiguration><sso><globalnfo><secretServer>s1</secretServer></globalInfo></sso></UpdateConfiguration>")
-    assert found.system == {"secretserver": "s1"}
+    parsed_file = parse(
+        "<UpdateConfiguration><sso><globalnfo><secretServer>s1</secretServer></globalInfo></sso></UpdateConfiguration>"
+    )
+    assert parsed_file.system == {"secretserver": "s1"}
 
 
 @pytest.mark.parametrize(
     "accounts", ["D\\A\nD\\B", "D\\A</ssoAdminAccount><ssoAdminAccount>D\\B"], ids=["on two lines", "in two elements"]
 )
 def test_several_administrators_of_the_system_are_read(accounts: str) -> None:
-    found = parsed(f"<sso><globalInfo><ssoAdminAccount>{accounts}</ssoAdminAccount></globalInfo></sso>")
-    used = find_account_uses(merge_files([("", found)], ImportOptions()))
+    parsed_file = parse(f"<sso><globalInfo><ssoAdminAccount>{accounts}</ssoAdminAccount></globalInfo></sso>")
+    used = find_account_uses(merge_files([("", parsed_file)], ImportOptions()))
     assert [account for account, _ in used] == ["D\\A", "D\\B"]
 
 
@@ -232,10 +238,10 @@ SHEET = sheet(
 
 def test_a_spreadsheet_gives_the_settings_of_one_environment() -> None:
     """An empty cell means that the value of the default column is used."""
-    assert values(only(SHEET, environment="test")) == {"Host": "d", "Empty": None, "Wide": "t"}
-    assert values(only(SHEET, environment="Prod.xml")) == {"Host": "p", "Empty": None, "Wide": None}
+    assert values(parse_application(SHEET, environment="test")) == {"Host": "d", "Empty": None, "Wide": "t"}
+    assert values(parse_application(SHEET, environment="Prod.xml")) == {"Host": "p", "Empty": None, "Wide": None}
     with pytest.raises(InvalidFile) as refused:
-        only(SHEET)
+        parse_application(SHEET)
     assert refused.value.next_step.endswith("Test, Prod.xml")
 
 
@@ -247,10 +253,10 @@ def test_environments_with_the_same_name_are_named_by_their_settings_files() -> 
         cells("Host", None, "t", "n", "s"),
     )
     with pytest.raises(InvalidFile) as refused:
-        only(sheet(*rows), environment="Live")
+        parse_application(sheet(*rows), environment="Live")
     assert refused.value.message == "it has 2 environments named Live"
     assert refused.value.next_step.endswith("Test, north.xml, south.xml")
-    assert values(only(sheet(*rows), environment="south.xml")) == {"Host": "s"}
+    assert values(parse_application(sheet(*rows), environment="south.xml")) == {"Host": "s"}
 
 
 def test_a_cell_with_only_spaces_is_empty() -> None:
@@ -261,17 +267,17 @@ def test_a_cell_with_only_spaces_is_empty() -> None:
         cells("Host", "d", " "),
         cells("Port", "1", " 2 "),
     )
-    assert values(only(sheet(*rows))) == {"Host": "d", "Port": "2"}
+    assert values(parse_application(sheet(*rows))) == {"Host": "d", "Port": "2"}
 
 
 def test_other_sheets_of_a_spreadsheet_have_no_settings() -> None:
     notes = f"<Worksheet><Table><Row>{cells('Ask Mira', 'about the port')}</Row></Table></Worksheet>"
     both = SHEET.replace("</Workbook>", f"{notes}</Workbook>").replace("<Worksheet", f"{notes}<Worksheet", 1)
-    assert values(only(both, environment="test")) == {"Host": "d", "Empty": None, "Wide": "t"}
+    assert values(parse_application(both, environment="test")) == {"Host": "d", "Empty": None, "Wide": "t"}
 
 
 def test_export_of_another_snap_in_is_read() -> None:
-    application = only(
+    application = parse_application(
         '<ssoAppConfig xmlns="urn:x"><appInfo name="Quay" userAccounts="D\\A,D\\B" useSSOAffiliateAdmins="true" enabled="false"/>'
         '<appFields><field ordinal="0" name="Host" masked="false" value=" h " identifier="i"/><field name="Pin" masked="true"/>'
         "</appFields></ssoAppConfig>"
@@ -284,7 +290,7 @@ def test_export_of_another_snap_in_is_read() -> None:
 def test_an_export_of_another_snap_in_does_not_know_what_is_masked() -> None:
     """This snap-in marks every field as unmasked, including passwords."""
     fields = '<field ordinal="0" name="Host" masked="false"/><field ordinal="1" name="Password" masked="false"/>'
-    application = only(f'<ssoAppConfig><appInfo name="Quay"/><appFields>{fields}</appFields></ssoAppConfig>')
+    application = parse_application(f'<ssoAppConfig><appInfo name="Quay"/><appFields>{fields}</appFields></ssoAppConfig>')
     assert [each.masked for each in application.settings] == [None, None]
 
 
@@ -303,10 +309,10 @@ def test_an_export_of_another_snap_in_does_not_know_what_is_masked() -> None:
         (b"<settings><property/></settings>", "property 1 has no name"),
     ],
 )
-def test_unusable_file_is_refused_with_the_reason(content: bytes, why: str) -> None:
+def test_unusable_file_is_refused_with_the_reason(content: bytes, reason: str) -> None:
     with pytest.raises(InvalidFile) as refused:
-        parsed(content)
-    assert why in refused.value.message
+        parse(content)
+    assert reason in refused.value.message
 
 
 def test_export_of_a_running_server_keeps_every_configuration() -> None:
@@ -323,16 +329,16 @@ def test_export_of_a_running_server_keeps_every_configuration() -> None:
             {"name": "Mail", "fields": [{"label": "AppConfig", "masked": True}], "configurations": btdf},
         ],
     }
-    quay, mail = parsed("\ufeff" + json.dumps(exported)).applications
-    wanted, _ = translate_application("Quay", quay, lambda _: None, frozenset(), None)
-    assert [(each.name, each.masked) for each in wanted.fields] == [("Pin", True), ("New", None)]
-    assert wanted.configs == {"0F3A": {"Pin": "1", "New": ""}}
+    quay, mail = parse("\ufeff" + json.dumps(exported)).applications
+    expected, _ = translate_application("Quay", quay, lambda _: None, frozenset(), None)
+    assert [(each.name, each.masked) for each in expected.fields] == [("Pin", True), ("New", None)]
+    assert expected.configs == {"0F3A": {"Pin": "1", "New": ""}}
     assert (mail.name, values(mail)) == ("Mail", {"Mail.Host": "m1"})
     btdf["{56D74464-67EA-464d-A9D4-3EBBA4090010}"]["AppConfig"] = "<settings>"
     with pytest.raises(InvalidFile, match="Mail: line 1"):
-        parsed(json.dumps(exported))
+        parse(json.dumps(exported))
     with pytest.raises(InvalidFile, match="not in the format of export_entsso"):
-        parsed('{"format": "holdfast original 2"}')
+        parse('{"format": "holdfast original 2"}')
 
 
 def test_the_export_script_is_ascii() -> None:
@@ -341,7 +347,7 @@ def test_the_export_script_is_ascii() -> None:
 
 
 def test_repr_contains_no_values() -> None:
-    assert "s3cret" not in repr(parsed(EXPORT.format('<add key="A" value="s3cret" />')))
+    assert "s3cret" not in repr(parse(EXPORT.format('<add key="A" value="s3cret" />')))
 
 
 @pytest.mark.parametrize(
@@ -349,12 +355,12 @@ def test_repr_contains_no_values() -> None:
 )
 def test_value_that_makes_valid_xml_by_chance_is_not_cut(value: str) -> None:
     with pytest.raises(InvalidFile, match="more than one way"):
-        only(EXPORT.format(f'<add key="A" value="{value}" /><add key="B" value="b" />'))
+        parse_application(EXPORT.format(f'<add key="A" value="{value}" /><add key="B" value="b" />'))
 
 
 def test_end_of_the_last_entry_does_not_become_a_part_of_its_value() -> None:
     with pytest.raises(InvalidFile, match="more than one way"):
-        only(EXPORT.format('<add key="A" value="a&b"></add>'))
+        parse_application(EXPORT.format('<add key="A" value="a&b"></add>'))
 
 
 @pytest.mark.parametrize(
@@ -362,23 +368,23 @@ def test_end_of_the_last_entry_does_not_become_a_part_of_its_value() -> None:
 )
 def test_xml_document_in_an_export_is_kept(value: str) -> None:
     entries = f'<add key="A" value="{value}" /><add key="B" value="b" /><add key="C" value="{value}" />'
-    assert values(only(encrypted(EXPORT.format(entries)))) == {"A": value, "B": "b", "C": value}
+    assert values(parse_application(encrypt(EXPORT.format(entries)))) == {"A": value, "B": "b", "C": value}
 
 
 def test_value_with_entries_of_its_own_is_not_divided() -> None:
     with pytest.raises(InvalidFile, match="more than one way"):
-        only(EXPORT.format('<add key="A" value="<c><d e="1" /><add key="f" value="2" /></c>" />'))
+        parse_application(EXPORT.format('<add key="A" value="<c><d e="1" /><add key="f" value="2" /></c>" />'))
 
 
 def test_escapes_in_an_export_cause_a_warning() -> None:
-    assert "&amp;" in parsed(EXPORT.format('<add key="A" value="a&amp;b" />')).notes[0]
-    assert parsed(EXPORT.format('<add key="A" value="a&b" />')).notes == ()
+    assert "&amp;" in parse(EXPORT.format('<add key="A" value="a&amp;b" />')).notes[0]
+    assert parse(EXPORT.format('<add key="A" value="a&b" />')).notes == ()
 
 
 def test_line_breaks_in_attributes_are_kept() -> None:
-    assert values(only(EXPORT.format("<add key='A' value='a\n\tb' />"))) == {"A": "a\n\tb"}
+    assert values(parse_application(EXPORT.format("<add key='A' value='a\n\tb' />"))) == {"A": "a\n\tb"}
     other = '<ssoAppConfig><appInfo name="Q"/><appFields><field name="A" value="a\r\nb"/></appFields></ssoAppConfig>'
-    assert values(only(other)) == {"A": "a\r\nb"}
+    assert values(parse_application(other)) == {"A": "a\r\nb"}
 
 
 @pytest.mark.parametrize("mistake", ["", "<!\u2014 a comment - >", "- "], ids=["valid", "long dash", "from a browser"])
@@ -399,25 +405,28 @@ def test_line_breaks_in_attributes_are_kept() -> None:
     ],
 )
 def test_correction_of_the_markup_changes_no_value(mistake: str, document: str, written: str, value: str) -> None:
-    assert values(only(mistake + document.format(written))) == {"A": value}
+    assert values(parse_application(mistake + document.format(written))) == {"A": value}
 
 
 def test_correction_of_quotes_changes_no_attribute_in_plain_quotes() -> None:
     fields = '<field name=\u201cA\u201d value="a=\u201cb\u201d"/>'
-    assert values(only(f"<ssoAppConfig><appFields>{fields}</appFields></ssoAppConfig>")) == {"A": "a=\u201cb\u201d"}
+    assert values(parse_application(f"<ssoAppConfig><appFields>{fields}</appFields></ssoAppConfig>")) == {"A": "a=\u201cb\u201d"}
 
 
 @pytest.mark.parametrize(
     ("written", "why"), [('a<b c="1"/>', "has XML elements"), ("\n- <![CDATA[a]]>", "not XML"), ("a<!\u2014 b - >", "not XML")]
 )
-def test_markup_that_may_belong_to_a_value_is_refused(written: str, why: str) -> None:
-    with pytest.raises(InvalidFile, match=why):
-        only(f'- <settings><property name="A">{written}</property></settings>')
+def test_markup_that_may_belong_to_a_value_is_refused(written: str, reason: str) -> None:
+    with pytest.raises(InvalidFile, match=reason):
+        parse_application(f'- <settings><property name="A">{written}</property></settings>')
 
 
 def test_no_configuration_of_a_running_server_is_lost() -> None:
     btdf = {"{56D74464-67EA-464d-A9D4-3EBBA4090010}": {"AppConfig": SETTINGS}}
     application = {"name": "Quay", "fields": [], "configurations": btdf | {"a b": {"Pin": "1"}, "a_b": {"Pin": "2"}}}
-    found = only(json.dumps({"format": "holdfast original 1", "applications": [application]}))
-    wanted, problems = translate_application("Quay", found, lambda _: None, frozenset(), None)
-    assert (wanted.configs, problems) == ({"ConfigProperties": {"Mail.Host": "m1"}, "a_b_2": {"Pin": "1"}, "a_b": {"Pin": "2"}}, [])
+    parsed_file = parse_application(json.dumps({"format": "holdfast original 1", "applications": [application]}))
+    expected, problems = translate_application("Quay", parsed_file, lambda _: None, frozenset(), None)
+    assert (expected.configs, problems) == (
+        {"ConfigProperties": {"Mail.Host": "m1"}, "a_b_2": {"Pin": "1"}, "a_b": {"Pin": "2"}},
+        [],
+    )

@@ -16,38 +16,38 @@ from ssod.entsso.names import unique_names
 from ssod.entsso.principals import PrincipalImport, find_account_uses, translate_principals
 from ssod.entsso.translate import ApplicationSpec, translate_application
 
-WHO = {"d\\crew": ("group:crew",), "d\\pilots": ("group:pilots", "user:eve"), "d\\gone": (), "d\\mira": ("user:mira",)}
+PRINCIPALS = {"d\\crew": ("group:crew",), "d\\pilots": ("group:pilots", "user:eve"), "d\\gone": (), "d\\mira": ("user:mira",)}
 ID = Setting("User ID", 0, False)
 PIN = Setting("Pin Code", 1)
 
 
-def who(account: str) -> tuple[str, ...] | None:
-    return WHO.get(normalize_account(account))
+def resolve(account: str) -> tuple[str, ...] | None:
+    return PRINCIPALS.get(normalize_account(account))
 
 
-def wanted(application: Application, *opened: str, minutes: int | None = None) -> ApplicationSpec:
-    translation, problems = translate_application("Quay", application, who, frozenset(opened), minutes)
+def translate(application: Application, *unmasked: str, minutes: int | None = None) -> ApplicationSpec:
+    translation, problems = translate_application("Quay", application, resolve, frozenset(unmasked), minutes)
     assert problems == []
     return translation
 
 
-def prepared(
-    *applications: Application, mappings: tuple[UserMapping, ...] = (), existing: tuple[str, ...] = (), **said: object
+def merge(
+    *applications: Application, mappings: tuple[UserMapping, ...] = (), existing: tuple[str, ...] = (), **expected: object
 ) -> MergedFiles:
-    return merge_files([("", ParsedFile("", applications, mappings))], ImportOptions(**said), existing)  # type: ignore[arg-type]
+    return merge_files([("", ParsedFile("", applications, mappings))], ImportOptions(**expected), existing)  # type: ignore[arg-type]
 
 
-def people(*mappings: UserMapping, kind: str = "individual", users: tuple[str, ...] = ()) -> PrincipalImport:
-    return translate_principals(prepared(Application("Quay", users=users), mappings=mappings), {"Quay": kind}, who)
+def translate_mappings(*mappings: UserMapping, kind: str = "individual", users: tuple[str, ...] = ()) -> PrincipalImport:
+    return translate_principals(merge(Application("Quay", users=users), mappings=mappings), {"Quay": kind}, resolve)
 
 
 def test_first_field_is_left_out_unless_it_has_a_value() -> None:
     """In the original, the first field describes the external account."""
-    assert [(each.name, each.label, each.masked) for each in wanted(Application("Quay", (ID, PIN))).fields] == [
+    assert [(each.name, each.label, each.masked) for each in translate(Application("Quay", (ID, PIN))).fields] == [
         ("Pin_Code", "Pin Code", None)
     ]
     store = Application("Quay", (Setting("Host", 0, False, "h"), PIN), flags={"configstoreapp": True})
-    translation = wanted(store, "pin code")
+    translation = translate(store, "pin code")
     assert [(each.name, each.masked) for each in translation.fields] == [("Host", False), ("Pin_Code", False)]
     assert (translation.configs, translation.empty_fields) == ({"ConfigProperties": {"Host": "h"}}, ("Pin_Code",))
 
@@ -58,19 +58,19 @@ def test_credentials_with_the_same_label_stay_apart() -> None:
     """
     application = Application("Quay", (Setting("Pin", 0), Setting("Pin", 1, True), Setting("Pin", 2, False)))
     for given in ([application], [application, application]):
-        (together,) = prepared(*given).applications.values()
-        assert [(each.name, each.label, each.masked) for each in wanted(together).fields] == [
+        (together,) = merge(*given).applications.values()
+        assert [(each.name, each.label, each.masked) for each in translate(together).fields] == [
             ("Pin", "Pin", True),
             ("Pin_2", "Pin 2", False),
         ]
     three = Application("Quay", (Setting("Pin", 1), Setting("Pin", 2), Setting("Pin 2", 3)))
-    assert [each.label for each in wanted(*prepared(three).applications.values()).fields] == ["Pin", "Pin 3", "Pin 2"]
+    assert [each.label for each in translate(*merge(three).applications.values()).fields] == ["Pin", "Pin 3", "Pin 2"]
 
 
 @pytest.mark.parametrize("label", ["dummy", "(unused)", "me@example.com"])
 def test_meaningless_first_field_is_left_out(label: str) -> None:
     """Some tools create such a field, because the first one must not be masked."""
-    fields = wanted(Application("Quay", (Setting(label, 0), PIN), flags={"configstoreapp": True})).fields
+    fields = translate(Application("Quay", (Setting(label, 0), PIN), flags={"configstoreapp": True})).fields
     assert [each.name for each in fields] == ["Pin_Code"]
 
 
@@ -79,7 +79,7 @@ def test_meaningless_first_field_is_left_out(label: str) -> None:
     [({}, "individual"), ({"groupapp": True}, "group"), ({"groupapp": True, "configstoreapp": True}, "config_store")],
 )
 def test_application_type_depends_on_the_flags(flags: Mapping[str, bool], kind: str) -> None:
-    assert wanted(Application("Quay", flags=flags)).type == kind
+    assert translate(Application("Quay", flags=flags)).type == kind
 
 
 @pytest.mark.parametrize(
@@ -90,7 +90,7 @@ def test_application_type_depends_on_the_flags(flags: Mapping[str, bool], kind: 
     ],
 )
 def test_a_configuration_store_is_imported_whatever_log_ons_its_file_allows(store: Application) -> None:
-    assert wanted(store).type == "config_store"
+    assert translate(store).type == "config_store"
 
 
 @dataclass(frozen=True)
@@ -112,14 +112,14 @@ class Stored:
 def test_an_update_keeps_the_type_that_it_does_not_name(present: str, flags: Mapping[str, bool], kind: str) -> None:
     """The manual's file for `ssomanage -updateapps` has no type, because the type never changes."""
     update = Application("Quay", description="new", flags=flags)
-    assert translate_application("Quay", update, who, frozenset(), None, Stored(present))[0].type == kind
+    assert translate_application("Quay", update, resolve, frozenset(), None, Stored(present))[0].type == kind
 
 
 def test_an_update_enables_an_application_that_has_users() -> None:
     update = Application("Quay", flags={"enableapp": True})
-    translation, _ = translate_application("Quay", update, who, frozenset(), None, Stored("individual"))
+    translation, _ = translate_application("Quay", update, resolve, frozenset(), None, Stored("individual"))
     assert (translation.enabled, translation.notes) == (True, ())
-    assert translate_application("Quay", update, who, frozenset(), None, Stored("individual", ()))[0].enabled is None
+    assert translate_application("Quay", update, resolve, frozenset(), None, Stored("individual", ()))[0].enabled is None
 
 
 def test_flags_are_translated_and_unsupported_ones_reported() -> None:
@@ -130,7 +130,7 @@ def test_flags_are_translated_and_unsupported_ones_reported() -> None:
         "apptickettimeout": 5,
         "timeouttickets": False,
     }
-    translation = wanted(Application("Quay", flags={**flags, "brandnew": True}))
+    translation = translate(Application("Quay", flags={**flags, "brandnew": True}))
     assert translation.flags == {
         "tickets_allowed": True,
         "tickets_validated": False,
@@ -141,17 +141,17 @@ def test_flags_are_translated_and_unsupported_ones_reported() -> None:
         "timeoutTickets=no",
         "brandnew is not known, and is left out",
     ]
-    assert wanted(Application("Quay", flags={"allowtickets": True}), minutes=5000).flags["ticket_timeout"] == 86_400
+    assert translate(Application("Quay", flags={"allowtickets": True}), minutes=5000).flags["ticket_timeout"] == 86_400
 
 
 def test_an_application_is_enabled_only_if_somebody_may_use_it() -> None:
     flags = {"enableapp": True}
-    assert wanted(Application("Quay", users=("D\\Crew", "D\\Pilots"), flags=flags)).enabled is True
-    assert wanted(Application("Quay", users=("D\\Gone",), administrators=("D\\Crew",), flags=flags)).enabled is None
+    assert translate(Application("Quay", users=("D\\Crew", "D\\Pilots"), flags=flags)).enabled is True
+    assert translate(Application("Quay", users=("D\\Gone",), administrators=("D\\Crew",), flags=flags)).enabled is None
     store = Application("Quay", administrators=("D\\Crew",), flags=flags | {"configstoreapp": True})
-    assert wanted(store).enabled is True
+    assert translate(store).enabled is True
     assert (
-        wanted(
+        translate(
             Application("Quay", users=("D\\Crew",), administrators=("D\\Crew",), flags={"adminaccountsame": True})
         ).administrators
         == ()
@@ -170,9 +170,9 @@ def test_an_application_is_enabled_only_if_somebody_may_use_it() -> None:
         (Application("Quay", (Setting("Pin", 1, value="x" * 1_048_577),)), "the value of Pin has 1,048,577 characters"),
     ],
 )
-def test_unsupported_application_is_refused_with_the_reason(application: Application, why: str) -> None:
-    _, (problem,) = translate_application("Quay", application, who, frozenset(), None)
-    assert why in problem
+def test_unsupported_application_is_refused_with_the_reason(application: Application, reason: str) -> None:
+    _, (problem,) = translate_application("Quay", application, resolve, frozenset(), None)
+    assert reason in problem
 
 
 def test_placeholders_are_distinguished_from_accounts() -> None:
@@ -190,54 +190,54 @@ def test_each_label_gets_a_unique_name() -> None:
 
 def test_names_that_differ_only_in_case_are_reported_with_a_solution() -> None:
     both = Application("Quay"), Application("QUAY")
-    assert prepared(*both).problems == [
+    assert merge(*both).problems == [
         "QUAY and Quay are one application in Enterprise Single Sign-On, but would be two here: add --name QUAY=Quay"
     ]
-    together = prepared(*both, renamed={"QUAY": "Quay"})
+    together = merge(*both, renamed={"QUAY": "Quay"})
     assert (list(together.applications), together.problems) == (["Quay"], [])
-    assert "add --name Quay=quay" in prepared(both[0], existing=("quay",)).problems[0]
-    assert prepared(both[0], existing=("quay", "Quay")).problems == []
+    assert "add --name Quay=quay" in merge(both[0], existing=("quay",)).problems[0]
+    assert merge(both[0], existing=("quay", "Quay")).problems == []
 
 
 def test_later_file_updates_the_application_of_an_earlier_one() -> None:
     """Two different values for the same field are reported as a problem."""
     later = Application("Quay", description="new", flags={"enableapp": True})
-    (application,) = prepared(Application("Quay", (PIN,), "old", "c", flags={"groupapp": True}), later).applications.values()
+    (application,) = merge(Application("Quay", (PIN,), "old", "c", flags={"groupapp": True}), later).applications.values()
     assert (application.description, application.contact, application.settings) == ("new", "c", (PIN,))
     assert application.flags == {"enableapp": True, "groupapp": True}
     one, other = (Application("Quay", (Setting("A", value=value),)) for value in "12")
-    assert prepared(one, other).problems == ["Quay: A has two different values: remove one of them"]
+    assert merge(one, other).problems == ["Quay: A has two different values: remove one of them"]
 
 
 @pytest.mark.parametrize("names", [("My App", "My_App"), ("My_App", "My App")])
 def test_two_applications_do_not_become_one(names: tuple[str, str]) -> None:
     """Otherwise, the users of one would get the values of the other."""
     both = [Application(name) for name in names]
-    (problem,) = prepared(*both).problems
+    (problem,) = merge(*both).problems
     assert problem.endswith("would both be My_App here: add --name 'My App'=APP")
-    assert set(prepared(*both, renamed={"My App": "Pier"}).applications) == {"My_App", "Pier"}
-    assert prepared(*both, renamed={"My App": "My_App"}).problems == []
+    assert set(merge(*both, renamed={"My App": "Pier"}).applications) == {"My_App", "Pier"}
+    assert merge(*both, renamed={"My App": "My_App"}).problems == []
 
 
 def test_options_accept_the_application_name_that_messages_show() -> None:
     """Otherwise a message could propose an option that is then refused."""
     host = Application("Host App", windows_account="D\\svc")
     mapping = UserMapping("D\\Mira", "host app", "m")
-    (name,) = prepared(host).applications
-    left_out = prepared(host, mappings=(mapping,), excluded=frozenset({name}))
+    (name,) = merge(host).applications
+    left_out = merge(host, mappings=(mapping,), excluded=frozenset({name}))
     assert (left_out.applications, left_out.problems, list(find_account_uses(left_out))) == ({}, [], [])
-    assert list(prepared(host, renamed={name: "Quay"}).applications) == ["Quay"]
-    (problem,) = people(UserMapping("D\\Mira", "Pier 7", "m")).problems
+    assert list(merge(host, renamed={name: "Quay"}).applications) == ["Quay"]
+    (problem,) = translate_mappings(UserMapping("D\\Mira", "Pier 7", "m")).problems
     assert problem.endswith("--without 'Pier 7'")
 
 
 def test_application_without_a_name_gets_the_given_one() -> None:
     nameless = Application("")
-    assert list(prepared(nameless, name="Quay").applications) == ["Quay"]
-    assert list(prepared(nameless, Application("Pier"), name="Quay").applications) == ["Quay", "Pier"]
-    assert "add --name APP" in prepared(nameless).problems[0]
-    assert "--name OLD=NEW" in prepared(Application("A"), Application("B"), name="Quay").problems[0]
-    assert list(prepared(Application("TIBCO EMS App")).applications) == ["TIBCO_EMS_App"]
+    assert list(merge(nameless, name="Quay").applications) == ["Quay"]
+    assert list(merge(nameless, Application("Pier"), name="Quay").applications) == ["Quay", "Pier"]
+    assert "add --name APP" in merge(nameless).problems[0]
+    assert "--name OLD=NEW" in merge(Application("A"), Application("B"), name="Quay").problems[0]
+    assert list(merge(Application("TIBCO EMS App")).applications) == ["TIBCO_EMS_App"]
 
 
 def test_settings_of_btdf_get_their_name_beside_an_export_that_its_file_names() -> None:
@@ -247,35 +247,35 @@ def test_settings_of_btdf_get_their_name_beside_an_export_that_its_file_names() 
 
 
 def test_settings_of_two_btdf_files_do_not_become_one_application() -> None:
-    (problem,) = prepared(Application("", (PIN,)), Application("", (ID,)), name="Quay").problems
+    (problem,) = merge(Application("", (PIN,)), Application("", (ID,)), name="Quay").problems
     assert "import each of them by itself" in problem
 
 
 def test_mapping_finds_its_account_and_application_in_any_case() -> None:
     """A mapping that represents a configuration belongs to no person, and is only mentioned."""
-    found = people(UserMapping("d\\MIRA", "QUAY", "0042"), UserMapping("$ConfigStore$\\{1}", "Quay", "{1}"))
-    assert found.mappings == [("Quay", "user:mira", "0042", 0)]
-    assert found.notes == ["Quay: 1 of the mappings is a configuration, not a person's mapping"]
+    result = translate_mappings(UserMapping("d\\MIRA", "QUAY", "0042"), UserMapping("$ConfigStore$\\{1}", "Quay", "{1}"))
+    assert result.mappings == [("Quay", "user:mira", "0042", 0)]
+    assert result.notes == ["Quay: 1 of the mappings is a configuration, not a person's mapping"]
 
 
 def test_every_setting_of_the_system_is_a_role_or_a_note() -> None:
     system = {"ssoadminaccount": "D\\Crew", "tickettimeout": "5", "credcachetimeout": "60", "ssoadminacount": "D\\Crew"}
-    found = translate_principals(merge_files([("", ParsedFile("", system=system))], ImportOptions()), {}, who)
-    assert found.roles == {"sso_administrator": ("group:crew",)}
-    assert [each.split()[0] for each in found.notes] == ["ticketTimeout:", "credCacheTimeout:", "ssoadminacount"]
+    result = translate_principals(merge_files([("", ParsedFile("", system=system))], ImportOptions()), {}, resolve)
+    assert result.roles == {"sso_administrator": ("group:crew",)}
+    assert [each.split()[0] for each in result.notes] == ["ticketTimeout:", "credCacheTimeout:", "ssoadminacount"]
 
 
 def test_group_mappings_have_the_order_of_the_users() -> None:
     mappings = (UserMapping("D\\Mira", "Quay", "m"), UserMapping("D\\Crew", "Quay", "c"))
-    found = people(*mappings, kind="group", users=("D\\Crew", "D\\Mira"))
-    assert [(each.principal, each.position) for each in found.mappings] == [("user:mira", 1), ("group:crew", 0)]
+    result = translate_mappings(*mappings, kind="group", users=("D\\Crew", "D\\Mira"))
+    assert [(each.principal, each.position) for each in result.mappings] == [("user:mira", 1), ("group:crew", 0)]
 
 
 def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_later() -> None:
     """Otherwise, a member of two groups would get the credentials of the wrong one."""
-    later = prepared(mappings=(UserMapping("D\\Mira", "quay", "m"), UserMapping("D\\Crew", "Quay", "c")), existing=("Quay",))
-    found = translate_principals(later, {"Quay": "group"}, who, {"Quay": ["group:crew", "user:mira"]})
-    assert [(each.principal, each.position) for each in found.mappings] == [("user:mira", 1), ("group:crew", 0)]
+    later = merge(mappings=(UserMapping("D\\Mira", "quay", "m"), UserMapping("D\\Crew", "Quay", "c")), existing=("Quay",))
+    result = translate_principals(later, {"Quay": "group"}, resolve, {"Quay": ["group:crew", "user:mira"]})
+    assert [(each.principal, each.position) for each in result.mappings] == [("user:mira", 1), ("group:crew", 0)]
 
 
 @pytest.mark.parametrize(
@@ -289,14 +289,14 @@ def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_late
         ([("D\\Mira", "Pier", "a")], "Pier has 1 of the mappings"),
     ],
 )
-def test_unsupported_mapping_is_reported_with_the_reason(mappings: list[tuple[str, str, str]], why: str) -> None:
-    (problem,) = people(*(UserMapping(*each) for each in mappings)).problems
-    assert why in problem
+def test_unsupported_mapping_is_reported_with_the_reason(mappings: list[tuple[str, str, str]], reason: str) -> None:
+    (problem,) = translate_mappings(*(UserMapping(*each) for each in mappings)).problems
+    assert reason in problem
 
 
 def test_only_accounts_that_are_needed_are_listed() -> None:
     """Excluded applications need none. With adminAccountSame, an application has no administrators of its own."""
     mappings = (UserMapping("D\\Mira", "pier", "a"),)
     application = Application("Quay", users=("D\\Crew",), administrators=("D\\A",), flags={"adminaccountsame": True})
-    found = prepared(application, mappings=mappings, excluded=frozenset({"Pier"}))
-    assert (list(find_account_uses(found)), found.problems) == ([("D\\Crew", "users of Quay")], [])
+    result = merge(application, mappings=mappings, excluded=frozenset({"Pier"}))
+    assert (list(find_account_uses(result)), result.problems) == ([("D\\Crew", "users of Quay")], [])

@@ -40,8 +40,8 @@ def unreachable(error: Exception, seconds: float, *, perhaps_done: bool) -> Unre
         reason = f"no answer within {seconds:g} s"
     else:
         reason = getattr(error, "strerror", None) or str(error) or type(error).__name__
-    what = "the connection to ssod was lost" if perhaps_done else "ssod cannot be reached"
-    return Unreachable(f"{what}: {reason}", perhaps_done=perhaps_done)
+    summary = "the connection to ssod was lost" if perhaps_done else "ssod cannot be reached"
+    return Unreachable(f"{summary}: {reason}", perhaps_done=perhaps_done)
 
 
 class NotUnderstood(HoldfastError):

@@ -19,7 +19,7 @@ _ADMINISTRATORS, _DEFAULT_ADMINISTRATORS = "ssoappadmingroup", "BizTalk Server A
 
 
 def read(root: Element) -> ParsedFile:
-    """Read the settings of BTDF. Raises BadFile."""
+    """Read the settings of BTDF. Raises InvalidFile."""
     properties = []
     for number, each in enumerate(find_children(root, "property"), 1):
         name = get_attributes(each).get("name", "").strip()
@@ -50,7 +50,7 @@ def build_application(properties: Iterable[tuple[str, str | None]]) -> Applicati
 
 
 def read_app_config(root: Element) -> ParsedFile:
-    """Read the settings of GT.BizTalk.SSO.AdminMMC. Raises BadFile."""
+    """Read the settings of GT.BizTalk.SSO.AdminMMC. Raises InvalidFile."""
     info: dict[str, str] = {}
     for each in find_children(root, "appinfo"):
         info |= get_attributes(each)

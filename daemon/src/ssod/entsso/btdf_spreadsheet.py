@@ -18,7 +18,7 @@ Row = dict[int, str]
 
 
 def read(root: Element, environment: str | None) -> ParsedFile:
-    """The settings of one environment. If a cell is empty, the default column has the value. Raises BadFile."""
+    """The settings of one environment. If a cell is empty, the default column has the value. Raises InvalidFile."""
     for sheet in find_children(root, "worksheet"):
         rows = [row for table in find_children(sheet, "table") for row in _parse_rows(table)]
         labels = [row.get(1, "").lower() for row in rows]
@@ -42,14 +42,14 @@ def _find_column(names: Row, files: Row, environment: str | None) -> int:
     names = {column: name for column, name in names.items() if column > _DEFAULTS_COLUMN}
     counts = Counter(name.lower() for name in names.values())
     labels_by_column = {column: name if counts[name.lower()] == 1 else files.get(column, name) for column, name in names.items()}
-    wanted = (environment or "").strip().lower()
-    columns = [column for column, name in labels_by_column.items() if name.lower() == wanted]
+    requested = (environment or "").strip().lower()
+    columns = [column for column, name in labels_by_column.items() if name.lower() == requested]
     if not columns and not environment and len(labels_by_column) == 1:
         return next(iter(labels_by_column))
     if len(columns) != 1:
         reason = f"it has no environment {environment}" if environment else "it has the settings of several environments"
-        if counts[wanted] > 1:
-            reason = f"it has {counts[wanted]} environments named {environment}"
+        if counts[requested] > 1:
+            reason = f"it has {counts[requested]} environments named {environment}"
         raise InvalidFile(reason, f"choose one with --environment: {', '.join(labels_by_column.values()) or 'there is none'}")
     return columns[0]
 

@@ -16,7 +16,7 @@ def parse_file(
     content: bytes, password: Callable[[], str], *, encoding: str | None = None, environment: str | None = None
 ) -> ParsedFile:
     """Read a file of any known type. `password` is called if the file is encrypted. `environment` selects the column of a
-    spreadsheet. Raises BadFile.
+    spreadsheet. Raises InvalidFile.
     """
     if content.startswith(_WORKBOOK_MAGIC):
         raise InvalidFile("it is a workbook", 'save it as "XML Spreadsheet 2003"')
@@ -44,7 +44,7 @@ def parse_file(
 
 
 def decrypt_export(content: bytes, password: Callable[[], str]) -> bytes | None:
-    """Decrypt an export of the snap-in. None if the content is something else. Raises BadFile."""
+    """Decrypt an export of the snap-in. None if the content is something else. Raises InvalidFile."""
     encoding, mark = detect_encoding(content[:4])
     line = content[mark:].decode(encoding, "replace").strip("\ufeff \r\n\t").encode("ascii", "replace")
     return snapin_export.decrypt(line, password()).encode() if snapin_export.is_encrypted(line) else None

@@ -48,19 +48,19 @@ def decode_text(content: bytes, encoding: str | None = None) -> str:
     """The text of a file. To find the encoding, try in this order: the byte-order mark, UTF-8, the argument `encoding`, the XML
     declaration.
     """
-    found, mark = detect_encoding(content[:4])
+    detected, mark = detect_encoding(content[:4])
     content = content[mark:]
     try:
-        return content.decode(found)
+        return content.decode(detected)
     except UnicodeDecodeError as error:
         line = content.count(b"\n", 0, error.start) + 1
     declared = _DECLARED_ENCODING.match(content.lstrip()[:300])
     name = declared[1].decode() if declared else ""
     # The declaration is the last choice, because it is often wrong. The tool BTDF, for example, always declares UTF-16.
     name = encoding or (name if _TEXT_CODECS.fullmatch(name) else "")
-    if mark or found != "utf-8" or not name:
+    if mark or detected != "utf-8" or not name:
         raise InvalidFile(
-            f"line {line} is not text in {found.upper()}",
+            f"line {line} is not text in {detected.upper()}",
             "save the file as UTF-8, or name its code page, such as --encoding cp1252",
         )
     try:
@@ -72,8 +72,8 @@ def decode_text(content: bytes, encoding: str | None = None) -> str:
 
 
 def parse_xml(text: str, *, exact: bool = False) -> Element:
-    """The root element. Raises BadFile, which names the line. With `exact`, do not correct mistakes in the XML, because they could
-    be part of a value.
+    """The root element. Raises InvalidFile, which names the line. With `exact`, do not correct mistakes in the XML, because they
+    could be part of a value.
     """
     document = text.lstrip("\ufeff \t\r\n")
     line_offset = text.count("\n", 0, len(text) - len(document))
@@ -104,7 +104,7 @@ def _repair_token(token: re.Match[str]) -> str:
 
 def escape_attribute_whitespace(text: str) -> str:
     """Escape the line breaks and tabs in the values of attributes. Some tools do not, and XML would read them as spaces."""
-    return _ATTRIBUTE_VALUE.sub(lambda found: found[1] + re.sub(r"[\r\n\t]", lambda each: f"&#{ord(each[0])};", found[2]), text)
+    return _ATTRIBUTE_VALUE.sub(lambda match: match[1] + re.sub(r"[\r\n\t]", lambda each: f"&#{ord(each[0])};", match[2]), text)
 
 
 def _parse_strict(text: str, line_offset: int) -> Element:
@@ -152,7 +152,7 @@ def normalized_text(element: Element) -> str:
 
 def element_value(element: Element, description: str) -> str | None:
     """The value of an element, or None if it is empty. If a formatter has put line breaks around a single line or a CDATA section,
-    remove them. Raises BadFile, which calls the element `description`.
+    remove them. Raises InvalidFile, which calls the element `description`.
     """
     if any(child.tag != _CDATA_TAG for child in element):
         raise InvalidFile(f"the value of {description} has XML elements", "put the value between <![CDATA[ and ]]>")

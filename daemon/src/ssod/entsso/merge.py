@@ -68,10 +68,10 @@ def merge_files(files: Iterable[tuple[str, ParsedFile]], options: ImportOptions,
 
 def _resolve_option_names(options: ImportOptions, names: set[str]) -> ImportOptions:
     """Options may name an application as in ENTSSO or as in Holdfast. Convert all names to those in ENTSSO."""
-    here = {sanitize_name(name): name for name in names}
+    original_names = {sanitize_name(name): name for name in names}
 
     def in_file(option_name: str) -> str:
-        return option_name if option_name in names else here.get(option_name, option_name)
+        return option_name if option_name in names else original_names.get(option_name, option_name)
 
     renamed = {in_file(old): new for old, new in options.renamed.items()}
     return replace(options, renamed=renamed, excluded=frozenset(map(in_file, options.excluded)))
@@ -140,19 +140,19 @@ def _merge_settings(name: str, applications: Iterable[Application], problems: li
     """Combine the entries for the same field from several files. Entries with the same label are the same field. Exception: an
     application may have several credentials with the same label. Their order then shows which entries belong together.
     """
-    found: dict[tuple[str, int], Setting] = {}
+    settings: dict[tuple[str, int], Setting] = {}
     for number, each in ((number, each) for application in applications for number, each in _number_settings(application)):
         key = (each.label, number)
-        before = found.get(key, each)
+        before = settings.get(key, each)
         if before.value is not None and each.value is not None and before.value != each.value:
             problems.append(f"{name}: {each.label} has two different values: remove one of them")
-        found[key] = replace(
+        settings[key] = replace(
             before,
             masked=_coalesce(before.masked, each.masked),
             value=_coalesce(before.value, each.value),
             ordinal=_coalesce(before.ordinal, each.ordinal),
         )
-    return tuple(found.values())
+    return tuple(settings.values())
 
 
 def _number_settings(application: Application) -> Iterator[tuple[int, Setting]]:

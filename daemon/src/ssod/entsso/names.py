@@ -27,15 +27,15 @@ def unique_names(labels: Iterable[str]) -> dict[str, str]:
     """Return a unique, allowed name for each label. If a label is already an allowed name, keep it."""
     labels = list(dict.fromkeys(labels))
     names = {label: label for label in labels if sanitize_name(label) == label}
-    taken = set(names)
+    used_names = set(names)
     for number, label in enumerate(labels):
         if label in names:
             continue
         base = name = sanitize_name(label) or f"field_{number}"
         count = 1
-        while name in taken:
+        while name in used_names:
             count += 1
             name = f"{base[: NAME_CHARACTERS - 8]}_{count}"
         names[label] = name
-        taken.add(name)
+        used_names.add(name)
     return names

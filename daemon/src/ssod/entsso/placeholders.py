@@ -15,8 +15,8 @@ def placeholder_problem(subject: str, value: str) -> str | None:
     matches = list(_PLACEHOLDER.finditer(value))
     if not matches:
         return None
-    named = dict.fromkeys(
+    quotable = dict.fromkeys(
         each[0] for each in matches if not (value[: each.start()][-1:].isalnum() or value[each.end() :][:1].isalnum())
     )
-    description = f"the placeholder {', '.join(named)}" if named else "what looks like a placeholder"
+    description = f"the placeholder {', '.join(quotable)}" if quotable else "what looks like a placeholder"
     return f"{subject} has {description}: write the real value into the file, or add --accept-placeholders to store it as it is"

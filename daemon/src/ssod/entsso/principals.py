@@ -103,7 +103,7 @@ class _MappingTranslator:
         for name, each in merged.applications.items():
             if types.get(name) == "group" and each.users is not None:
                 users[name] = resolve_accounts(each.users, resolve) or ()
-        self._order = {name: {principal: place for place, principal in enumerate(each)} for name, each in users.items()}
+        self._order = {name: {principal: position for position, principal in enumerate(each)} for name, each in users.items()}
         self._counts: Counter[str] = Counter()
 
     def translate(self) -> None:

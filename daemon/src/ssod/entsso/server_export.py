@@ -37,7 +37,7 @@ class _Export(msgspec.Struct, frozen=True):
 
 
 def read(text: str) -> ParsedFile:
-    """Read the output of the script. Raises BadFile."""
+    """Read the output of the script. Raises InvalidFile."""
     try:
         export = msgspec.json.decode(text, type=_Export)
     except DECODE_ERRORS:
@@ -54,8 +54,8 @@ def _parse_application(each: _Application) -> Application:
             except InvalidFile as refusal:
                 raise InvalidFile(f"{each.name}: {refusal.message}", refusal.next_step) from None
             others = {name: values for name, values in each.configurations.items() if name != identifier}
-            more = _undeclared_settings({setting.label for setting in application.settings}, others.values())
-            return replace(application, name=each.name, settings=(*application.settings, *more), configurations=others)
+            undeclared = _undeclared_settings({setting.label for setting in application.settings}, others.values())
+            return replace(application, name=each.name, settings=(*application.settings, *undeclared), configurations=others)
     fields = [Setting(field.label, ordinal, field.masked) for ordinal, field in enumerate(each.fields)]
     declared = {field.label for field in each.fields}
     return Application(

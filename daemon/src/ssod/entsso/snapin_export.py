@@ -35,7 +35,7 @@ class WrongPassword(InvalidFile):
 
 
 def read(text: str) -> ParsedFile:
-    """Read the text of an export that is not encrypted. Raises BadFile."""
+    """Read the text of an export that is not encrypted. Raises InvalidFile."""
     notes: tuple[str, ...] = ()
     try:
         root = parse_xml(escape_attribute_whitespace(text), exact=True)
@@ -72,8 +72,8 @@ def _xml_entries(root: Element) -> Iterator[tuple[str, str]]:
 
 
 def _parse_unescaped(text: str) -> list[tuple[str, str]]:
-    """Read an export that is not valid XML, because Microsoft's export program does not escape keys and values. Raises BadFile if
-    it can be read in more than one way.
+    """Read an export that is not valid XML, because Microsoft's export program does not escape keys and values. Raises InvalidFile
+    if it can be read in more than one way.
     """
     body = _BODY.search(text)
     if not body:
@@ -131,7 +131,7 @@ def _decode_base64(content: bytes) -> bytes | None:
 
 
 def decrypt(content: bytes, password: str) -> str:
-    """Decrypt an export, and return its text. Raises BadFile if the password is wrong or the file is damaged. These two cases
+    """Decrypt an export, and return its text. Raises InvalidFile if the password is wrong or the file is damaged. These two cases
     cannot be distinguished.
     """
     from Crypto.Cipher import DES3

@@ -34,7 +34,7 @@ def find_sso_elements(root: Element, depth: int = _MAX_DEPTH) -> list[Element]:
 
 
 def read(documents: list[Element]) -> ParsedFile:
-    """Read the `sso` elements of a file. Raises BadFile."""
+    """Read the `sso` elements of a file. Raises InvalidFile."""
     if not any(tag_name(child) in _CONTENT_TAGS for document in documents for child in document):
         raise InvalidFile(
             "its sso element has no application, mapping or globalInfo",

@@ -187,8 +187,8 @@ def _validate(name: str, application: Application, settings: list[Setting]) -> l
     if len(settings) > FIELDS:
         problems.append(f"{name} has {len(settings)} fields, and an application has {FIELDS} at most: split the file")
     return problems + [
-        f"{name}: {what} has {len(text):,} characters, and {limit:,} is the limit: shorten it in the file"
-        for what, text, limit in _length_limits(application, settings)
+        f"{name}: {subject} has {len(text):,} characters, and {limit:,} is the limit: shorten it in the file"
+        for subject, text, limit in _length_limits(application, settings)
         if text and len(text) > limit
     ]
 
@@ -220,15 +220,15 @@ def _select_settings(application: Application, kind: str) -> list[Setting]:
 
 def _deduplicate_labels(settings: list[Setting]) -> list[Setting]:
     """If several credentials have the same label, add numbers to the labels, because people must tell them apart."""
-    given = {each.label for each in settings}
-    found: dict[str, Setting] = {}
+    original_labels = {each.label for each in settings}
+    unique: dict[str, Setting] = {}
     for each in settings:
         label, number = each.label, 1
-        while label in found or (number > 1 and label in given):
+        while label in unique or (number > 1 and label in original_labels):
             number += 1
             label = f"{each.label} {number}"
-        found[label] = replace(each, label=label)
-    return list(found.values())
+        unique[label] = replace(each, label=label)
+    return list(unique.values())
 
 
 def _is_masked(setting: Setting, name: str, unmasked: frozenset[str]) -> bool | None:
@@ -243,12 +243,12 @@ def resolve_accounts(accounts: Iterable[str] | None, resolve: AccountResolver) -
     """
     if accounts is None:
         return None
-    found: dict[str, None] = {}
+    unique: dict[str, None] = {}
     for account in accounts:
         if not is_placeholder(account):
             principals = resolve(account)
-            found.update(dict.fromkeys([f"{account} (not filled in)"] if principals is None else principals))
-    return tuple(found)
+            unique.update(dict.fromkeys([f"{account} (not filled in)"] if principals is None else principals))
+    return tuple(unique)
 
 
 def _translate_flags(application: Application, ticket_minutes: int | None) -> dict[str, bool | int]:

@@ -70,7 +70,7 @@ class Client:
         self._steps = steps
 
     def get(self, path: str, response_type: type[T]) -> Response[T]:
-        """Send a GET. Raises ProblemAnswer, Unreachable or NotAllowed."""
+        """Send a GET. Raises ProblemError, Unreachable or NotAllowed."""
         return self._request("GET", path, None, response_type, timeout=READ_TIMEOUT)
 
     def query(self, path: str, body: Body, response_type: type[T]) -> Response[T]:
@@ -182,8 +182,8 @@ def _no_response_error(description: str, step: Step | None) -> Unreachable:
 
 
 def _unexpected_response_error(description: str, step: Step | None) -> UnexpectedResponse:
-    done = f"; perhaps done: {step.description}, check with: {step.check_command}" if step else ""
+    uncertainty = f"; perhaps done: {step.description}, check with: {step.check_command}" if step else ""
     return UnexpectedResponse(
-        f"the server on this socket sent {description}, which this ssoctl does not understand{done}",
+        f"the server on this socket sent {description}, which this ssoctl does not understand{uncertainty}",
         next_step="check that ssoctl and ssod have the same version: /opt/ssod/current",
     )

@@ -1,13 +1,13 @@
 """All errors that end a command, as one exception tree.
 
-CliError                what is wrong, and what to do next; has the exit code
-├── ProblemAnswer       ssod answered with a problem document
-├── Unreachable         no answer from ssod
-│   └── NotUnderstood   an answer that is not from ssod, or from another version
-├── Refused             you answered no, or ssod would refuse the request
-├── UsageRefused        the command line, a configuration or a local file must change first
-├── NotAllowed          this user may not do this; ssod was not asked
-└── Temporary           something else that the command needs is not available at the moment
+CliError                    what is wrong, and what to do next; has the exit code
+├── ProblemError            ssod answered with a problem document
+├── Unreachable             no answer from ssod
+│   └── UnexpectedResponse  an answer that is not from ssod, or from another version
+├── Refused                 you answered no, or ssod would refuse the request
+├── UsageError              the command line, a configuration or a local file must change first
+├── NotAllowed              this user may not do this; ssod was not asked
+└── TemporaryError          something else that the command needs is not available at the moment
 """
 
 from __future__ import annotations

@@ -19,7 +19,7 @@ class _DuplicateKey(ValueError):
 
 
 def read_json_object(path: Path, description: str) -> dict[str, object]:
-    """Raises UsageRefused if the input is not exactly one JSON object, or if it has a duplicate key."""
+    """Raises UsageError if the input is not exactly one JSON object, or if it has a duplicate key."""
     data = read_input(path, description)
     try:
         document = json.loads(decode_file(data), object_pairs_hook=_reject_duplicates)

@@ -30,15 +30,15 @@ def progress_bar(total: int | None, unit: str, *, quiet: bool = False) -> Iterat
     if not sys.stderr.isatty():
         printed = started
 
-        def say(done: int, counted: int) -> None:
+        def print_line(completed: int, counted: int) -> None:
             nonlocal printed
             now = time.monotonic()
             if now - printed >= PRINT_INTERVAL:
                 printed = now
-                remaining = f", {(total - done) * (now - started) / max(done, 1):.0f} s remaining" if total else ""
+                remaining = f", {(total - completed) * (now - started) / max(completed, 1):.0f} s remaining" if total else ""
                 print(text(counted) + remaining, file=sys.stderr, flush=True)
 
-        yield say
+        yield print_line
         return
     from rich.console import Console
     from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, TimeRemainingColumn
@@ -46,4 +46,4 @@ def progress_bar(total: int | None, unit: str, *, quiet: bool = False) -> Iterat
     columns = [BarColumn(), TaskProgressColumn(), TextColumn("{task.fields[text]}, remaining"), TimeRemainingColumn()]
     with Progress(*columns, console=Console(stderr=True)) as bar:
         task = bar.add_task("", total=total, text="")
-        yield lambda done, counted: bar.update(task, completed=done, text=text(counted))
+        yield lambda completed, counted: bar.update(task, completed=completed, text=text(counted))

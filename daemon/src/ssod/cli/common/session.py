@@ -27,7 +27,7 @@ IfVersion = Annotated[
 
 @dataclass(frozen=True)
 class Session:
-    """The socket of ssod, and the journal of what this run has done."""
+    """The socket of ssod, and the log of what this run has done."""
 
     socket: Path
     steps: StepLog

@@ -1,4 +1,4 @@
-"""Records which acts were done and which one is running, for a correct report after an interruption."""
+"""Records which changes were done and which one is running, for a correct report after an interruption."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ class Step:
 
 @dataclass
 class StepLog:
-    """The acts of one run of `ssoctl`, in order."""
+    """The changes of one run of `ssoctl`, in order."""
 
     done: list[Step] = field(default_factory=list)
     running: Step | None = None
 
     @contextmanager
     def track(self, step: Step) -> Iterator[None]:
-        """Record the act when the context ends. After an ordinary exception, it was not done. After Ctrl-C, it may have been."""
+        """Record the step when the context ends. After an ordinary exception, it was not done. After Ctrl-C, it may have been."""
         self.running = step
         try:
             yield

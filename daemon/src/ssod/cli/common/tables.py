@@ -132,10 +132,10 @@ def _sealing_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
 
 
 def _format_certificate(server: ThisServer) -> str:
-    left = f"{server.certificate.days_left} days left" if server.certificate.days_left >= 0 else "EXPIRED"
+    validity = f"{server.certificate.days_left} days left" if server.certificate.days_left >= 0 else "EXPIRED"
     authority = server.certificate.expiring_authority
-    which = f" (the CA {authority})" if authority else ""
-    return f"{server.certificate_expires_at}, {left}{which}{', REVOKED' if server.certificate.revoked else ''}"
+    authority_note = f" (the CA {authority})" if authority else ""
+    return f"{server.certificate_expires_at}, {validity}{authority_note}{', REVOKED' if server.certificate.revoked else ''}"
 
 
 def _format_management(server: ThisServer) -> str:
@@ -287,8 +287,8 @@ def rotation_table(rotation: Rotation) -> Table:
     )
 
 
-def keys_table(keys: Iterable[Key], held: Iterable[str]) -> Table:
-    held_ids = set(held)
+def keys_table(keys: Iterable[Key], held_key_ids: Iterable[str]) -> Table:
+    held_ids = set(held_key_ids)
     return build_table(
         ["key id", "state", "created", "retired", "held here"],
         [[key.key_id, key.state, key.created_at, key.retired_at or "-", yes_no(key.key_id in held_ids)] for key in keys],
@@ -403,7 +403,7 @@ def mapping_table(mapping: Mapping) -> Table:
 
 def _format_enabled(mapping: Mapping) -> str:
     by = [("its user", mapping.disabled_by_user), ("an administrator", mapping.disabled_by_administrator)]
-    disabled = [who for who, is_disabled in by if is_disabled]
+    disabled = [actor for actor, is_disabled in by if is_disabled]
     return f"no: disabled by {' and by '.join(disabled)}" if disabled else "yes"
 
 

@@ -24,17 +24,21 @@ InputFile = Annotated[
 ]
 
 
-def encrypt(context: typer.Context, application: ApplicationName, place: EncryptionContext, file: InputFile = STDIN) -> None:
+def encrypt(
+    context: typer.Context, application: ApplicationName, encryption_context: EncryptionContext, file: InputFile = STDIN
+) -> None:
     """Encrypt one value from standard input.
 
     The value is all bytes of the input, including the last line end.
     """
     plaintext = read_input(file, "the value")
-    body = {"application": application, "context": place, "plaintext": base64.b64encode(plaintext).decode()}
+    body = {"application": application, "context": encryption_context, "plaintext": base64.b64encode(plaintext).decode()}
     print(get_session(context).client.query(api_path("encrypt"), body, Ciphertext).document.ciphertext)
 
 
-def decrypt(context: typer.Context, application: ApplicationName, place: EncryptionContext, file: InputFile = STDIN) -> None:
+def decrypt(
+    context: typer.Context, application: ApplicationName, encryption_context: EncryptionContext, file: InputFile = STDIN
+) -> None:
     """Decrypt one value, and print exactly its bytes."""
     try:
         ciphertext = decode_file(read_input(file, "the ciphertext")).strip()
@@ -42,5 +46,5 @@ def decrypt(context: typer.Context, application: ApplicationName, place: Encrypt
         raise UsageError(
             "the input is not a ciphertext from ssod", next_step="a ciphertext is one line of ASCII that begins with hf1."
         ) from None
-    body = {"application": application, "context": place, "ciphertext": ciphertext}
+    body = {"application": application, "context": encryption_context, "ciphertext": ciphertext}
     print_bytes(get_session(context).client.query(api_path("decrypt"), body, Plaintext).document.plaintext)

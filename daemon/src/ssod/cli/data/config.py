@@ -242,16 +242,16 @@ def _read_current(client: Client, application: str, name: str) -> tuple[dict[str
     return config.properties, config.version
 
 
-def _print_result(application: str, name: str, written: ConfigWritten, *, dry_run: bool) -> None:
-    changes = written.changes
+def _print_result(application: str, name: str, result: ConfigWritten, *, dry_run: bool) -> None:
+    changes = result.changes
     lines = [
         f"  {verb}: {', '.join(fields)}"
         for verb, fields in (("added", changes.added), ("changed", changes.changed), ("removed", changes.removed))
         if fields
     ]
     if not lines:
-        echo(f"{application}/{name}, version {written.version}: nothing to change")
+        echo(f"{application}/{name}, version {result.version}: nothing to change")
         return
-    echo(f"{application}/{name}, version {written.version}{' (dry run)' if dry_run else ''}")
+    echo(f"{application}/{name}, version {result.version}{' (dry run)' if dry_run else ''}")
     for line in lines:
         echo(line)

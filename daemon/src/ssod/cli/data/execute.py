@@ -99,7 +99,9 @@ def _fetch_values(client: Client, application: str, name: str | None) -> dict[st
 
 
 def _to_variables(values: Mapping[str, str], prefix: str) -> dict[str, str]:
-    """The variables for the program. Raises UsageRefused for a value that cannot be in a variable, and for the names in _OBEYED."""
+    """The variables for the program. Raises UsageError for a value that cannot be in a variable, and for the names in
+    _UNSAFE_VARIABLES.
+    """
     variables: dict[str, str] = {}
     for field, value in values.items():
         variable = prefix + re.sub(r"[^A-Z0-9_]", "_", field.upper())

@@ -280,8 +280,8 @@ class _MappingLoader:
             # After an interruption, report one line for all batches together.
             self._steps.done[:] = [Step(f"{self._loaded + self.skipped} mappings of {self._file} are loaded", check_command)]
         if self._checkpoint_file is not None:
-            done = Checkpoint(CHECKPOINT_FORMAT, self._application, self._loaded + self.skipped, self._digest.hexdigest())
-            write_file(self._checkpoint_file, msgspec.json.encode(done))
+            checkpoint = Checkpoint(CHECKPOINT_FORMAT, self._application, self._loaded + self.skipped, self._digest.hexdigest())
+            write_file(self._checkpoint_file, msgspec.json.encode(checkpoint))
 
     def _progress_summary(self) -> list[str]:
         loaded = self._loaded + self.skipped

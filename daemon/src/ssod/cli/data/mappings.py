@@ -232,8 +232,8 @@ def _put(
         _print_result(application, response.document, dry_run=dry_run)
 
 
-def _print_result(application: str, written: MappingWritten, *, dry_run: bool) -> None:
-    changes = written.changes
+def _print_result(application: str, result: MappingWritten, *, dry_run: bool) -> None:
+    changes = result.changes
     lines = [
         f"  {verb}: {', '.join(names)}"
         for verb, names in (
@@ -244,11 +244,11 @@ def _print_result(application: str, written: MappingWritten, *, dry_run: bool) -
         )
         if names
     ]
-    name = f"{application}/{written.principal}, version {written.version}"
+    name = f"{application}/{result.principal}, version {result.version}"
     if not lines:
         echo(f"{name}: nothing to change")
         return
-    echo(f"{name}{' (dry run)' if dry_run else ''}: {'enabled' if written.enabled else 'disabled'}")
+    echo(f"{name}{' (dry run)' if dry_run else ''}: {'enabled' if result.enabled else 'disabled'}")
     for line in lines:
         echo(line)
 

@@ -29,7 +29,7 @@ _NOSUID_NODEV_NOEXEC = 0x2 | 0x4 | 0x8
 
 
 def create_ramfs(files: Mapping[str, bytes]) -> int:
-    """Return a descriptor of a directory with these files. An executed program inherits it. Raises UsageRefused."""
+    """Return a descriptor of a directory with these files. An executed program inherits it. Raises UsageError."""
     try:
         directory = _create_empty_ramfs()
         for name, content in files.items():

@@ -38,7 +38,7 @@ def watch(context: typer.Context, application: str, name: str) -> None:
     cursor = retry_during_startup(client, partial(_poll_changes, client, application, None)).cursor
     # Refuse a missing configuration, so that nobody waits for a misspelled name.
     first = retry_during_startup(client, partial(client.get, path, Config)).document
-    known: Version = (first.updated_at, first.version)
+    last_version: Version = (first.updated_at, first.version)
     _print_flushed(f"{application}/{name}, version {first.version}: watching")
     while True:
         response = _retry_until_available(partial(_poll_changes, client, application, cursor))
@@ -46,15 +46,15 @@ def watch(context: typer.Context, application: str, name: str) -> None:
         if not response.lost and not any(change.name in ("", name) for change in response.changes if change.kind == "config"):
             continue
         version = _retry_until_available(partial(_read_version, client, path))
-        if version == known:
+        if version == last_version:
             continue
-        known = version
+        last_version = version
         _print_flushed(f"{application}/{name}, version {version[1]}" if version else f"{application}/{name} is deleted")
         _run_program(program, application, name, version)
 
 
 def _print_flushed(line: str) -> None:
-    # Flush, because a program that reads from a pipe needs the line now. Do not use `say`: if that program ends, this
+    # Flush, because a program that reads from a pipe needs the line now. Do not use `echo`: if that program ends, this
     # command must end too.
     print(escape_line(line), flush=True)
 

@@ -30,7 +30,7 @@ PrincipalsByAccount = Mapping[str, tuple[str, ...] | None]
 
 
 def read_accounts(path: Path) -> dict[str, tuple[str, ...] | None]:
-    """The principals of each account; None if nobody has filled them in. Raises UsageRefused with the line."""
+    """The principals of each account; None if nobody has filled them in. Raises UsageError with the line."""
     from ssod.cli.formats.export_yaml import read_items
 
     accounts: dict[str, tuple[str, ...] | None] = {}
@@ -122,9 +122,9 @@ class AccountMap:
 
     def problems(self) -> list[str]:
         """Accounts that are not filled in, and principals that do not exist on this host."""
-        where = f"see {self._path.name}" if self._path else "list the accounts with `ssoctl original accounts`"
+        hint = f"see {self._path.name}" if self._path else "list the accounts with `ssoctl original accounts`"
         return [
-            *(f"{account} is not filled in: {where}" for account in self._missing.values()),
+            *(f"{account} is not filled in: {hint}" for account in self._missing.values()),
             *(
                 f"{each}, for {self._account_by_principal[each]}: this host does not know it"
                 for each in find_unknown(self._account_by_principal)

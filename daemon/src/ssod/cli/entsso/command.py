@@ -204,16 +204,16 @@ def import_files(
             conditions=[*problems[:MAX_LISTED], *more],
             next_step=reader.add_decrypt_hint("fix each of these, and run it again"),
         )
-    written: list[Path] = []
+    templates: list[Path] = []
     if not dry_run:
         with progress_bar(plan.step_count(), "entries", quiet=as_json) as advance:
             PlanRunner(session, plan, advance).run()
-        written = write_credential_templates(tables or (accounts or Path()).parent / "mappings", plan)
+        templates = write_credential_templates(tables or (accounts or Path()).parent / "mappings", plan)
     if as_json:
-        document = {"changes": plan.step_count(), "equal": plan.equal, "plan": plan.lines, "tables": list(map(str, written))}
+        document = {"changes": plan.step_count(), "equal": plan.equal, "plan": plan.lines, "tables": list(map(str, templates))}
         print_document(msgspec.json.encode(document))
         return
-    _print_summary(plan, written, dry_run=dry_run)
+    _print_summary(plan, templates, dry_run=dry_run)
 
 
 def _print_summary(plan: Plan, tables: list[Path], *, dry_run: bool) -> None:

@@ -64,7 +64,7 @@ HINTS = {
 
 
 def find_hint(words: Sequence[str], commands: Container[str]) -> UsageError | None:
-    """A hint if the first word is a command of the original, with or without its dash, but not one of `commands`."""
+    """A hint if the first word is a command of Enterprise Single Sign-On, with or without its dash, but not one of `commands`."""
     if not words or words[0] in commands or words[0].startswith("--"):
         return None
     word = words[0].lstrip("-/\u2010\u2011\u2012\u2013\u2014")

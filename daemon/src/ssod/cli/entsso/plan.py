@@ -75,7 +75,7 @@ class Planner:
         self._advance(self._compared, self._compared)
 
     def add_application(self, desired: ApplicationSpec) -> None:
-        """Compare an application with the existing one, and plan the import. Raises ProblemAnswer if ssod refuses a dry run."""
+        """Compare an application with the existing one, and plan the import. Raises ProblemError if ssod refuses a dry run."""
         self._report_progress()
         before = self._applications.get(desired.name)
         self.plan.fields[desired.name] = [each.name for each in desired.fields]
@@ -95,7 +95,7 @@ class Planner:
         document = _request_body(desired, None)
         self.plan.created.append({"name": desired.name, **document})
         report = [f"new, {desired.type}, {'enabled' if document['enabled'] else 'disabled'}"]
-        report += [f"{who}: {abbreviate(document[who]) or 'nobody'}" for who in ("users", "administrators")]
+        report += [f"{role}: {abbreviate(document[role]) or 'nobody'}" for role in ("users", "administrators")]
         fields = [f"{each['name']} (masked)" if each["masked"] else each["name"] for each in document["fields"]]
         return [*report, f"fields: {abbreviate(fields) or 'none'}"]
 
@@ -141,23 +141,23 @@ class Planner:
         declared = {each.name for each in before.fields}
         declared_values = {each: value for each, value in values.items() if each in declared}
         path = api_path("applications", application, "config", name)
-        written = self._client.preview("PUT", path, {"properties": declared_values}, ConfigWritten).document
-        added = [*written.changes.added, *(each for each in values if each not in declared)]
-        changed = written.changes.changed
+        preview = self._client.preview("PUT", path, {"properties": declared_values}, ConfigWritten).document
+        added = [*preview.changes.added, *(each for each in values if each not in declared)]
+        changed = preview.changes.changed
         differences = self._describe_differences(changed)
-        if emptied := [each for each in written.changes.removed if each in desired.empty_fields]:
+        if emptied := [each for each in preview.changes.removed if each in desired.empty_fields]:
             differences.append(f"without a value in the file, and keeps its value here: {abbreviate(emptied)}")
-        if written.version and not added and not (changed and self._replace):
+        if preview.version and not added and not (changed and self._replace):
             return [f"configuration {name}: {line}" for line in differences]
         if changed and not self._replace:
             values = {each: value for each, value in values.items() if each not in changed}
-        keeps_other_values = bool(written.changes.removed or (changed and not self._replace))
-        self.plan.configs.append(ConfigPlan(application, name, written.version, values, keeps_other_values))
+        keeps_other_values = bool(preview.changes.removed or (changed and not self._replace))
+        self.plan.configs.append(ConfigPlan(application, name, preview.version, values, keeps_other_values))
         report = [
             f"configuration {name}: "
-            f"{f'new values for {abbreviate(added)}' if written.version else f'new, with {abbreviate(values)}'}"
+            f"{f'new values for {abbreviate(added)}' if preview.version else f'new, with {abbreviate(values)}'}"
         ]
-        return (report if added or not written.version else []) + [f"configuration {name}: {line}" for line in differences]
+        return (report if added or not preview.version else []) + [f"configuration {name}: {line}" for line in differences]
 
     def add_roles(self, desired: Mapping[str, tuple[str, ...]]) -> None:
         """Members are only added, so that nobody loses a role through an import."""
@@ -182,16 +182,16 @@ class Planner:
             new = [each for each in mappings if normalize_principal(each.principal) not in current]
             if current and has_unique_accounts(self._applications[name].type):
                 self._check_owners(name, new, {each.external_id: each.principal for each in current.values()})
-            known = [
+            pairs = [
                 (each, current[normalize_principal(each.principal)])
                 for each in mappings
                 if normalize_principal(each.principal) in current
             ]
-            other = [each for each, stored in known if (each.external_id, each.position) != (stored.external_id, stored.position)]
+            other = [each for each, stored in pairs if (each.external_id, each.position) != (stored.external_id, stored.position)]
             self.plan.mappings += new
             if other and self._replace:
                 self.plan.changed_mappings[name] = other
-            self.plan.without_credentials[name] = [*new, *(each for each, stored in known if not stored.fields)]
+            self.plan.without_credentials[name] = [*new, *(each for each, stored in pairs if not stored.fields)]
             report = [f"{len(new)} new mapping{'' if len(new) == 1 else 's'}"] if new else []
             report += self._describe_differences([each.principal for each in other])
             self.plan.lines += [f"{name}: {line}" for line in report]

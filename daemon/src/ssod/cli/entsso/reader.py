@@ -1,4 +1,4 @@
-"""Reads files of Enterprise Single Sign-On ("the original") for `ssoctl original`, and plans the import of their content."""
+"""Reads files of Enterprise Single Sign-On for `ssoctl original`, and plans the import of their content."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def _skip() -> str:
 
 
 class ExportReader:
-    """Reads files of the original. It asks for the password of encrypted files at most once."""
+    """Reads files of Enterprise Single Sign-On. It asks for the password of encrypted files at most once."""
 
     def __init__(
         self, passphrase_file: Path | None, environment: str | None, encoding: str | None, identity_file: Path | None = None
@@ -52,7 +52,7 @@ class ExportReader:
         self._encrypted: list[Path] = []
 
     def read_all(self, files: Iterable[Path], *, encrypted: bool = True) -> list[tuple[str, ParsedFile]]:
-        """The content of each file, and a name for its application if the file does not contain one. Raises UsageRefused.
+        """The content of each file, and a name for its application if the file does not contain one. Raises UsageError.
 
         `encrypted=False` is for a caller that needs only the Windows accounts. Encrypted exports contain none, so they are skipped.
         Files of BTDF (BizTalk Deployment Framework) do not name their application. With `encrypted=False`, each of them gets its
@@ -103,7 +103,7 @@ class ExportReader:
         return "; ".join(filter(None, [step, hint]))
 
     def decrypt(self, path: Path) -> bytes:
-        """The content of an encrypted export. Raises UsageRefused."""
+        """The content of an encrypted export. Raises UsageError."""
         content = read_input(path, "the file", MAX_FILE_BYTES)
         try:
             plain = (

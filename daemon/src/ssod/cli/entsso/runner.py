@@ -28,7 +28,7 @@ from ssod.schemas.access import RoleWritten
 from ssod.schemas.applications import ApplicationWritten, Config, ConfigWritten
 from ssod.schemas.mappings import Loaded
 
-SOURCE = "the original"
+SOURCE = "the ENTSSO files"
 
 
 class _PlanEntries:

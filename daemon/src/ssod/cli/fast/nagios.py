@@ -19,7 +19,7 @@ UNKNOWN = 3
 def is_health_check(arguments: Sequence[str]) -> bool:
     """Whether this command line calls `check-health`, even with options that do not exist."""
     before = arguments[: arguments.index(COMMAND)] if COMMAND in arguments else ["another command"]
-    return all(each.startswith("-") or (place > 0 and before[place - 1].startswith("-")) for place, each in enumerate(before))
+    return all(each.startswith("-") or (index > 0 and before[index - 1].startswith("-")) for index, each in enumerate(before))
 
 
 def run_as_plugin(command: Callable[[], object]) -> int:

@@ -61,9 +61,9 @@ def open_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapp
     start = buffered.peek(15)
     if start.startswith(VAULT_HEADER):
         raise LineError(1, "it is encrypted with ansible-vault: decrypt it first")
-    found, mark = detect_encoding(start[:4])
+    detected, mark = detect_encoding(start[:4])
     buffered.read(mark)
-    text = io.TextIOWrapper(buffered, encoding=encoding if encoding and not mark else found, newline="")
+    text = io.TextIOWrapper(buffered, encoding=encoding if encoding and not mark else detected, newline="")
     try:
         yield text
     finally:
@@ -73,10 +73,10 @@ def open_text(stream: BinaryIO, encoding: str | None) -> Iterator[io.TextIOWrapp
 
 
 def parse_position(text: str, line: int) -> int:
-    found = _NUMBER.fullmatch(text.strip())
-    if not found:
+    match = _NUMBER.fullmatch(text.strip())
+    if not match:
         raise LineError(line, "position is not a number")
-    return int(found[1])
+    return int(match[1])
 
 
 def read_rows(text: io.TextIOWrapper, fields: FieldLookup) -> Generator[MappingEntry, None, None]:
@@ -96,13 +96,13 @@ def read_rows(text: io.TextIOWrapper, fields: FieldLookup) -> Generator[MappingE
         spaced = all(cell.startswith(" ") for cell in cells[1:] if cell)
         # People align columns with spaces. So remove spaces at the end of the values if the column's heading ends with spaces too.
         padded = [number for number, cell in enumerate(cells) if cell != cell.rstrip()]
-        written: list[str] = []
-        reader = csv.reader(_record_lines(text, written), delimiter=separator, strict=True, skipinitialspace=spaced)
+        raw_texts: list[str] = []
+        reader = csv.reader(_record_lines(text, raw_texts), delimiter=separator, strict=True, skipinitialspace=spaced)
         line = header_line + 1
         for row in reader:
             for number in padded:
-                row[number : number + 1] = [_strip_padding(cell, written) for cell in row[number : number + 1]]
-            written.clear()
+                row[number : number + 1] = [_strip_padding(cell, raw_texts) for cell in row[number : number + 1]]
+            raw_texts.clear()
             if any(cell.strip() for cell in row):
                 yield MappingEntry(line, _parse_row(header, row, line))
             line = header_line + reader.line_num + 1
@@ -120,16 +120,16 @@ def read_rows(text: io.TextIOWrapper, fields: FieldLookup) -> Generator[MappingE
         ) from None
 
 
-def _record_lines(lines: Iterable[str], written: list[str]) -> Iterator[str]:
+def _record_lines(lines: Iterable[str], raw_texts: list[str]) -> Iterator[str]:
     for line in lines:
-        written.append(line)
+        raw_texts.append(line)
         yield line
 
 
-def _strip_padding(cell: str, written: list[str]) -> str:
-    """The cell without the spaces that align it. In quotes, they belong to the value. `written` are the lines of its row."""
+def _strip_padding(cell: str, raw_texts: list[str]) -> str:
+    """The cell without the spaces that align it. In quotes, they belong to the value. `raw_texts` are the lines of its row."""
     quoted = '"' + cell.replace('"', '""') + '"'
-    return cell if quoted in "".join(written) else cell.rstrip()
+    return cell if quoted in "".join(raw_texts) else cell.rstrip()
 
 
 def _find_header(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:
@@ -142,8 +142,8 @@ def _find_header(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:
             break
         if len(raw) == MAX_HEADER_LENGTH:
             raise LineError(number, "this line is too long for a heading")
-        if found := _SEPARATOR_LINE.fullmatch(raw):
-            separators = found[1] + separators.replace(found[1], "")
+        if match := _SEPARATOR_LINE.fullmatch(raw):
+            separators = match[1] + separators.replace(match[1], "")
             continue
         for separator in separators:
             try:
@@ -162,17 +162,17 @@ def _find_header(text: io.TextIOWrapper) -> tuple[int, str, list[str]]:
 def _resolve_columns(cells: list[str], fields: FieldLookup, line: int) -> list[str]:
     """The meaning of each column: the field's name as the application spells it, or "" for a column without a name."""
     columns = {_normalize(name): name for name in COLUMNS}
-    written = [cell.strip() for cell in cells]
-    names = [columns.get(_normalize(name), name) for name in written]
-    if not all(_PLAIN_NAME.fullmatch(name) for name in written):
-        known = fields()
-        bare = Counter(map(_normalize, known))
-        spelled = {_normalize(field): field for field in known if bare[_normalize(field)] == 1}
-        names = [name if name in known else spelled.get(_normalize(name), name) for name in names]
-        if written.count("principal") == written.count("external_id") == 1:
+    raw_texts = [cell.strip() for cell in cells]
+    names = [columns.get(_normalize(name), name) for name in raw_texts]
+    if not all(_PLAIN_NAME.fullmatch(name) for name in raw_texts):
+        field_names = fields()
+        counts = Counter(map(_normalize, field_names))
+        spellings = {_normalize(field): field for field in field_names if counts[_normalize(field)] == 1}
+        names = [name if name in field_names else spellings.get(_normalize(name), name) for name in names]
+        if raw_texts.count("principal") == raw_texts.count("external_id") == 1:
             # This heading spells "principal" and "external_id" exactly, so assume that its other names are exact too: if the
             # application has a field "Position", the column "Position" is this field, and not the position of the mapping.
-            names = [cell if cell in known else name for cell, name in zip(written, names, strict=True)]
+            names = [cell if cell in field_names else name for cell, name in zip(raw_texts, names, strict=True)]
     if any(count > 1 for name, count in Counter(names).items() if name):
         raise LineError(line, "the heading names a column twice")
     return names

@@ -66,7 +66,7 @@ class _SeekablePipe(io.RawIOBase):
 
 @contextmanager
 def open_seekable(path: Path, description: str = "the store") -> Iterator[BinaryIO]:
-    """Open the file, or standard input for `-`, as a stream that can seek. `what` names it in a refusal."""
+    """Open the file, or standard input for `-`, as a stream that can seek. `description` names it in a refusal."""
     try:
         with nullcontext(sys.stdin.buffer) if path == STDIN else path.open("rb") as stream:
             if stream.seekable():
@@ -83,7 +83,7 @@ class ExportFile:
     """The entries of an exported store. The file is read completely before the import, so that a faulty one imports nothing."""
 
     def __init__(self, path: Path, stream: BinaryIO, advance: ProgressCallback) -> None:
-        """Raises UsageRefused if the file is not an exported store. The message quotes nothing from it."""
+        """Raises UsageError if the file is not an exported store. The message quotes nothing from it."""
         self._path = path
         self._stream = stream
         self._start = stream.tell()
@@ -150,7 +150,7 @@ class ExportFile:
         yield from self._parse(self._stream)
 
     def _invalid_file_error(self, reason: str, line: int | None = None) -> UsageError:
-        where = f"{self._path}:{line}" if line else f"{self._path}"
+        location = f"{self._path}:{line}" if line else f"{self._path}"
         self._stream.seek(self._start)
         if b"<" in self._stream.read(8):
             return UsageError(
@@ -158,7 +158,7 @@ class ExportFile:
                 next_step="import a file of Enterprise Single Sign-On with: ssoctl original import FILE --accounts accounts.yml",
             )
         return UsageError(
-            f"{where} is not an exported store: {reason}; nothing was imported",
+            f"{location} is not an exported store: {reason}; nothing was imported",
             next_step="fix it, or use a file that `ssoctl export` wrote",
         )
 
@@ -176,7 +176,9 @@ def _application_stub(application: Entry) -> msgspec.Raw:
 
 
 def _parse_canonical(stream: BinaryIO) -> Iterator[Item]:
-    """The items of a file in the form of an export: one line for each entry, in JSON. Raises _Changed if the form is different."""
+    """The items of a file in the form of an export: one line for each entry, in JSON. Raises _NotCanonical if the form is
+    different.
+    """
     name, number = "", 0
     while line := stream.readline(MAX_LINE_BYTES):
         number += 1

@@ -27,7 +27,7 @@ def render_export(pages: Iterator[Page]) -> Iterator[str]:
     yield f"format: {_to_yaml(first['format'])}\n"
     yield f"environment_id: {_to_yaml(first['environment_id'])}\n"
     remaining = list(SECTIONS)
-    for name, entries in groupby(_entries(chain([first], pages)), key=lambda named: named[0]):
+    for name, entries in groupby(_entries(chain([first], pages)), key=lambda pair: pair[0]):
         while remaining[0] != name:
             yield f"{remaining.pop(0)}: []\n"
         yield f"{remaining.pop(0)}:\n"
@@ -48,4 +48,4 @@ def _entries(pages: Iterable[Page]) -> Iterator[tuple[str, Any]]:
 
 def _to_yaml(value: Any) -> str:
     """JSON that is also valid YAML."""
-    return _UNPRINTABLE.sub(lambda found: f"\\u{ord(found[0]):04x}", json.dumps(value, ensure_ascii=False))
+    return _UNPRINTABLE.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False))

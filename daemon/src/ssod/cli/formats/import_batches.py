@@ -15,7 +15,7 @@ MAX_ENTRIES, MAX_BYTES = 500, 4 << 20
 
 
 class EntrySource(Protocol):
-    """The entries of an exported store, such as StoreEntries."""
+    """The entries of an exported store, such as ExportFile."""
 
     @property
     def disabled(self) -> Collection[bytes]: ...

@@ -35,13 +35,13 @@ def create_backup(session: Session, output: Path, protection: BackupProtection) 
     about_file = output.with_name(output.name + ".about.json")
     with staged_file(output, response.document.backup) as new, staged_file(about_file, about) as new_about:
         _verify(client, read_back(new), protection, place, record=None)
-        written = Step(f"{output} was replaced by the new backup, which ssod had opened", CHECK_COMMAND)
-        with session.steps.track(written):
+        publish_step = Step(f"{output} was replaced by the new backup, which ssod had opened", CHECK_COMMAND)
+        with session.steps.track(publish_step):
             publish(new, output)
             publish(new_about, about_file)
-    recorded = Step(f"{place} was recorded as the verified backup", CHECK_COMMAND)
+    record_step = Step(f"{place} was recorded as the verified backup", CHECK_COMMAND)
     try:
-        return _verify(client, _read_published(output), protection, place, record=recorded)
+        return _verify(client, _read_published(output), protection, place, record=record_step)
     except CliError as error:
         error.message = f"{output} is the new backup, which ssod could open; recording it failed: {error.message}"
         error.next_step = error.next_step or "run this again"

@@ -105,7 +105,7 @@ def _verify_shares(files: Sequence[Path], threshold: int, test_identity: object,
 
     try:
         texts = [pyrage.decrypt(read_back(file), [test_identity]) for file in files]
-        groups = [[texts[(at + step) % len(texts)] for step in range(threshold)] for at in range(len(texts))]
+        groups = [[texts[(start + step) % len(texts)] for step in range(threshold)] for start in range(len(texts))]
         if all(shares.join(run) == secret for run in groups):
             return
     except (pyrage.DecryptError, SharesRefused):

@@ -103,7 +103,7 @@ def _re_encrypt_all(session: Session, rate: int) -> None:
     path = api_path("secret", "rotation")
     remaining = session.client.get(path, Rotation).document.left
     started, count = time.monotonic(), 0
-    done = list(session.steps.done)
+    earlier_steps = list(session.steps.done)
     damaged: list[ValuePlace] = []
     with progress_bar(remaining, "values") as advance:
         for _ in range(MAX_PASSES):
@@ -112,7 +112,7 @@ def _re_encrypt_all(session: Session, rate: int) -> None:
                 count += batch.renewed
                 damaged += batch.damaged
                 # After an interruption, report one line for all batches together.
-                session.steps.done[:] = [*done, Step(f"{count} values were re-encrypted", CHECK_COMMAND)]
+                session.steps.done[:] = [*earlier_steps, Step(f"{count} values were re-encrypted", CHECK_COMMAND)]
                 advance(count, count)
                 _throttle(started, count, rate)
             remaining = session.client.get(path, Rotation).document.left

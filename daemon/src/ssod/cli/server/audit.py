@@ -66,7 +66,7 @@ def verify(
         anchors |= _database_anchors(client, server) if server else {}
     else:
         anchors |= _local_anchors(client, config)
-    checker, found = ChainVerifier(anchors), 0
+    checker, finding_count = ChainVerifier(anchors), 0
     findings: list[str] = []
     ordered = _find_log_files(files, config)
     for location, raw in _read_lines(ordered):
@@ -74,11 +74,11 @@ def verify(
             warn(f"{location}: the beginning of a line, left by a crash; ssod removes it when it starts")
             continue
         problems = checker.check_line(location, raw.removesuffix(b"\n"))
-        found += len(problems)
+        finding_count += len(problems)
         findings += problems[: MAX_FINDINGS - len(findings)]
     missing = checker.check_end()
-    if found or missing:
-        more = [f"and {found - len(findings)} more"] if found > len(findings) else []
+    if finding_count or missing:
+        more = [f"and {finding_count - len(findings)} more"] if finding_count > len(findings) else []
         raise CliError(
             "the audit log is not as ssod wrote it",
             conditions=[*findings, *more, *missing],
@@ -141,12 +141,12 @@ def _format_line(line: AuditLine) -> str:
 
 def _find_log_files(files: Sequence[Path] | None, config: Path) -> list[Path]:
     try:
-        found = sort_by_sequence(list(files)) if files else find_log_files(Path(load_config(config).audit.file))
+        paths = sort_by_sequence(list(files)) if files else find_log_files(Path(load_config(config).audit.file))
     except READ_ERRORS as error:
         raise _read_error(error) from None
-    if not found:
+    if not paths:
         raise UsageError(f"there is no audit log at {load_config(config).audit.file}", next_step="name its files, or --config")
-    return found
+    return paths
 
 
 def _read_lines(files: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
@@ -159,10 +159,10 @@ def _read_lines(files: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
 
 
 def _read_error(error: Exception, path: Path | None = None) -> CliError:
-    where = path or getattr(error, "filename", None) or "the audit log"
+    location = path or getattr(error, "filename", None) or "the audit log"
     if isinstance(error, PermissionError):
-        return NotAllowed(f"your user may not read {where}", next_step="run this as root, or as the user of ssod")
-    return UsageError(f"cannot read {where}: {getattr(error, 'strerror', None) or error}")
+        return NotAllowed(f"your user may not read {location}", next_step="run this as root, or as the user of ssod")
+    return UsageError(f"cannot read {location}: {getattr(error, 'strerror', None) or error}")
 
 
 def _parse_anchor(text: str) -> Head:
