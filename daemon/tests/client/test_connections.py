@@ -108,7 +108,7 @@ def call_blocking(server: ScriptedServer, calls: list[tuple[str, tuple[Any, ...]
 
 
 def call_async(server: ScriptedServer, calls: list[tuple[str, tuple[Any, ...]]]) -> list[object]:
-    async def story() -> list[object]:
+    async def make_calls() -> list[object]:
         client, outcomes = c.AsyncClient(server.path, timeout=LIMIT), []
         for name, arguments in calls:
             try:
@@ -118,7 +118,7 @@ def call_async(server: ScriptedServer, calls: list[tuple[str, tuple[Any, ...]]])
         await client.close()
         return outcomes
 
-    return asyncio.run(story())
+    return asyncio.run(make_calls())
 
 
 @pytest.fixture(params=[call_blocking, call_async])
@@ -200,11 +200,11 @@ def test_request_times_out_without_an_answer(tmp_path: Path) -> None:
         with pytest.raises(c.Unreachable, match=r": no answer within 0\.1 s$"):
             c.Client(str(tmp_path / "silent"), timeout=0.1).encrypt("a", "c", b"")
 
-        async def story() -> None:
+        async def make_calls() -> None:
             with pytest.raises(c.Unreachable, match=r": no answer within 0\.1 s$"):
                 await c.AsyncClient(str(tmp_path / "silent"), timeout=0.1).encrypt("a", "c", b"")
 
-        asyncio.run(story())
+        asyncio.run(make_calls())
         silent.setblocking(False)
         for _ in range(2):  # one for each client
             connection, _ = silent.accept()

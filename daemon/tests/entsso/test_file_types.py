@@ -64,7 +64,7 @@ def test_an_unknown_setting_is_named_whatever_its_value_is() -> None:
     assert application.flags == {"numfields": True, "enableapp": True, "appuseracount": True}
 
 
-def test_an_empty_windows_account_is_no_account() -> None:
+def test_an_empty_windows_account_is_ignored() -> None:
     """Generators write every element, with or without a value."""
     assert parse_application(APPLICATION.format("<appUserAccount>D\\A</appUserAccount><windowsAccount />")).windows_account is None
 
@@ -287,7 +287,7 @@ def test_export_of_another_snap_in_is_read() -> None:
     assert [(each.label, each.masked, each.value) for each in application.settings] == [("Host", False, " h "), ("Pin", True, None)]
 
 
-def test_an_export_of_another_snap_in_does_not_know_what_is_masked() -> None:
+def test_masked_is_unknown_in_an_export_of_another_snap_in() -> None:
     """This snap-in marks every field as unmasked, including passwords."""
     fields = '<field ordinal="0" name="Host" masked="false"/><field ordinal="1" name="Password" masked="false"/>'
     application = parse_application(f'<ssoAppConfig><appInfo name="Quay"/><appFields>{fields}</appFields></ssoAppConfig>')
@@ -295,7 +295,7 @@ def test_an_export_of_another_snap_in_does_not_know_what_is_masked() -> None:
 
 
 @pytest.mark.parametrize(
-    ("content", "why"),
+    ("content", "reason"),
     [
         (b"", "empty"),
         (b"PK\x03\x04", "workbook"),
@@ -371,7 +371,7 @@ def test_xml_document_in_an_export_is_kept(value: str) -> None:
     assert values(parse_application(encrypt(EXPORT.format(entries)))) == {"A": value, "B": "b", "C": value}
 
 
-def test_value_with_entries_of_its_own_is_not_divided() -> None:
+def test_value_that_contains_entries_is_not_split() -> None:
     with pytest.raises(InvalidFile, match="more than one way"):
         parse_application(EXPORT.format('<add key="A" value="<c><d e="1" /><add key="f" value="2" /></c>" />'))
 
@@ -414,7 +414,7 @@ def test_correction_of_quotes_changes_no_attribute_in_plain_quotes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("written", "why"), [('a<b c="1"/>', "has XML elements"), ("\n- <![CDATA[a]]>", "not XML"), ("a<!\u2014 b - >", "not XML")]
+    ("written", "reason"), [('a<b c="1"/>', "has XML elements"), ("\n- <![CDATA[a]]>", "not XML"), ("a<!\u2014 b - >", "not XML")]
 )
 def test_markup_that_may_belong_to_a_value_is_refused(written: str, reason: str) -> None:
     with pytest.raises(InvalidFile, match=reason):

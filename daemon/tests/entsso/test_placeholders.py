@@ -18,5 +18,5 @@ def test_rest_of_the_value_is_not_quoted() -> None:
 
 
 @pytest.mark.parametrize("value", ["pa$$(word", "$(1+2)", "$2b$12$abc", "%SourceFileName%.xml", "a__b__c", '{"a": {"b": 1}}'])
-def test_ordinary_value_is_no_placeholder(value: str) -> None:
+def test_ordinary_value_is_not_a_placeholder(value: str) -> None:
     assert placeholder_problem("Pin", value) is None

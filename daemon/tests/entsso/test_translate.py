@@ -52,7 +52,7 @@ def test_first_field_is_left_out_unless_it_has_a_value() -> None:
     assert (translation.configs, translation.empty_fields) == ({"ConfigProperties": {"Host": "h"}}, ("Pin_Code",))
 
 
-def test_credentials_with_the_same_label_stay_apart() -> None:
+def test_credentials_with_the_same_label_stay_separate() -> None:
     """The first field is no credential, so its label is ignored when equal labels are numbered. A later file with the same fields
     adds no field.
     """
@@ -89,7 +89,7 @@ def test_application_type_depends_on_the_flags(flags: Mapping[str, bool], kind: 
         Application("Quay", (PIN,), windows_account="D\\svc", flags={"configstoreapp": True}),
     ],
 )
-def test_a_configuration_store_is_imported_whatever_log_ons_its_file_allows(store: Application) -> None:
+def test_a_configuration_store_ignores_the_log_on_flags(store: Application) -> None:
     assert translate(store).type == "config_store"
 
 
@@ -159,7 +159,7 @@ def test_an_application_is_enabled_only_if_somebody_may_use_it() -> None:
 
 
 @pytest.mark.parametrize(
-    ("application", "why"),
+    ("application", "reason"),
     [
         (Application("Quay", windows_account="D\\svc"), "gives external users a Windows log-on"),
         (Application("Quay", flags={"windowsinitiatedsso": False}), "gives external users a Windows log-on"),
@@ -240,7 +240,7 @@ def test_application_without_a_name_gets_the_given_one() -> None:
     assert list(merge(Application("TIBCO EMS App")).applications) == ["TIBCO_EMS_App"]
 
 
-def test_settings_of_btdf_get_their_name_beside_an_export_that_its_file_names() -> None:
+def test_name_option_applies_to_btdf_settings_rather_than_to_an_export() -> None:
     settings, export = ParsedFile("", (Application(""),)), ParsedFile("", (Application("", (PIN,)),))
     named = merge_files([("", settings), ("Pier", export)], ImportOptions("Quay"))
     assert (list(named.applications), named.problems) == (["Quay", "Pier"], [])
@@ -279,7 +279,7 @@ def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_late
 
 
 @pytest.mark.parametrize(
-    ("mappings", "why"),
+    ("mappings", "reason"),
     [
         ([("D\\Mira", "Quay", "a"), ("D\\Mira", "Quay", "b")], "user:mira has two external accounts"),
         ([("D\\Crew", "Quay", "a")], "maps user:NAME and certificate:NAME"),

@@ -7,11 +7,12 @@ from pathlib import Path
 
 import pytest
 from fake_ssod import CloseConnection, FakeSsod, Reply, Request, problem
-from ssoctl_harness import Ssoctl, master_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import master_document
 
 from ssod.cli.common.exit_codes import DESCRIPTIONS
 
-DOCUMENTATION = Path(__file__).parents[3] / "docs" / "reference" / "ssoctl.md"
+DOCUMENTATION = Path(__file__).parents[4] / "docs" / "reference" / "ssoctl.md"
 
 
 @pytest.mark.parametrize(

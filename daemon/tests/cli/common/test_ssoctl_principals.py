@@ -6,7 +6,7 @@ import json
 
 from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
-from test_ssoctl_applications import APPLICATION
+from ssoctl_samples import APPLICATION
 
 UNKNOWN = "group:DomainName\\AppUserGroup"
 

@@ -7,7 +7,8 @@ import subprocess
 
 import pytest
 from fake_ssod import FakeSsod
-from ssoctl_harness import Ssoctl, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import status_document
 
 
 @pytest.mark.parametrize(("state", "code"), [("attached", 0), ("detached", 5)])

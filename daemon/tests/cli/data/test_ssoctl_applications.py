@@ -8,17 +8,8 @@ from pathlib import Path
 import pytest
 from fake_ssod import FakeSsod, problem
 from ssoctl_harness import Ssoctl
+from ssoctl_samples import APPLICATION
 
-APPLICATION = {
-    "name": "billing",
-    "description": "Billing",
-    "contact": "team@example",
-    "enabled": True,
-    "administrators": ["group:billing-admins"],
-    "users": ["certificate:web1"],
-    "fields": [{"name": "host", "masked": False}, {"name": "password", "masked": True}],
-    "version": 7,
-}
 EMPTY_PLAN = {"changes": [], "destroys": []}
 WITHOUT_NAME = {key: value for key, value in APPLICATION.items() if key not in ("name", "version")}
 

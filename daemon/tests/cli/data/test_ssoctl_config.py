@@ -8,9 +8,8 @@ from pathlib import Path
 
 import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
-from ssoctl_harness import KEY, Ssoctl
-from test_ssoctl_applications import APPLICATION
-from test_ssoctl_terminal import run_in_terminal
+from ssoctl_harness import Ssoctl, run_in_terminal
+from ssoctl_samples import APPLICATION, KEY
 
 from ssod.core.limits import FIELD_CHARACTERS
 
@@ -108,7 +107,7 @@ def test_put_names_the_properties_that_are_not_text(config_ssod: FakeSsod, ssoct
     assert config_ssod.requests == []
 
 
-def test_answer_of_get_is_refused_with_the_way_to_change_a_field(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_put_refuses_the_output_of_get_and_suggests_set(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     """People save it, edit it and put it back, as they can with an application."""
     result = ssoctl("config", "put", "billing", "db", "-", stdin=ssoctl("config", "get", "billing", "db", "--json").raw)
     assert (result.code, "--set FIELD=VALUE" in result.err) == (2, True)
@@ -239,7 +238,7 @@ def test_file_warns_of_a_line_end_after_a_single_line(config_ssod: FakeSsod, sso
     ],
     ids=["NUL", "binary", "UTF-16", "encrypted", "long"],
 )
-def test_value_that_cannot_be_stored_as_it_is_is_refused(
+def test_put_refuses_a_value_that_cannot_be_stored_unchanged(
     config_ssod: FakeSsod, ssoctl: Ssoctl, option: tuple[str, str], content: bytes, words: str
 ) -> None:
     result = ssoctl(*PUT, *option, stdin=content)
@@ -259,7 +258,7 @@ def test_value_that_cannot_be_stored_as_it_is_is_refused(
         (["--file", "host=-", "-"], "only one of"),
     ],
 )
-def test_unclear_source_of_a_value_is_refused(config_ssod: FakeSsod, ssoctl: Ssoctl, options: list[str], words: str) -> None:
+def test_put_refuses_conflicting_sources_of_a_value(config_ssod: FakeSsod, ssoctl: Ssoctl, options: list[str], words: str) -> None:
     result = ssoctl(*PUT, *options)
     assert (result.code, config_ssod.requests) == (2, [])
     assert words in result.err

@@ -14,7 +14,8 @@ from typing import Any
 import pytest
 import yaml
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
-from ssoctl_harness import ENVIRONMENT, Ssoctl
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import ENVIRONMENT
 
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import render_export
@@ -330,7 +331,7 @@ def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("text", ["*secret", "format: *secret", "roles: [{role: ! secret}]"])
-def test_import_advises_quotes_for_text_that_yaml_takes_for_markup(ssoctl: Ssoctl, text: str) -> None:
+def test_import_suggests_quotes_for_text_that_is_yaml_syntax(ssoctl: Ssoctl, text: str) -> None:
     result = ssoctl("import", "-", stdin=text.encode())
     assert result.code == 2
     assert "in quotes" in result.err

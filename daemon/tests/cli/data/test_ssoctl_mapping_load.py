@@ -16,9 +16,8 @@ import yaml
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from hypothesis import given
 from hypothesis import strategies as st
-from ssoctl_harness import Ssoctl
-from test_ssoctl_mappings import MAPPING
-from test_ssoctl_terminal import run_in_terminal
+from ssoctl_harness import Ssoctl, run_in_terminal
+from ssoctl_samples import MAPPING
 
 from ssod.cli.data import mapping_load
 from ssod.cli.formats.csv_reader import LineError
@@ -147,7 +146,7 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "what"),
+    ("text", "line", "message"),
     [
         ("principal: user:a", 1, "does not begin with a list"),
         ("", 1, "does not begin with a list"),
@@ -217,7 +216,7 @@ def test_json_with_a_single_backslash_is_refused(name: str) -> None:
     assert read(text.replace("\\", "\\\\"), Format.JSON)[0][1]["external_id"] == f"CORP\\{name}"
 
 
-@pytest.mark.parametrize(("value", "what"), [("NaN", "in quotes"), ('"two\nlines"', r"write \\n")])
+@pytest.mark.parametrize(("value", "message"), [("NaN", "in quotes"), ('"two\nlines"', r"write \\n")])
 def test_json_with_other_values_than_text_is_refused(value: str, message: str) -> None:
     """YAML would take them for text. Python writes NaN for a missing value."""
     with pytest.raises(LineError, match=f"pin .*{message}"):
@@ -225,7 +224,7 @@ def test_json_with_other_values_than_text_is_refused(value: str, message: str) -
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "what"),
+    ("text", "line", "message"),
     [
         ("", 1, "heading does not name principal and external_id"),
         ("principal,password\n", 1, "external_id"),
@@ -437,7 +436,7 @@ def test_line_end_after_a_password_is_kept_with_a_warning(store: Store, ssoctl: 
 
 
 @pytest.mark.parametrize("name", ["excel", "base64"])
-def test_encoding_that_is_not_one_of_text_is_refused(ssoctl: Ssoctl, tmp_path: Path, name: str) -> None:
+def test_load_refuses_an_encoding_that_is_not_for_text(ssoctl: Ssoctl, tmp_path: Path, name: str) -> None:
     result = ssoctl("mapping", "load", "app", write_csv(tmp_path / "m.csv", 1), "--encoding", name)
     assert (result.code, f"--encoding {name} is not known" in result.err) == (2, True)
 

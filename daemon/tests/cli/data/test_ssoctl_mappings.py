@@ -8,24 +8,12 @@ from pathlib import Path
 
 import pytest
 from fake_ssod import FakeSsod, problem
-from ssoctl_harness import KEY, Ssoctl
-from test_ssoctl_terminal import run_in_terminal
+from ssoctl_harness import Ssoctl, run_in_terminal
+from ssoctl_samples import KEY, MAPPING
 
 CANARY = "canary-77ab-secret"
 BASE = "/v1/applications/billing"
 PATH = f"{BASE}/mappings/user%3Aalice"
-MAPPING = {
-    "principal": "user:alice",
-    "external_id": "A1",
-    "position": 2,
-    "enabled": False,
-    "disabled_by_user": True,
-    "disabled_by_administrator": True,
-    "fields": ["password"],
-    "key_id": KEY,
-    "version": 3,
-    "updated_at": "2026-11-23T10:00:00Z",
-}
 CHANGES = {"added": ["password"], "changed": [], "removed": [], "mapping": ["external_id"]}
 PUT_RESPONSE = MAPPING | {"version": 4, "enabled": True, "changes": CHANGES}
 OWN = f"{BASE}/mapping"

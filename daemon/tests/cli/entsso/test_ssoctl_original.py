@@ -81,7 +81,7 @@ def test_an_account_in_double_quotes_is_refused(ssoctl: Ssoctl, store: Path, acc
     assert "next: write the account in single quotes" in ssoctl("original", "accounts", store, "--output", accounts).err
 
 
-def test_an_account_that_is_nobody_and_somebody_is_refused(ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
+def test_an_account_that_is_listed_twice_is_refused(ssoctl: Ssoctl, store: Path, accounts: Path) -> None:
     accounts.write_text("'D\\Crew': nobody\n'd\\crew': group:root\n")
     assert "accounts.yml:2: this account is listed twice" in ssoctl("original", "accounts", store, "--output", accounts).err
 
@@ -96,7 +96,7 @@ def test_an_account_without_a_space_after_its_colon_is_refused(ssoctl: Ssoctl, s
     assert accounts.read_text() == lines
 
 
-def test_accounts_are_filled_in_as_people_write(accounts: Path) -> None:
+def test_accounts_file_accepts_several_notations(accounts: Path) -> None:
     accounts.write_text("D\\A: Nobody\nD\\B: group:root, user:eve\nD\\C: ['group:root,user:eve']\nD\\D: certificate:a,b\n")
     two = ("group:root", "user:eve")
     assert read_accounts(accounts) == {"d\\a": (), "d\\b": two, "d\\c": two, "d\\d": ("certificate:a,b",)}
@@ -274,7 +274,7 @@ def test_the_case_of_a_certificate_makes_no_difference(fake: FakeSsod, ssoctl: S
     assert (result.code, json.loads(result.out)["changes"]) == (0, 0), result.err
 
 
-def test_an_account_of_somebody_else_is_reported_with_the_plan(
+def test_plan_reports_an_account_that_belongs_to_another_principal(
     fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, accounts: Path
 ) -> None:
     """This happens if accounts.yml is corrected after an import."""
@@ -349,13 +349,13 @@ def test_import_decrypts_an_export_of_a_running_server(fake: FakeSsod, ssoctl: S
 
 
 @pytest.mark.parametrize("word", ["-listapps", "listApps", "–ListApps", "/listapps"])
-def test_ssoctl_suggests_a_replacement_for_commands_of_the_original(ssoctl: Ssoctl, word: str) -> None:
+def test_ssoctl_suggests_a_replacement_for_entsso_commands(ssoctl: Ssoctl, word: str) -> None:
     result = ssoctl(word)
     assert result.code == 2
     assert "use `ssoctl application list`" in result.err
 
 
-def test_commands_of_ssops_are_answered_only_with_their_dash(ssoctl: Ssoctl) -> None:
+def test_ssops_commands_get_a_hint_only_with_their_dash(ssoctl: Ssoctl) -> None:
     assert "use `ssoctl mapping put APP PRINCIPAL --ask`" in ssoctl("-list").err
     assert "Enterprise Single Sign-On" not in ssoctl("list").err
 
@@ -368,7 +368,7 @@ def test_other_import_commands_suggest_original_import_for_xml(ssoctl: Ssoctl, s
 
 
 def test_every_hint_is_documented_and_names_an_existing_command(ssoctl: Ssoctl) -> None:
-    documented = (Path(__file__).parents[3] / "docs" / "guide" / "coming-from-entsso.md").read_text().lower()
+    documented = (Path(__file__).parents[4] / "docs" / "guide" / "coming-from-entsso.md").read_text().lower()
     for verb, hint in HINTS.items():
         assert f"`-{verb}" in documented, verb
         for command in re.findall(r"`ssoctl ([a-z ]+[a-z])", hint):

@@ -3,39 +3,16 @@
 from __future__ import annotations
 
 import base64
-import hashlib
 import json
 import stat
 from pathlib import Path
 
 import pytest
 from fake_ssod import CloseConnection, FakeSsod, Reply, Request, ok, problem
-from ssoctl_harness import ENVIRONMENT, KEY, Ssoctl, master_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import ABOUT, BACKUP, KEY, PASSPHRASE, VERIFY, master_document, verify_backup
 
-CANARY = "canary-7c2e-passphrase"
-BACKUP = b"age-encryption.org/v1\n\x00\xff"
-ABOUT = {
-    "format": "holdfast backup 1",
-    "environment_id": ENVIRONMENT,
-    "current_key_id": KEY,
-    "key_ids": [KEY],
-    "made_at": "2026-11-23T10:00:00Z",
-    "made_by": "m1",
-    "protection": "passphrase",
-    "reminder": "the usual",
-    "sha256": hashlib.sha256(BACKUP).hexdigest(),
-}
 RESTORED = {"changed": True, "current_key_id": KEY, "key_ids": [KEY]}
-VERIFY = "POST /v1/secret/backup/verify"
-
-
-def verify_backup(request: Request) -> Reply:
-    """Accept only a backup that the fake ssod has created."""
-    data = base64.b64decode(request.body["backup"], validate=True)
-    if data != BACKUP:
-        return problem(422, "backup-damaged")
-    digest = hashlib.sha256(data).hexdigest()
-    return ok({"environment_id": ENVIRONMENT, "current_key_id": KEY, "key_ids": [KEY], "sha256": digest})
 
 
 @pytest.fixture
@@ -53,7 +30,7 @@ def master(fake: FakeSsod) -> FakeSsod:
 def passphrase(tmp_path: Path) -> Path:
     file = tmp_path / "passphrase"
     file.touch(0o600)
-    file.write_text(CANARY + "\n")
+    file.write_text(PASSPHRASE + "\n")
     return file
 
 
@@ -79,7 +56,7 @@ def test_backup_writes_a_private_file_and_a_description(
     assert json.loads(about.read_text()) == ABOUT
     assert [stat.S_IMODE(path.stat().st_mode) for path in (output_dir, about)] == [0o600, 0o600]
     assert str(output_dir) in result.out and KEY in result.out
-    assert CANARY not in result.out + result.err + about.read_text()
+    assert PASSPHRASE not in result.out + result.err + about.read_text()
 
 
 def test_backup_is_verified_before_its_file_appears_and_recorded_after(
@@ -95,7 +72,7 @@ def test_backup_is_verified_before_its_file_appears_and_recorded_after(
     assert ssoctl("secret", "backup", "--output", output_dir, "--passphrase-file", passphrase).code == 0
     assert seen == [(False, False), (True, True)]
     assert master.requests[-1].body["place"] == f"m1:{output_dir}"
-    assert master.requests[-1].body["passphrase"] == CANARY
+    assert master.requests[-1].body["passphrase"] == PASSPHRASE
 
 
 def test_backup_for_recipients_needs_no_passphrase(master: FakeSsod, ssoctl: Ssoctl, output_dir: Path) -> None:
@@ -212,7 +189,7 @@ def test_backup_refuses_an_identity_as_recipient_without_quoting_it(master: Fake
     result = ssoctl("secret", "backup", "--output", output_dir, "--recipient", "AGE-SECRET-KEY-1CANARY")
     assert result.code == 2
     assert "do not use that identity any more" in result.err
-    assert "CANARY" not in result.err
+    assert "PASSPHRASE" not in result.err
     assert master.requests == []
 
 
@@ -224,7 +201,7 @@ def test_restore_sends_the_file_and_shows_the_reminder(
     result = ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes")
     assert result.code == 0
     assert "reminder: the usual" in result.out and "is restored" in result.out
-    expected = {"backup": base64.b64encode(BACKUP).decode(), "dry_run": False, "passphrase": CANARY}
+    expected = {"backup": base64.b64encode(BACKUP).decode(), "dry_run": False, "passphrase": PASSPHRASE}
     assert master.requests[0].body == expected
 
 
@@ -283,13 +260,13 @@ def test_restore_accepts_the_passphrase_file_of_an_older_backup(
     master: FakeSsod, ssoctl: Ssoctl, output_dir: Path, passphrase: Path, ending: bytes
 ) -> None:
     """Earlier versions treated some line ends as part of the passphrase."""
-    former = (CANARY.encode() + ending)[:-1].decode()
+    former = (PASSPHRASE.encode() + ending)[:-1].decode()
     master.answers["POST /v1/secret/restore"] = lambda request: (
         ok(RESTORED) if request.body["passphrase"] == former else problem(422, "wrong-passphrase")
     )
     output_dir.write_bytes(BACKUP)
-    passphrase.write_bytes(CANARY.encode() + ending)
+    passphrase.write_bytes(PASSPHRASE.encode() + ending)
     assert ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").code == 0
-    assert [request.body["passphrase"] for request in master.requests] == [CANARY, former]
+    assert [request.body["passphrase"] for request in master.requests] == [PASSPHRASE, former]
     passphrase.write_bytes(b"another" + ending)
     assert ssoctl("secret", "restore", output_dir, "--passphrase-file", passphrase, "--yes").code == 1

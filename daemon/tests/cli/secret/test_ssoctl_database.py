@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from ssoctl_harness import Ssoctl
-from test_ssoctl_check import VALID_CONFIG
+from ssoctl_samples import VALID_CONFIG
 
 from ssod.db.engine import connect
 
@@ -51,7 +51,7 @@ def test_migrate_exits_with_code_5_if_the_database_cannot_be_opened(ssoctl: Ssoc
 
 
 @pytest.mark.parametrize(
-    ("content", "why"),
+    ("content", "reason"),
     [
         (None, "cannot be read: No such file"),
         ("Zoë".encode("latin-1"), "save the file as UTF-8"),

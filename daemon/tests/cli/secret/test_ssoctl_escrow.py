@@ -14,7 +14,8 @@ import pyrage
 import pytest
 from fake_ssod import FakeSsod, problem
 from needs import require
-from ssoctl_harness import ENVIRONMENT, KEY, Ssoctl
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import ENVIRONMENT, KEY
 
 from ssod.core.crypto.shares import join
 
@@ -78,14 +79,14 @@ def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, 
     for name in ("bob", "carol"):
         files.append(tmp_path / f"{name}.share")
         files[-1].write_bytes(decrypt_share(directory, name))
-    page = (Path(__file__).parents[3] / "docs" / "reference" / "formats.md").read_text()
+    page = (Path(__file__).parents[4] / "docs" / "reference" / "formats.md").read_text()
     program = page.split("```python\n")[1].split("```")[0]
     process = subprocess.run([sys.executable, "-c", program, *files], check=True, capture_output=True)
     assert process.stdout.strip() == join([file.read_bytes() for file in files])
 
 
 @pytest.mark.parametrize(
-    ("arguments", "says"),
+    ("arguments", "expected"),
     [
         (["--threshold", "2", "--holder", "alice"], "is not a valid holder"),
         (["--threshold", "2", "--holder", "alice=age1nonsense", "--holder", "bob=age1"], "is not an age recipient"),

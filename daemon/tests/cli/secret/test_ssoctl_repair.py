@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from fake_ssod import FakeSsod
-from ssoctl_harness import Ssoctl, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import status_document
 
 KEY = "ab" * 16
 ROTATION = f"the rotation to secret {KEY}"
 
 
-def test_repair_that_lacks_a_secret_fails_and_says_what_it_did(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+def test_repair_fails_and_lists_its_changes_if_a_secret_is_missing(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     repaired = {"changed": True, "repaired": ["the revocation of s1"]}
     fake.answers["POST /v1/master/repair"] = repaired | {"lost": [ROTATION], "missing_key_ids": [KEY]}
     result = ssoctl("database", "repair")

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
-from ssoctl_harness import ENVIRONMENT, KEY, OLD_KEY, Ssoctl, master_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import ENVIRONMENT, KEY, OLD_KEY, master_document
 
 from ssod.cli.secret.rotation import BATCH_SIZE
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 
 from fake_ssod import FakeSsod, problem
-from ssoctl_harness import ENVIRONMENT, KEY, OLD_KEY, Ssoctl
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import ENVIRONMENT, KEY, OLD_KEY
 
 SECRET = {
     "environment_id": ENVIRONMENT,

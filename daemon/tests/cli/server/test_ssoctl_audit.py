@@ -10,7 +10,8 @@ from pathlib import Path
 import msgspec
 import pytest
 from fake_ssod import FakeSsod, problem
-from ssoctl_harness import Ssoctl, server_document, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import server_document, status_document
 
 from ssod.core.audit import EMPTY_HEAD, AuditLine, Head, encode_line
 

@@ -7,19 +7,11 @@ from pathlib import Path
 
 import pytest
 from ssoctl_harness import Ssoctl
+from ssoctl_samples import VALID_CONFIG
 
 from ssod.config import find_warnings, load
 
 CANARY = "canary-11aa-password"
-VALID_CONFIG = """
-[server]
-name = "m1"
-address = "m1.example:7443"
-[database]
-url = "sqlite:////{database}"
-[access]
-sso_administrators = ["group:sso-admins"]
-"""
 
 
 @pytest.fixture
@@ -43,7 +35,7 @@ def test_check_warns_about_an_unknown_group(ssoctl: Ssoctl, file: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("right", "wrong", "said"),
+    ("right", "wrong", "expected"),
     [
         ('"m1.example:7443"', '"m1.example"', "server.address must be written as HOST:PORT"),
         ("m1.example:7443", "m1.example:74430", "server.address must be written as HOST:PORT, with a port up to 65535"),
@@ -141,7 +133,7 @@ secret_days = 180
 
 
 @pytest.mark.parametrize(
-    ("right", "wrong", "says"),
+    ("right", "wrong", "expected"),
     [
         ("", "", None),
         (

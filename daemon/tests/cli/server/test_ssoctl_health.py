@@ -11,7 +11,8 @@ from typing import Any
 
 import pytest
 from fake_ssod import FakeSsod, problem
-from ssoctl_harness import KEY, OLD_KEY, Ssoctl, server_document, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import KEY, OLD_KEY, server_document, status_document
 
 from ssod.cli.fast.nagios import run_as_plugin
 
@@ -40,7 +41,7 @@ def servers_with_old_key() -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize(
-    ("document", "code", "says"),
+    ("document", "code", "expected"),
     [
         (healthy_status(), 0, "SSO OK - attached: master m1, epoch 3"),
         (healthy_status(state="detached", can_encrypt=False, sentence="detached: m1 lost"), 2, "SSO CRITICAL - detached: m1 lost"),

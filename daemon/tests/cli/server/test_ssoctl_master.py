@@ -6,25 +6,8 @@ import json
 
 import pytest
 from fake_ssod import FakeSsod
-from ssoctl_harness import KEY, Ssoctl, master_document
-
-ACTIVATED = {
-    "changed": True,
-    "master": "m2",
-    "epoch": 4,
-    "servers": [
-        {"name": "s1", "reachable": True, "attached": True, "key_id": KEY, "epoch": 4, "seconds": 0.125, "detail": None},
-        {
-            "name": "m1",
-            "reachable": False,
-            "attached": False,
-            "key_id": None,
-            "epoch": None,
-            "seconds": 10,
-            "detail": "timed out",
-        },
-    ],
-}
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import ACTIVATED, master_document
 
 
 def test_status_shows_the_master_and_the_role_of_this_server(fake: FakeSsod, ssoctl: Ssoctl) -> None:

@@ -10,7 +10,8 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from fake_ssod import FakeSsod, problem
 from pki import Authority
-from ssoctl_harness import Ssoctl, server_document, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import server_document, status_document
 
 KEY = "ab" * 32
 REVOCATION = {

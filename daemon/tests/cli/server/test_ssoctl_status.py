@@ -8,7 +8,8 @@ from datetime import UTC, datetime
 
 import msgspec
 from fake_ssod import FakeSsod, Reply, ok, problem
-from ssoctl_harness import KEY, Ssoctl, server_document, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import KEY, server_document, status_document
 
 
 def test_status_exits_with_code_0_while_attached(fake: FakeSsod, ssoctl: Ssoctl) -> None:

@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 from fake_ssod import FakeSsod
-from ssoctl_harness import Ssoctl, status_document
+from ssoctl_harness import Ssoctl
+from ssoctl_samples import status_document
 
 PAUSE = {"reason": "new switches", "by": "user:ann", "since": "2026-11-23T10:00:00Z", "until": "2026-11-23T12:00:00Z"}
 CANDIDATES = {
@@ -53,7 +54,7 @@ def test_candidates_prints_a_common_reason_once(fake: FakeSsod, ssoctl: Ssoctl) 
 
 
 @pytest.mark.parametrize(
-    ("arguments", "body", "until", "said"),
+    ("arguments", "body", "until", "expected"),
     [
         ([], {"reason": ""}, None, "until you run `ssoctl master resume`"),
         (
