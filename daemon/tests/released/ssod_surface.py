@@ -66,7 +66,7 @@ def _routes() -> Surface:
 def _modules(program: str) -> Iterator[ModuleType]:
     """The modules of the package that contains the program's start function."""
     package = importlib.import_module(PROGRAMS[program].partition(":")[0].rpartition(".")[0])
-    for module in pkgutil.iter_modules(package.__path__, f"{package.__name__}."):
+    for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
         yield importlib.import_module(module.name)
 
 
