@@ -41,11 +41,11 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
-        reads, offload = CountingRepository(m1.database), BlockingExecutor(1)
-        authority = Authorizer(reads, offload, Grants(frozenset({"group:admins"})), m1.audit)
-        await authority.reload()
+        reads, executor = CountingRepository(m1.database), BlockingExecutor(1)
+        authorizer = Authorizer(reads, executor, Grants(frozenset({"group:admins"})), m1.audit)
+        await authorizer.reload()
         use, before = (
-            ApplicationService(replace(m1.context, authorizer=authority, executor=offload), m1.application_repository),
+            ApplicationService(replace(m1.context, authorizer=authorizer, executor=executor), m1.application_repository),
             reads.read_ones,
         )
         for contact in ("x", "y"):
@@ -54,15 +54,15 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
                 await use.put(ADMIN, spec, None, accept_loss=False, dry_run=False)
         assert reads.read_ones - before == 40
         m1.application_repository.put(Application("theirs", "", "", True, (), (), (), 0), None)
-        assert (await authority.get_application("theirs")).enabled
-        await authority.reload([])
+        assert (await authorizer.get_application("theirs")).enabled
+        await authorizer.reload([])
         assert reads.read_ones - before == 41
         m1.application_repository.delete("theirs", with_data=False)
-        await authority.reload(["theirs", "a1"])
+        await authorizer.reload(["theirs", "a1"])
         with pytest.raises(ApplicationNotFound):
-            await authority.get_application("theirs")
-        assert (await authority.get_application("a1")).contact == "y"
-        offload.close()
+            await authorizer.get_application("theirs")
+        assert (await authorizer.get_application("a1")).contact == "y"
+        executor.close()
 
     run(scenario)
 
@@ -87,23 +87,23 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.application_repository.put(Application("app", "", "", True, (), (), (), 0), None)
-        offload = DelayedExecutor()
-        authority = Authorizer(m1.standing, offload, Grants(), m1.audit)
+        executor = DelayedExecutor()
+        authorizer = Authorizer(m1.access_repository, executor, Grants(), m1.audit)
 
         async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
-            return asyncio.create_task(authority.reload(names)), await offload.reads.get()
+            return asyncio.create_task(authorizer.reload(names)), await executor.reads.get()
 
         async def end(task: asyncio.Task[None], policies: asyncio.Event) -> None:
             policies.set()
             await task
 
         await end(*await begin(None))
-        assert authority.cached_application("app") is not None
+        assert authorizer.cached_application("app") is not None
         earlier = await begin(first)
         m1.application_repository.delete("app", with_data=False)
         await end(*await begin(second))
-        assert authority.cached_application("app") is None
+        assert authorizer.cached_application("app") is None
         await end(*earlier)
-        assert authority.cached_application("app") is None
+        assert authorizer.cached_application("app") is None
 
     run(scenario)

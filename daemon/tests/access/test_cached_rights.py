@@ -25,7 +25,7 @@ def test_caller_without_a_role_gets_nothing_that_another_caller_has_read(run: Ru
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.application_repository.put(APP._replace(fields=(Field("host"),)), 1)
-        await m1.authority.reload()
+        await m1.authorizer.reload()
         configurations = m1.configs
         await configurations.put(ADMIN, "app", "in", {"host": "h"}, 0, dry_run=False)
         first = await configurations.get_response(ADMIN, "app", "in", (), shape, reveal=reveal)

@@ -27,17 +27,17 @@ def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         with pytest.raises(Forbidden):
-            s1.authority.authorize(ALICE, "read roles", audit="never")
+            s1.authorizer.authorize(ALICE, "read roles", audit="never")
         assert await put(m1, "sso_auditor", "user:alice") == MemberChanges(["user:alice"], [])
         assert m1.audit.lines[-1][:3] == ("user:admin", "manage roles", "sso_auditor")
-        await s1.authority.reload()
-        s1.authority.authorize(ALICE, "read roles", audit="never")
+        await s1.authorizer.reload()
+        s1.authorizer.authorize(ALICE, "read roles", audit="never")
         with pytest.raises(Forbidden):
-            s1.authority.authorize(ALICE, "manage roles", audit="never")
+            s1.authorizer.authorize(ALICE, "manage roles", audit="never")
         assert await put(m1, "sso_auditor") == MemberChanges([], ["user:alice"])
-        await s1.authority.reload()
+        await s1.authorizer.reload()
         with pytest.raises(Forbidden):
-            s1.authority.authorize(ALICE, "read roles", audit="never")
+            s1.authorizer.authorize(ALICE, "read roles", audit="never")
 
     run(scenario)
 
@@ -71,7 +71,7 @@ def test_administrators_cannot_remove_their_own_role(run: Run, members: Sequence
                 await put(m1, "sso_administrator", *members, call=ALICE, dry_run=dry_run)
         assert await put(m1, "sso_administrator", "user:alice", "user:bob", call=ALICE) == MemberChanges(["user:bob"], [])
         await put(m1, "sso_administrator", *members)
-        m1.authority.authorize(ADMIN, "manage roles", audit="never")
+        m1.authorizer.authorize(ADMIN, "manage roles", audit="never")
 
     run(scenario)
 
@@ -82,10 +82,10 @@ def test_changed_configuration_file_keeps_role_members_of_the_database(run: Run)
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
-        m1.authority.configure(Grants(frozenset({"user:root"})))
-        m1.authority.authorize(ALICE, "read audit", audit="never")
+        m1.authorizer.configure(Grants(frozenset({"user:root"})))
+        m1.authorizer.authorize(ALICE, "read audit", audit="never")
         with pytest.raises(Forbidden):
-            m1.authority.authorize(ADMIN, "manage roles", audit="never")
+            m1.authorizer.authorize(ADMIN, "manage roles", audit="never")
 
     run(scenario)
 
@@ -97,7 +97,7 @@ def test_administrators_from_the_file_can_manage_a_foreign_database(run: Run) ->
 
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        m1.standing.put_members("sso_administrator", ["group:administrators-of-the-lost-site"])
+        m1.access_repository.put_members("sso_administrator", ["group:administrators-of-the-lost-site"])
         changed = await put(m2, "sso_administrator", "group:administrators-here")
         assert changed == MemberChanges(["group:administrators-here"], ["group:administrators-of-the-lost-site"])
 
@@ -115,7 +115,7 @@ def test_unknown_roles_and_invalid_members_are_refused(run: Run) -> None:
             await put(m1, "sso_auditor", "alice")
         with pytest.raises(Forbidden):
             await put(m1, "root", "alice", call=ALICE)
-        assert m1.standing.read().members == {}
+        assert m1.access_repository.read().members == {}
 
     run(scenario)
 
@@ -127,7 +127,7 @@ def test_several_members_in_one_text_are_refused_unless_they_are_stored(run: Run
         (m1,) = await world.servers("m1")
         with pytest.raises(InvalidValue):
             await put(m1, "sso_auditor", "user:a,user:b")
-        m1.standing.put_members("sso_auditor", ["user:a,user:b"])
+        m1.access_repository.put_members("sso_auditor", ["user:a,user:b"])
         assert await put(m1, "sso_auditor", "user:a,user:b", "user:c") == MemberChanges(["user:c"], [])
 
     run(scenario)
@@ -140,7 +140,7 @@ def test_repeated_request_and_dry_run_change_no_role_members(run: Run) -> None:
         lines = len(m1.audit.lines)
         assert await put(m1, "sso_auditor", "user:alice", "user:alice") == MemberChanges([], [])
         assert await put(m1, "sso_auditor", "user:bob", dry_run=True) == MemberChanges(["user:bob"], ["user:alice"])
-        assert m1.standing.read().members == {"sso_auditor": {"user:alice"}}
+        assert m1.access_repository.read().members == {"sso_auditor": {"user:alice"}}
         assert len(m1.audit.lines) == lines
 
     run(scenario)
@@ -154,8 +154,8 @@ def test_roles_stay_in_effect_while_the_database_is_lost(run: Run) -> None:
         await put(m1, "sso_auditor", "user:alice")
         m1.database.lost = True
         with pytest.raises(DatabaseUnavailable):
-            await m1.authority.reload()
-        m1.authority.authorize(ALICE, "read audit", audit="never")
+            await m1.authorizer.reload()
+        m1.authorizer.authorize(ALICE, "read audit", audit="never")
 
     run(scenario)
 

@@ -38,7 +38,7 @@ class Alerter:
 
 async def create_alerters(world: World, *names: str) -> list[Alerter]:
     """The servers' clock is that of the database until a test moves it."""
-    world.clock.began = datetime.now(UTC) - timedelta(seconds=world.clock.seconds)
+    world.clock.start_time = datetime.now(UTC) - timedelta(seconds=world.clock.seconds)
     made = [Alerter(host) for host in await world.servers(*names)]
     for teller in made:
         await teller.events.check()
@@ -62,7 +62,7 @@ FOUND = ("SsoMasterLost", "", False)
 def test_loss_and_return_of_the_master_are_each_reported_by_one_server(run: Run) -> None:
     """The loss is reported after 15 seconds, and not again while it lasts."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         every = await create_alerters(world, "m1", "m2", "s1")
         m1, m2, _ = (each.host for each in every)
         await m1.mastership.deactivate(ADMIN, dry_run=False)
@@ -79,13 +79,13 @@ def test_loss_and_return_of_the_master_are_each_reported_by_one_server(run: Run)
             await check_all(every)
         assert sorted(sent_by_all(every)) == [FOUND, LOST]
 
-    run(story)
+    run(scenario)
 
 
 def test_repeated_loss_of_the_master_is_reported_after_a_pause(run: Run) -> None:
     """Events that come and go quickly do not cause many messages. The event is reported after a minute, if it still holds then."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (one,) = every = await create_alerters(world, "m1")
 
         async def lose() -> None:
@@ -104,13 +104,13 @@ def test_repeated_loss_of_the_master_is_reported_after_a_pause(run: Run) -> None
         await check_all(every)
         assert one.sent_alerts == [LOST, FOUND, LOST]
 
-    run(story)
+    run(scenario)
 
 
 def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
     """The master's connections stay open, but it confirms nothing between two checks."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, two = await create_alerters(world, "m1", "m2")
         m2 = two.host
         with m2.database.transaction() as connection:
@@ -126,13 +126,13 @@ def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
             assert two.sent_alerts == expected
             world.clock.seconds += 5
 
-    run(story)
+    run(scenario)
 
 
 def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
     """The database may be lost for up to a minute without a report. Other servers cannot know whether the loss was reported."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         every = await create_alerters(world, "m1", "m2", "s1")
         for teller in every:
             teller.host.database.lost = True
@@ -151,7 +151,7 @@ def test_only_the_former_master_reports_a_lost_database(run: Run) -> None:
         assert every[0].sent_alerts == sent_by_all(every) == [("SsoDatabaseUnreachable", "m1", holds) for holds in (True, False)]
         assert every[0].news[0].began_at == every[0].news[1].began_at
 
-    run(story)
+    run(scenario)
 
 
 def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
@@ -159,7 +159,7 @@ def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
     just come back.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         one, two = await create_alerters(world, "m1", "s1")
         with one.host.database.transaction() as connection:
             silent = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 1)
@@ -175,13 +175,13 @@ def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
         assert one.sent_alerts == [("SsoServerDown", "s1", True), ("SsoServerDown", "s1", False)]
         assert two.sent_alerts == []
 
-    run(story)
+    run(scenario)
 
 
 def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None:
     """No server could report or confirm anything during the outage. So the first one to check must not treat the others as lost."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         every = await create_alerters(world, "m1", "m2", "s1")
         for teller in every:
             teller.host.database.lost = True
@@ -203,20 +203,20 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
             world.clock.seconds += 60
         assert sent_by_all(every) == []
 
-    run(story)
+    run(scenario)
 
 
 def test_master_lost_with_the_database_is_reported_after_a_delay(run: Run) -> None:
     """The master gets time to return. Its last confirmation may have any age, because it could not write a new one."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, two = await create_alerters(world, "m1", "m2")
         two.host.database.lost = True
         await check_all([two])
         two.host.database.lost = False
         with two.host.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 3600))
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         for _ in range(3):
             await check_all([two])
             assert two.sent_alerts == []
@@ -224,11 +224,11 @@ def test_master_lost_with_the_database_is_reported_after_a_delay(run: Run) -> No
         await check_all([two])
         assert two.sent_alerts == [LOST]
 
-    run(story)
+    run(scenario)
 
 
 def test_database_outage_of_less_than_a_minute_is_not_reported(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         every = await create_alerters(world, "m1")
         host = every[0].host
         for _ in range(3):
@@ -239,13 +239,13 @@ def test_database_outage_of_less_than_a_minute_is_not_reported(run: Run) -> None
             await check_all(every)
         assert every[0].sent_alerts == []
 
-    run(story)
+    run(scenario)
 
 
 def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> None:
     """It may be healthy, or have reported its problem. So only the regular checks cause load on the database."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await create_alerters(world, "m1", "s1")
         asked: list[str] = []
         event.listen(s1.host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: asked.append(statement))
@@ -283,11 +283,11 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
         assert len(s1.sent_alerts) == 3
         assert m1.sent_alerts == []
 
-    run(story)
+    run(scenario)
 
 
 def test_only_the_master_reads_the_reports_of_other_servers(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         every = await create_alerters(world, "m1", "s1")
         asked: dict[str, list[str]] = {}
         for teller in every:
@@ -301,4 +301,4 @@ def test_only_the_master_reads_the_reports_of_other_servers(run: Run) -> None:
         assert any("FROM server" in each for each in asked["m1"])
         assert not any("FROM server" in each for each in asked["s1"])
 
-    run(story)
+    run(scenario)

@@ -34,11 +34,11 @@ def test_delivery_is_tried_four_times(refusals: int, attempts: int, delivered: b
     receiver = Receiver(refusals)
     queue = DeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
 
-    async def story() -> None:
+    async def scenario() -> None:
         queue.put("SsoMasterLost", b"body")
         await queue.deliver_next()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
     assert (receiver.got, counted) == ([b"body"] * attempts, [delivered])
     assert ("failed to deliver" in capfd.readouterr().err) is not delivered
 
@@ -49,14 +49,14 @@ def test_message_is_dropped_and_counted_if_the_queue_is_full() -> None:
     receiver = Receiver(0)
     queue = DeliveryQueue("webhook", receiver, counted.append)
 
-    async def story() -> None:
+    async def scenario() -> None:
         for number in range(MAX_QUEUED + 1):
             queue.put("SsoMasterLost", str(number).encode())
         assert counted == [False]
         for _ in range(MAX_QUEUED):
             await queue.deliver_next()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
     assert receiver.got == [str(number).encode() for number in range(MAX_QUEUED)]
 
 

@@ -71,14 +71,14 @@ def test_request_to_an_unresponsive_webhook_times_out(post: Post, client_certifi
             await asyncio.sleep(0.1)  # tests an answer that arrives byte by byte
         writer.close()
 
-    async def story() -> None:
+    async def scenario() -> None:
         server = await asyncio.start_server(slow_response, "127.0.0.1", 0)
         port = server.sockets[0].getsockname()[1]
         with pytest.raises(DeliveryFailed):
             await WebhookSink(f"http://127.0.0.1:{port}/", None, client_certificate, 0.5)(b"{}")
         server.close()
 
-    asyncio.run(asyncio.wait_for(story(), LIMIT))
+    asyncio.run(asyncio.wait_for(scenario(), LIMIT))
     with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(DeliveryFailed, match=r"no answer within 0\.5 s"):
         post(f"http://127.0.0.1:{silent.getsockname()[1]}/", seconds=0.5)
 

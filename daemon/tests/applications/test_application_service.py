@@ -228,7 +228,7 @@ def test_changes_are_refused_while_the_audit_log_is_full(run: Run) -> None:
             with pytest.raises(AuditUnavailable):
                 await act
         assert m1.application_repository.get("payroll").contact == ""
-        assert (m1.standing.read().members, m1.standing.read().disabled_at) == ({}, None)
+        assert (m1.access_repository.read().members, m1.access_repository.read().disabled_at) == ({}, None)
 
     run(scenario)
 
@@ -262,13 +262,13 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, fail_at: 
         without = PAYROLL._replace(fields=FIELDS[:1])
 
         async def twice(act: Callable[[ApplicationService], Awaitable[object]], refused: Callable[[], Awaitable[None]]) -> None:
-            offload = FailingExecutor(fail_at)
-            use = ApplicationService(replace(m1.context, executor=offload), much)
+            executor = FailingExecutor(fail_at)
+            use = ApplicationService(replace(m1.context, executor=executor), much)
             with pytest.raises(DatabaseUnavailable):
                 await act(use)
             await refused()
             await act(use)
-            offload.close()
+            executor.close()
 
         async def without_password() -> None:
             for name in ("a", "b", "c", "in"):

@@ -40,7 +40,7 @@ def edge(host: Host, groups: Groups) -> App:
     configs = ConfigRoutes(host.context, host.configs)
     routes = [*configs.routes(), *WatchRoutes(host.context).routes()]
     denials = DenialLog(host.audit, host.node.clock)
-    return create_app(routes, groups, denials=denials, admit=host.authority.precheck)
+    return create_app(routes, groups, denials=denials, admit=host.authorizer.precheck)
 
 
 async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str, bytes]:
@@ -63,7 +63,7 @@ async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str
 async def ready(world: World) -> tuple[Host, App, Groups]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(BILLING, None)
-    await m1.authority.reload()
+    await m1.authorizer.reload()
     await m1.configs.put(ADMIN, "billing", "prod", {"host": "h1"}, None, dry_run=False)
     m1.feed.mark_connected()
     groups = Groups()

@@ -66,7 +66,7 @@ async def run_event_loop() -> None:
 def test_requests_wait_until_their_audit_line_is_written(tmp_path: Path) -> None:
     """The lines of simultaneous requests are written together, in their order."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         log = LogHarness(tmp_path)
         acts = [asyncio.create_task(log.act(f"subject {number}")) for number in range(5)]
         await run_event_loop()
@@ -78,13 +78,13 @@ def test_requests_wait_until_their_audit_line_is_written(tmp_path: Path) -> None
         assert log.file.writes == [5]
         assert [line.subject for line in log.audit.recent_lines] == [f"subject {number}" for number in range(5)]
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_cancelled_request_does_not_cancel_a_shared_write(tmp_path: Path) -> None:
     """Several requests wait for the same write. Cancelling one of them must not cancel the write."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         log = LogHarness(tmp_path)
         gone, stays = (asyncio.create_task(log.act(name)) for name in ("gone", "stays"))
         await run_event_loop()
@@ -93,13 +93,13 @@ def test_cancelled_request_does_not_cancel_a_shared_write(tmp_path: Path) -> Non
         log.file.answers.set()
         assert "stays" in await stays
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_requests_are_refused_while_the_disk_hangs(tmp_path: Path) -> None:
     """This includes requests that arrive during a write for others. When the disk answers again, everything continues by itself."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         log = LogHarness(tmp_path, patience=0.05)
         first = asyncio.create_task(log.act("first"))
         await run_event_loop()
@@ -115,13 +115,13 @@ def test_requests_are_refused_while_the_disk_hangs(tmp_path: Path) -> None:
         assert "fourth" in await log.act("fourth")
         assert [line.subject for line in log.audit.recent_lines] == ["first", "fourth"]
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_idle_server_reports_a_hanging_disk(tmp_path: Path) -> None:
     """The status reports the problem even if no request writes anything."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         log = LogHarness(tmp_path, patience=0.05)
         looking = asyncio.create_task(log.audit.check())
         assert await log.told.get() == AuditProblem(
@@ -132,7 +132,7 @@ def test_idle_server_reports_a_hanging_disk(tmp_path: Path) -> None:
         await looking
         assert log.audit.problem is None
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> None:
@@ -141,7 +141,7 @@ def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> No
     folder = tmp_path / "log"
     folder.mkdir()
 
-    async def story() -> None:
+    async def scenario() -> None:
         log = LogHarness(folder)
         log.file.answers.set()
         shutil.rmtree(folder)
@@ -154,4 +154,4 @@ def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> No
         audit_barrier.clear()
         assert await BlockingExecutor(1)(list) == []
 
-    asyncio.run(story())
+    asyncio.run(scenario())

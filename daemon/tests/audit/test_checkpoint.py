@@ -16,7 +16,7 @@ LATER = Head(70, "b" * 64)
 def test_server_records_the_end_of_its_audit_log_in_the_database(run: Run) -> None:
     """The server reports a line only when the line is on the disk, and only if it is new."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         assert m1.node.view.enrolled["m1"].audit_sequence is None
         for host in (m1, s1):
@@ -29,13 +29,13 @@ def test_server_records_the_end_of_its_audit_log_in_the_database(run: Run) -> No
         await m1.ha.heartbeat.report_audit_head()
         assert m1.servers.all()[0].last_seen == changed
 
-    run(story)
+    run(scenario)
 
 
 def test_starting_server_checks_its_audit_log_before_it_reports(run: Run) -> None:
     """This check happens once, and the journal reports missing lines. If the server has not read its log yet, the record stays."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.audit.last_checkpoint = LATER
         await m1.ha.heartbeat.report_audit_head()
@@ -47,4 +47,4 @@ def test_starting_server_checks_its_audit_log_before_it_reports(run: Run) -> Non
         assert again.warnings == ["the SSO database knows of line 70"]
         assert again.node.view.enrolled["m1"].audit_sequence == LATER.sequence
 
-    run(story)
+    run(scenario)

@@ -54,7 +54,7 @@ class Store:
         return await self.cache.read(key, self.loader(key))
 
 
-def story(scenario: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:
+def async_test(scenario: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:
     def test() -> None:
         asyncio.run(scenario())
 
@@ -62,7 +62,7 @@ def story(scenario: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], Non
     return test
 
 
-@story
+@async_test
 async def test_value_is_read_from_the_database_only_once() -> None:
     """This holds while every change is notified."""
     store = Store()
@@ -72,7 +72,7 @@ async def test_value_is_read_from_the_database_only_once() -> None:
     assert store.asked == 1
 
 
-@story
+@async_test
 async def test_values_are_read_again_if_notifications_may_be_missing() -> None:
     """This applies before the first notifications arrive, and after some may have been missed."""
     store = Store()
@@ -95,7 +95,7 @@ async def test_values_are_read_again_if_notifications_may_be_missing() -> None:
 def test_changed_value_is_read_again(change: Change) -> None:
     """The change may concern this value, its application, or everything."""
 
-    @story
+    @async_test
     async def scenario() -> None:
         store = Store()
         store.feed.mark_connected()
@@ -111,7 +111,7 @@ def test_changed_value_is_read_again(change: Change) -> None:
 def test_unrelated_change_causes_no_read(change: Change) -> None:
     """The change has another type, name or application."""
 
-    @story
+    @async_test
     async def scenario() -> None:
         store = Store()
         store.feed.mark_connected()
@@ -123,7 +123,7 @@ def test_unrelated_change_causes_no_read(change: Change) -> None:
     scenario()
 
 
-@story
+@async_test
 async def test_value_with_several_names_is_read_again_if_any_name_changes() -> None:
     """The application of this value is known only after reading. So a change to the name in any application counts."""
     store = Store()
@@ -142,7 +142,7 @@ async def test_value_with_several_names_is_read_again_if_any_name_changes() -> N
 def test_value_that_changes_during_a_read_is_not_cached(void: str) -> None:
     """The running read may be older than the change. Later requests get the new value."""
 
-    @story
+    @async_test
     async def scenario() -> None:
         store = Store()
         store.feed.mark_connected()
@@ -167,7 +167,7 @@ def test_value_that_changes_during_a_read_is_not_cached(void: str) -> None:
     scenario()
 
 
-@story
+@async_test
 async def test_simultaneous_requests_share_one_database_read() -> None:
     """If one of the callers is cancelled, the others still get the value."""
     store = Store()
@@ -182,7 +182,7 @@ async def test_simultaneous_requests_share_one_database_read() -> None:
     assert store.asked == 1
 
 
-@story
+@async_test
 async def test_cached_values_are_served_with_their_age_while_the_database_is_lost() -> None:
     """The answer contains the time at which the value was last known to be correct. A value that was never read leads to an
     error.
@@ -204,7 +204,7 @@ async def test_cached_values_are_served_with_their_age_while_the_database_is_los
         await store.read(("app", ("unread",)))
 
 
-@story
+@async_test
 async def test_outdated_value_is_not_served_while_the_database_is_lost() -> None:
     """It may have been deleted so that nobody can read it any more."""
     store = Store()
@@ -216,7 +216,7 @@ async def test_outdated_value_is_not_served_while_the_database_is_lost() -> None
         await store.read()
 
 
-@story
+@async_test
 async def test_deleted_value_is_not_served_while_the_database_is_lost() -> None:
     """This also holds if no notification arrived, and a read found that the value is gone."""
     store = Store()
@@ -234,7 +234,7 @@ async def test_deleted_value_is_not_served_while_the_database_is_lost() -> None:
 def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -> None:
     """The cache is full when it has the maximum number of values, or of bytes."""
 
-    @story
+    @async_test
     async def scenario() -> None:
         store = Store(count, room)
         store.feed.mark_connected()
@@ -250,7 +250,7 @@ def test_full_cache_drops_the_least_recently_used_value(count: int, room: int) -
     scenario()
 
 
-@story
+@async_test
 async def test_value_larger_than_the_cache_is_returned_but_not_cached() -> None:
     """The other values stay in the cache."""
     store = Store(room=COST + 10)
@@ -262,7 +262,7 @@ async def test_value_larger_than_the_cache_is_returned_but_not_cached() -> None:
     assert (store.cache.get_fresh(large), store.cache.get_fresh(KEY)) == (None, b"1")
 
 
-@story
+@async_test
 async def test_names_in_a_key_count_toward_the_size_of_the_cache() -> None:
     """For example, the key for a user with many groups has many names."""
     store = Store(room=ENTRY_BYTES + 100 * NAME_BYTES)

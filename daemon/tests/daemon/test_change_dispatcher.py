@@ -42,7 +42,7 @@ def create_dispatcher(reads: FakeAuthorizer) -> ChangeDispatcher:
 def test_roles_that_could_not_be_read_are_read_again() -> None:
     """This must happen after any error, because otherwise a removed role could stay in effect."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         reads = FakeAuthorizer([DatabaseUnavailable("gone"), KeyError("a defect")])
         dispatcher = create_dispatcher(reads)
         dispatcher._dispatch([Change("role", name="sso_auditor")])
@@ -56,13 +56,13 @@ def test_roles_that_could_not_be_read_are_read_again() -> None:
         assert not dispatcher.environment_changed.is_set()
         assert reads.done == [{"a"}]
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_only_the_applications_that_were_changed_are_read() -> None:
     """All applications are read after a time in which notifications may have been missed, and on request."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         reads = FakeAuthorizer([])
         dispatcher = create_dispatcher(reads)
         batches: list[tuple[Change, ...]] = [
@@ -79,7 +79,7 @@ def test_only_the_applications_that_were_changed_are_read() -> None:
             await dispatcher.reload_access()
         assert reads.done == [{"a", "c"}, set(), None, None]
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def create_poller(dispatcher: ChangeDispatcher, database: Database, *, reachable: bool) -> DatabasePoller:
@@ -97,7 +97,7 @@ def create_poller(dispatcher: ChangeDispatcher, database: Database, *, reachable
 def test_no_connection_is_tried_until_the_poller_reaches_the_database(tmp_path: Path) -> None:
     """Each attempt would take CPU time from a database that is recovering."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         database = Database(connect(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
         reads = cast("Authorizer", FakeAuthorizer([DatabaseUnavailable("gone")]))
         dispatcher = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), asyncio.Event())
@@ -109,4 +109,4 @@ def test_no_connection_is_tried_until_the_poller_reaches_the_database(tmp_path: 
         await create_poller(dispatcher, database, reachable=True).poll()
         await asyncio.wait_for(asyncio.gather(*attempts), LIMIT)
 
-    asyncio.run(story())
+    asyncio.run(scenario())

@@ -39,7 +39,7 @@ class PollerHarness:
 def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
     """Otherwise, after a network outage, the poller would for ever act on the read before the last one."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         server = PollerHarness(refresh_interval=0)
         first = asyncio.create_task(server.poller.poll())
         hanging, repeated = await server.reads.get(), await server.reads.get()
@@ -54,11 +54,11 @@ def test_read_that_hung_earlier_does_not_answer_a_later_call() -> None:
         own.set()
         await second
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         server = PollerHarness(refresh_interval=60)
         polling = asyncio.create_task(server.poller.poll())
         (await server.reads.get()).set()
@@ -66,4 +66,4 @@ def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> 
         server.node.mastership = Mastership.ACTIVE
         await asyncio.wait_for(polling, (POLL_INTERVAL_MASTER + POLL_INTERVAL_LISTENING) / 2)
 
-    asyncio.run(story())
+    asyncio.run(scenario())

@@ -9,7 +9,7 @@ from threading import Event
 
 import pytest
 from keys import keyring_of, secret
-from simulation import ADMIN, BEGAN, Host, World
+from simulation import ADMIN, START_TIME, Host, World
 from waiting import LIMIT, report_seconds
 
 from ssod.common.ports import CHECK_TIMEOUT
@@ -65,7 +65,7 @@ def full_disk(host: Host) -> None:
 
 
 def removed(host: Host) -> None:
-    host.servers.remove(host.node.state.server, BEGAN)
+    host.servers.remove(host.node.state.server, START_TIME)
 
 
 @pytest.mark.parametrize(
@@ -84,7 +84,7 @@ def test_unfit_server_reports_the_reason(run: Run, harm: Callable[[Host], None],
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         harm(m2)
-        world.network.cut.add("m1")  # otherwise m2 would get a missing secret from it
+        world.network.disconnected.add("m1")  # otherwise m2 would get a missing secret from it
         world.clock.seconds += 1
         verdict = await m2.eligibility.cluster_score()
         assert verdict.score == 0
@@ -142,7 +142,7 @@ def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
         held = m2.node.keyring_for_decryption()
         m2.sealed.write(keyring_of(9, environment=held.environment))
         assert (await m2.eligibility.cluster_score()).score == 100
-        kept = m2.kept()
+        kept = m2.sealed_keyring()
         assert kept is not None
         assert (kept.current.id, kept.keys.keys()) == (held.current.id, {held.current.id, secret(9).id})
 

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Awaitable, Callable
 
 import pytest
-from simulation import ADMIN, APP, NOBODY, HeldCall, World
+from simulation import ADMIN, APP, NOBODY, BlockedCall, World
 from waiting import timed
 
 from ssod.common.executor import BlockingExecutor
@@ -66,7 +66,7 @@ def test_server_that_asks_a_new_master_early_waits_for_the_keyring(run: Run) -> 
 def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> None:
     async def story(world: World) -> None:
         _, m2, _, _ = await world.servers("m1", "m2", "s1", "s2")
-        world.network.cut |= {"s1", "s2"}
+        world.network.disconnected |= {"s1", "s2"}
         with m2.ha.followers.track_attached("s1"):
             _, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
         assert {each.name: each.attached for each in noticed} == {"m2": True, "s1": True, "s2": False}
@@ -170,13 +170,13 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, 
         m1.close()
         again = world.host("m1")
         await again.ha.keyring_store.load()
-        again.database.hold = first_read = HeldCall()
-        resuming = HeldCall(getattr(again.environment, step), number)
+        again.database.hold = first_read = BlockedCall()
+        resuming = BlockedCall(getattr(again.environment, step), number)
         setattr(again.environment, step, resuming)
         activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
-        await first_read.wait_until_held()
+        await first_read.wait_until_blocked()
         regular = asyncio.create_task(again.ha.node_sync.sync())
-        await resuming.wait_until_held()
+        await resuming.wait_until_blocked()
         first_read.release()
         await asyncio.wait([activating], timeout=0.5)  # time enough to begin a new epoch by mistake
         resuming.release()
@@ -225,10 +225,10 @@ def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
             await m1.secret.generate(ADMIN)
         await m1.mastership.activate(ADMIN, None, dry_run=False)
         environment = await m1.secret.generate(ADMIN)
-        kept = m1.kept()
+        kept = m1.sealed_keyring()
         assert kept is not None
         assert kept.current.id == environment.current_key_id
-        await m1.authority.reload()
+        await m1.authorizer.reload()
         with pytest.raises(NotBackedUp):
             m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         with pytest.raises(SecretExists):
@@ -266,12 +266,12 @@ def test_blocked_database_call_times_out() -> None:
     release = threading.Event()
 
     async def story() -> None:
-        offload = BlockingExecutor(timeout=0.1)
+        executor = BlockingExecutor(timeout=0.1)
         with pytest.raises(DatabaseUnavailable, match=r"has not answered for 0\.1 s"):
-            await offload(release.wait)
+            await executor(release.wait)
         release.set()
-        assert await offload(lambda: "again") == "again"
-        offload.close()
+        assert await executor(lambda: "again") == "again"
+        executor.close()
 
     asyncio.run(story())
 
@@ -289,10 +289,10 @@ def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
         return OSError()
 
     async def story() -> None:
-        offload = BlockingExecutor(1, 0.1, late)
-        answers = await asyncio.gather(offload(wait_for_lock), offload(release.wait), offload(list), return_exceptions=True)
+        executor = BlockingExecutor(1, 0.1, late)
+        answers = await asyncio.gather(executor(wait_for_lock), executor(release.wait), executor(list), return_exceptions=True)
         release.set()
-        offload.close()
+        executor.close()
         assert [getattr(each, "next_step", None) for each in answers] == ["see who holds the lock"] * 3
         assert not silent
 
@@ -303,9 +303,9 @@ def test_slow_database_call_is_reported_while_it_runs() -> None:
     reported = threading.Event()
 
     async def story() -> None:
-        offload = BlockingExecutor(timeout=1, on_slow=reported.set)
-        assert await offload(reported.wait, 1)
-        offload.close()
+        executor = BlockingExecutor(timeout=1, on_slow=reported.set)
+        assert await executor(reported.wait, 1)
+        executor.close()
 
     asyncio.run(story())
 

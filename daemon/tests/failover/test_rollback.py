@@ -8,7 +8,7 @@ from datetime import timedelta
 
 import pytest
 from keys import counting, keyring_of, secret
-from simulation import ADMIN, APP, BEGAN, Host, World
+from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
 from ssod.access.authorizer import NO_ROLE
@@ -20,7 +20,7 @@ from ssod.errors import ActivationRefused, DatabaseRolledBack, NoKeyring, NotMas
 from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
-JOB = Certificate("job", "c" * 64, "9", BEGAN + timedelta(days=99))
+JOB = Certificate("job", "c" * 64, "9", START_TIME + timedelta(days=99))
 
 
 def encrypt(host: Host) -> list[str]:
@@ -43,7 +43,7 @@ def test_restored_master_gets_the_newer_secret_back(run: Run, other: str, with_d
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, holder = await timeline.begin("m1", other)
-        night = timeline.moment()
+        night = timeline.snapshot()
         new = await timeline.rotate(m1)
         await timeline.poll(holder)
         today = encrypt(holder)
@@ -65,7 +65,7 @@ def test_server_that_returns_later_tells_the_restored_master(run: Run) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
-        night = timeline.moment()
+        night = timeline.snapshot()
         new = await timeline.rotate(m1)
         await timeline.poll(m2)
         timeline.stop("m2")
@@ -84,7 +84,7 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, m2, _ = await timeline.begin("m1", "m2", "s1")
-        night = timeline.moment()
+        night = timeline.snapshot()
         new = await timeline.rotate(m1)
         await timeline.settle()
         today, lost = encrypt(m1), [f"the rotation to secret {new.hex()}"]
@@ -121,7 +121,7 @@ def test_plain_server_remembers_a_rollback_without_storing_a_key(run: Run) -> No
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
-        night = timeline.moment()
+        night = timeline.snapshot()
         gone = await timeline.rotate(m1)
         await timeline.poll(s1)
         stored, key = (world.root / "s1.ledger").read_bytes(), s1.node.keyring_for_decryption().current.secret.reveal()
@@ -151,7 +151,7 @@ def test_server_without_the_current_secret_does_not_use_its_retired_one(run: Run
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
         s1.node.configure(s1.node.settings._replace(encrypt_while_detached=True))
-        world.network.cut.add("s1")
+        world.network.disconnected.add("s1")
         await timeline.rotate(m1)
         await s1.ha.node_sync.sync()
         with pytest.raises(NoKeyring, match="is retired"):
@@ -164,7 +164,7 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, *_ = await timeline.begin("m1", "m2", "s1")
-        night = timeline.moment()
+        night = timeline.snapshot()
         timeline.stop("s1")
         await timeline.remove("s1", m1)
         await timeline.settle()
@@ -179,7 +179,7 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         )
         assert m1.node.health.can_encrypt
         await m1.repair.repair(ADMIN, dry_run=False)
-        assert [each.name for each in m1.standing.read().revoked] == ["s1"]
+        assert [each.name for each in m1.access_repository.read().revoked] == ["s1"]
         assert [each.name for each in m1.servers.all()] == ["m1", "m2"]
 
     run(story)
@@ -189,7 +189,7 @@ def test_removed_master_does_not_act_on_a_database_that_still_names_it(run: Run)
     async def story(world: World) -> None:
         timeline = Timeline(world)
         _, m2 = await timeline.begin("m1", "m2")
-        night = timeline.moment()
+        night = timeline.snapshot()
         await timeline.promote(m2)
         await timeline.remove("m1", m2)
         await timeline.settle()
@@ -207,7 +207,7 @@ def test_removed_server_with_a_new_certificate_stays_removed(run: Run) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await world.servers("m1", "s1")  # no certificate is known, so none is revoked
-        night = timeline.moment()
+        night = timeline.snapshot()
         await timeline.remove("s1", m1)
         timeline.restore_database(night)
         await timeline.poll(m1)
@@ -226,7 +226,7 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, _, m3 = await timeline.begin("m1", "m2", "m3")
-        night = timeline.moment()
+        night = timeline.snapshot()
         timeline.stop("m2")
         await timeline.remove("m2", m1)
         await timeline.settle()
@@ -250,8 +250,8 @@ def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run
     async def story(world: World) -> None:
         timeline, world.cache_max_age = Timeline(world), 3600
         (m1,) = await timeline.begin("m1")
-        night = timeline.moment()
-        m1.servers.enrol("s1", "s1:7443", False, BEGAN)
+        night = timeline.snapshot()
+        m1.servers.enrol("s1", "s1:7443", False, START_TIME)
         s1 = await timeline.start("s1")
         await timeline.rotate(m1)
         await timeline.poll(s1)
@@ -261,7 +261,7 @@ def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run
         timeline.restore_disk("m1", night)
         m1, s1 = await timeline.start("m1"), await timeline.start("s1")
         assert "ssoctl servers enrol" in str(s1.node.health.next_step)
-        m1.servers.enrol("s1", "s1:7443", False, BEGAN)
+        m1.servers.enrol("s1", "s1:7443", False, START_TIME)
         assert (await m1.repair.repair(ADMIN, dry_run=False)).changed
         assert decrypts(m1, today)
 
@@ -292,7 +292,7 @@ def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
-        night = timeline.moment()
+        night = timeline.snapshot()
         new = await timeline.rotate(m1)
         timeline.restore_database(night)
         timeline.stop("m1")
@@ -307,7 +307,7 @@ def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "m2")
-        night = timeline.moment()
+        night = timeline.snapshot()
         await timeline.rotate(m1)
         await timeline.prune(m1)
         await timeline.settle()
@@ -328,7 +328,7 @@ def test_cluster_does_not_repair_unseen(run: Run) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
-        m2.mandate.managed_by, night = "cluster", timeline.moment()
+        m2.mandate.managed_by, night = "cluster", timeline.snapshot()
         await timeline.rotate(m1)
         await timeline.settle()
         timeline.restore_database(night)
@@ -344,7 +344,7 @@ def test_restarted_plain_server_decrypts_while_the_database_lacks_a_change_of_ma
     async def story(world: World) -> None:
         timeline = Timeline(world)
         _, m2, s1 = await timeline.begin("m1", "m2", "s1")
-        night, value = timeline.moment(), encrypt(s1)
+        night, value = timeline.snapshot(), encrypt(s1)
         await timeline.promote(m2)
         await timeline.settle()
         timeline.restore_database(night)
@@ -363,19 +363,19 @@ def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) ->
         m1, s1 = await timeline.begin("m1", "s1")
         await m1.revocations.revoke(ADMIN, JOB)
         await timeline.settle()
-        revoked = timeline.moment()
+        revoked = timeline.snapshot()
         timeline.stop("s1")
         await m1.revocations.restore(ADMIN, JOB.key)
         with pytest.raises(RevocationNotFound):
             await m1.revocations.restore(ADMIN, JOB.key)
         s1 = await timeline.start("s1")
-        assert (s1.authority.revocations, s1.warnings) == ([], [])
+        assert (s1.authorizer.revocations, s1.warnings) == ([], [])
         timeline.restore_database(revoked)
         await timeline.settle()
-        assert JOB.key in s1.authority.revoked_keys, "in doubt, a server refuses"
+        assert JOB.key in s1.authorizer.revoked_keys, "in doubt, a server refuses"
         assert (await m1.repair.repair(ADMIN, dry_run=False)).repaired == [f"the cancelled revocation of key {JOB.key}"]
         await timeline.settle()
-        assert s1.authority.revocations == []
+        assert s1.authorizer.revocations == []
 
     run(story)
 
@@ -389,10 +389,10 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
         await m1.revocations.revoke(ADMIN, JOB)
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
-        assert JOB.key in s1.authority.revoked_keys
+        assert JOB.key in s1.authorizer.revoked_keys
         await s1.revocations.restore(ADMIN, JOB.key)
         await timeline.settle()
-        assert [(host.authority.revocations, sentence(host)) for host in (m1, s1)] == [([], "")] * 2
+        assert [(host.authorizer.revocations, sentence(host)) for host in (m1, s1)] == [([], "")] * 2
 
     run(story)
 
@@ -413,7 +413,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         await timeline.settle()
         for host in (m1, m2):
             assert old.current.id.hex() in host.node.held_key_ids
-            assert JOB.key in host.authority.revoked_keys
+            assert JOB.key in host.authorizer.revoked_keys
             assert len(host.node.view.rollback.loss_descriptions) == 2
 
     run(story)
@@ -423,7 +423,7 @@ def test_pruned_secret_does_not_come_back_with_an_old_disk(run: Run) -> None:
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "m2")
-        night = timeline.moment()
+        night = timeline.snapshot()
         new = await timeline.rotate(m1)
         await timeline.prune(m1)
         timeline.restore_disk("m2", night)
@@ -445,9 +445,9 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         old = m1.node.keyring_for_decryption()
         if has_values:
             m1.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
-            await m1.authority.reload()
+            await m1.authorizer.reload()
             await m1.configs.put(ADMIN, "app", "in", {"x": "before"}, 0, dry_run=False)
-        night = timeline.moment()
+        night = timeline.snapshot()
         await timeline.rotate(m1)
         await m1.rotation.re_encrypt(ADMIN, None, 10)
         assert await timeline.prune(m1) == [old.current.id]
@@ -485,7 +485,7 @@ def test_server_keeps_its_secrets_beside_a_master_of_an_earlier_version(run: Run
     async def story(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
-        world.network.old.add("m1")
+        world.network.old_versions.add("m1")
         await m2.ha.keyring_store.update_if_present(lambda keyring: keyring.with_secret(secret(9)))
         await timeline.poll(m2)
         lines = len(m1.audit.lines)
@@ -500,7 +500,7 @@ def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(ru
     async def story(world: World) -> None:
         _, m2, _ = await Timeline(world).begin("m1", "m2", "s1")
         request = LedgerRequest("", [], wants_secrets=True, call_back=False)
-        permit = m2.authority.authorize(ADMIN, NO_ROLE, audit="later")
+        permit = m2.authorizer.authorize(ADMIN, NO_ROLE, audit="later")
         assert [m2.ha.ledger_sync.handle_pull(permit, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
             True,
             False,
@@ -514,7 +514,7 @@ def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) 
     async def story(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
-        night = timeline.moment()
+        night = timeline.snapshot()
         new = await timeline.rotate(m1)
         for statement in ("DELETE FROM backup", "DELETE FROM master_key", "UPDATE environment SET id = 'x', current_key_id = NULL"):
             timeline.sql(statement)
@@ -539,7 +539,7 @@ def test_ledger_of_the_first_format_is_read(run: Run) -> None:
             "records": [{"kind": "prune", "subject": "KEY", "at": "2026-01-03T00:00:00.000000Z"}]}]}""".replace("KEY", "ab" * 16)
         )
         s1 = world.host("s1")
-        assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authority.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
+        assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authorizer.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
 
     run(story)
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import pytest
 from simulation import ADMIN, APP, Host, World
-from timeline import Moment, Timeline, drain
+from timeline import Snapshot, Timeline, drain
 
 from ssod.core.crypto import envelope
 from ssod.core.crypto.keyring import Keyring
@@ -44,7 +44,7 @@ class Model:
         self.pruned: set[bytes] = set()
         self.cancelled: set[tuple[object, ...]] = set()
         self.knows = dict.fromkeys(NAMES, Knowledge())
-        self.moments: list[tuple[Moment, dict[str, Knowledge]]] = []
+        self.moments: list[tuple[Snapshot, dict[str, Knowledge]]] = []
         self.backups: list[Keyring] = []
         self.story: list[str] = []
 
@@ -92,7 +92,7 @@ class Model:
 
     async def readmit(self) -> None:
         name = self.chance.choice(REMOVABLE)
-        if (host := self.anybody()) and name in host.authority.revoked_keys:
+        if (host := self.anybody()) and name in host.authorizer.revoked_keys:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
             await host.revocations.restore(ADMIN, name)
@@ -104,10 +104,10 @@ class Model:
 
     async def isolate(self) -> None:
         """Most servers accept no connection until the next `start`. They can still ask the others."""
-        self.timeline.world.network.cut |= {name for name in NAMES if self.chance.random() < 0.9}
+        self.timeline.world.network.disconnected |= {name for name in NAMES if self.chance.random() < 0.9}
 
     async def start(self) -> None:
-        self.timeline.world.network.cut -= self.running.keys()
+        self.timeline.world.network.disconnected -= self.running.keys()
         for name in NAMES:
             if name not in self.running:
                 await self.timeline.start(name)
@@ -135,7 +135,7 @@ class Model:
     async def step(self) -> None:
         operations = [self.prune, self.promote, self.remove, self.readmit, self.stop, self.restore_database, self.restore_disk]
         operation = self.chance.choice([*operations, self.isolate, *[self.rotate, self.start, self.restore_machine] * 3])
-        self.moments.append((self.timeline.moment(), dict(self.knows)))
+        self.moments.append((self.timeline.snapshot(), dict(self.knows)))
         before, victim = {name: self.secrets(name) for name in NAMES}, None
         await self.timeline.wait(1)
         try:
@@ -154,7 +154,7 @@ class Model:
     def use(self) -> None:
         for name, host in self.running.items():
             refused = {server for server, _ in self.knows[name].revoked - self.cancelled}
-            assert refused <= host.authority.revoked_keys.keys(), f"{name} has forgotten a revocation"
+            assert refused <= host.authorizer.revoked_keys.keys(), f"{name} has forgotten a revocation"
             with suppress(SsodError):
                 (ciphertext,) = host.encryption.encrypt(ADMIN, APP, "c", [b"value"])
                 key_id = envelope.read_key_id(envelope.from_text(ciphertext))
@@ -163,7 +163,7 @@ class Model:
 
     def enrolled(self) -> list[Host]:
         """The enrolled servers that nobody refuses."""
-        refused = {name for host in self.running.values() for name in host.authority.revoked_keys}
+        refused = {name for host in self.running.values() for name in host.authorizer.revoked_keys}
         return [self.running[name] for name in self.running["m1"].node.view.enrolled if name not in refused]
 
     async def recover(self) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from simulation import ADMIN, BEGAN, Host, World
+from simulation import ADMIN, START_TIME, Host, World
 
 from ssod.common.ports import Call
 from ssod.core.access import Caller
@@ -27,7 +27,7 @@ async def start_bank_servers(world: World) -> tuple[Host, Host]:
     m1, s1 = await world.servers("m1", "s1")
     m1.application_repository.put(BANK, None)
     for host in (m1, s1):
-        await host.authority.reload()
+        await host.authorizer.reload()
     await put(m1, credentials={"pin": "1234"})
     return m1, s1
 
@@ -37,7 +37,7 @@ async def put(host: Host, **spec: object) -> None:
 
 
 async def lose_master(world: World, host: Host) -> None:
-    world.network.cut.add("m1")
+    world.network.disconnected.add("m1")
     await host.ha.fetcher.refresh()
     assert not host.node.health.can_encrypt
 
@@ -79,7 +79,7 @@ def test_ticket_works_once_on_any_server_until_it_expires(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, s1 = await start_bank_servers(world)
         used, expires_at = await s1.tickets.issue(ALICE, "bank")
-        assert (expires_at - BEGAN).total_seconds() == world.clock.seconds + 60
+        assert (expires_at - START_TIME).total_seconds() == world.clock.seconds + 60
         late, _ = await s1.tickets.issue(ALICE, "bank")
         await m1.tickets.redeem(ADMIN, "bank", used, "user:alice")
         with pytest.raises(TicketRejected, match="redeemed already"):
@@ -175,7 +175,7 @@ def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> Non
     async def scenario(world: World) -> None:
         m1, s1 = await start_bank_servers(world)
         m1.application_repository.put(BANK._replace(flags=Flags(credential_cache=False)), None)
-        await s1.authority.reload()
+        await s1.authorizer.reload()
         s1.feed.mark_connected()
         await s1.credentials.lookup(ALICE, "bank")
         await put(m1, credentials={"pin": "5678"})
@@ -219,7 +219,7 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
         m1, s1 = await start_bank_servers(world)
         m1.application_repository.put(BANK._replace(name="team", type=ApplicationType.GROUP), None)
         for host in (m1, s1):
-            await host.authority.reload()
+            await host.authorizer.reload()
             host.feed.mark_connected()
 
         async def account_after(principal: str) -> str:

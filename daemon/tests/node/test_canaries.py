@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 import pytest
 from keys import counting, secret
 from servers import IDENTITY
-from simulation import ADMIN, BEGAN, Host, World
+from simulation import ADMIN, START_TIME, Host, World
 from sqlalchemy import insert, select, update
 
 from ssod.core.ha.state import Mastership
@@ -31,7 +31,7 @@ def damage_the_canary(host: Host) -> None:
 
 def add_a_retired_secret(host: Host) -> None:
     """The database needs it, but no keyring has it."""
-    row = {"key_id": RETIRED.id, "canary": RETIRED.make_canary(counting()), "created_at": BEGAN, "retired_at": BEGAN}
+    row = {"key_id": RETIRED.id, "canary": RETIRED.make_canary(counting()), "created_at": START_TIME, "retired_at": START_TIME}
     with host.database.transaction() as connection:
         connection.execute(insert(t.master_key).values(row))
 

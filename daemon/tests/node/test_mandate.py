@@ -117,7 +117,7 @@ def test_activation_fails_if_the_mandate_is_lost_meanwhile(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.database.lost = True  # it cannot record its step-down, so m2 has to wait
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         record = m2.audit.record
 
         def taken(*arguments: object, **named: object) -> None:

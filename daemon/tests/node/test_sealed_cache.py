@@ -9,7 +9,7 @@ from datetime import timedelta
 
 import pytest
 from keys import secret
-from simulation import ADMIN, APP, BEGAN, Host, World
+from simulation import ADMIN, APP, START_TIME, Host, World
 
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.common.ports import KeyringResponse
@@ -37,7 +37,7 @@ async def restarted(world: World) -> Host:
     again = world.host("s1")
     await again.ha.keyring_store.load()
     await again.ha.fetcher.refresh()
-    await again.authority.reload()
+    await again.authorizer.reload()
     return again
 
 
@@ -50,7 +50,7 @@ def test_sealed_cache_decrypts_for_a_limited_time_without_the_master(run: Run) -
 
     async def story(world: World) -> None:
         _, _, sealed = await with_a_value(world)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         world.clock.seconds += 600
         again = await restarted(world)
         assert opens(again, sealed)
@@ -77,13 +77,13 @@ def test_time_limit_ends_when_the_master_confirms_the_keyring(run: Run) -> None:
 
     async def story(world: World) -> None:
         _, _, sealed = await with_a_value(world)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         again = await restarted(world)
-        world.network.cut.clear()
+        world.network.disconnected.clear()
         await again.ha.fetcher.refresh()
         assert again.node.health.can_encrypt
         assert again.node.keyring_holder.cached_until is None
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         world.clock.seconds += 100 * HOUR
         await again.ha.fetcher.refresh()
         assert opens(again, sealed)
@@ -129,7 +129,7 @@ def test_sealed_cache_is_not_used_if_the_clock_was_turned_back(run: Run) -> None
 
     async def story(world: World) -> None:
         _, _, sealed = await with_a_value(world)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         again = await restarted(world)
         world.clock.seconds += 1800
         assert again.cache is not None
@@ -148,8 +148,8 @@ def test_sealed_cache_is_not_used_if_the_clock_was_turned_back(run: Run) -> None
 
 
 def remove_s1(master: Host) -> None:
-    CertificateRepository(master.database).record(Certificate("s1", "s1", "1", BEGAN + timedelta(days=9)), BEGAN)
-    master.servers.remove("s1", BEGAN)
+    CertificateRepository(master.database).record(Certificate("s1", "s1", "1", START_TIME + timedelta(days=9)), START_TIME)
+    master.servers.remove("s1", START_TIME)
 
 
 def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
@@ -158,7 +158,7 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
     async def story(world: World) -> None:
         m1, s1, sealed = await with_a_value(world)
         assert is_cache(world.root / "s1.sealed")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         again = await restarted(world)
         remove_s1(m1)
         await s1.ha.node_sync.sync()
@@ -210,10 +210,10 @@ def test_former_standby_does_not_use_its_sealed_copy_as_a_cache(run: Run) -> Non
         _, s1, sealed = await with_a_value(world)
         assert s1.node.keyring is not None
         s1.sealed.write(s1.node.keyring)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         with pytest.raises(NoKeyring):
             opens(await restarted(world), sealed)
-        world.network.cut.clear()
+        world.network.disconnected.clear()
         await restarted(world)
         kept = s1.sealed.read()
         assert kept is not None
@@ -249,7 +249,7 @@ def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
         await again.ha.keyring_store.load()
         assert "the token is not there" in again.warnings[0]
         await again.ha.fetcher.refresh()
-        await again.authority.reload()
+        await again.authorizer.reload()
         assert opens(again, sealed)
         assert again.node.health.can_encrypt
         assert "the token is not there" in (again.node.seal.problem or "")

@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 from keys import keyring_of, secret
-from simulation import ADMIN, APP, BEGAN, HeldCall, World
+from simulation import ADMIN, APP, START_TIME, BlockedCall, World
 from sqlalchemy import event, text
 from waiting import LIMIT
 
@@ -37,10 +37,10 @@ def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:
             assert host.node.is_attached
             assert host.node.key_id == m1.node.key_id
             assert host.node.health.can_encrypt
-        kept = m2.kept()
+        kept = m2.sealed_keyring()
         assert kept is not None
         assert kept.current.id.hex() == m1.node.key_id
-        assert s1.kept() is None
+        assert s1.sealed_keyring() is None
 
     run(story)
 
@@ -55,7 +55,7 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert s1.node.state.epoch == 2
         await m1.ha.fetcher.refresh()
-        held, sealed = s1.node.keyring, m1.kept()
+        held, sealed = s1.node.keyring, m1.sealed_keyring()
         world.network.answer = KeyringResponse(1, old)
         for host in (s1, m1):
             await host.ha.fetcher.refresh()
@@ -63,7 +63,7 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
             assert "epoch 1, older than epoch 2" in host.node.state.reason
         assert s1.node.keyring is held
         assert sealed is not None
-        assert m1.kept().epoch == sealed.epoch == 2  # type: ignore[union-attr]
+        assert m1.sealed_keyring().epoch == sealed.epoch == 2  # type: ignore[union-attr]
 
     run(story)
 
@@ -122,7 +122,7 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
         with pytest.raises(NotMaster):
             await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
         assert m1.node.mastership is Mastership.PASSIVE
-        assert any("It has stepped down" in each.text for each in m1.said)
+        assert any("It has stepped down" in each.text for each in m1.log_messages)
 
     run(story)
 
@@ -173,7 +173,7 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
 
     async def story(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         await s1.ha.fetcher.refresh()
         assert not s1.node.is_attached
         world.network.fetches.clear()
@@ -182,7 +182,7 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
                 await s1.encryption.keyring_for_encryption()
         assert world.network.fetches == ["m1"], "one question within the pause between two"
 
-        world.network.cut.clear()
+        world.network.disconnected.clear()
         world.clock.seconds += PROBE_INTERVAL + 0.01
         world.network.fetches.clear()
         keyrings = await asyncio.gather(*(s1.encryption.keyring_for_encryption() for _ in range(20)))
@@ -200,7 +200,7 @@ def test_server_attaches_to_the_new_master_while_the_old_one_hangs(run: Run) -> 
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         world.network.silent.add("m1")
         hopeless = asyncio.create_task(s1.ha.fetcher.refresh())
-        await world.network.in_vain.wait()
+        await world.network.is_waiting.wait()
         await m1.mastership.deactivate(ADMIN, dry_run=False)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert s1.node.is_attached
@@ -266,14 +266,14 @@ def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
     async def story(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
-        world.network.cut |= {"m1", "m2", "s1"}
+        world.network.disconnected |= {"m1", "m2", "s1"}
         again, plain = world.host("m2"), world.host("s1")
         for old in (m2, s1):
             old.close()
         for host in (again, plain):
             await host.ha.keyring_store.load()
             await host.ha.fetcher.refresh()
-            await host.authority.reload()
+            await host.authorizer.reload()
         assert again.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
         assert again.node.state.epoch == 1
         assert not again.node.health.can_encrypt
@@ -314,7 +314,7 @@ def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_cana
                 connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
         m2.node.keyring_holder.use(None)
         await m2.ha.node_sync.sync()
-        assert m2.kept() is not None
+        assert m2.sealed_keyring() is not None
         assert m2.node.keyring is None
 
     run(story)
@@ -341,9 +341,9 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
     async def story(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         m1.servers.report("s1", REPORT)
-        m1.database.hold = database = HeldCall()
+        m1.database.hold = database = BlockedCall()
         slow = asyncio.create_task(m1.ha.node_sync.sync(reports=True))
-        await database.wait_until_held()
+        await database.wait_until_blocked()
         await m1.ha.node_sync.sync()
         database.release()
         await slow
@@ -357,22 +357,22 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
 
     async def story(world: World) -> None:
         m1 = world.host("m1")
-        m1.servers.enrol("m1", "m1:7443", True, BEGAN)
+        m1.servers.enrol("m1", "m1:7443", True, START_TIME)
         await m1.mastership.activate(ADMIN, None, dry_run=False)
         await m1.secret.generate(ADMIN)
-        backup = BackupRecord("a" * 64, m1.node.keyring_for_decryption().current.id, BEGAN, "m1:/backup", "passphrase")
+        backup = BackupRecord("a" * 64, m1.node.keyring_for_decryption().current.id, START_TIME, "m1:/backup", "passphrase")
         m1.environment.record_backup("m1", m1.node.state.epoch, backup)
-        m1.database.hold = database = HeldCall()
-        m1.sealed.write = disk = HeldCall(m1.sealed.write)  # type: ignore[method-assign]
+        m1.database.hold = database = BlockedCall()
+        m1.sealed.write = disk = BlockedCall(m1.sealed.write)  # type: ignore[method-assign]
 
         async def read_and_check() -> bool:
             await m1.ha.node_sync.sync()
             return m1.node.health.can_encrypt
 
         overtaken = asyncio.create_task(read_and_check())
-        await database.wait_until_held()
+        await database.wait_until_blocked()
         later = asyncio.create_task(m1.ha.node_sync.sync())
-        await disk.wait_until_held()
+        await disk.wait_until_blocked()
         database.release()
         await asyncio.wait([overtaken], timeout=0.3)  # time enough to return too early
         disk.release()
@@ -385,11 +385,11 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
 def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> None:
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        s1.servers.report = database = HeldCall(s1.servers.report)  # type: ignore[method-assign]
-        world.network.cut.add("m1")
+        s1.servers.report = database = BlockedCall(s1.servers.report)  # type: ignore[method-assign]
+        world.network.disconnected.add("m1")
         detaching = asyncio.create_task(s1.ha.fetcher.refresh_now())
-        await database.wait_until_held()
-        world.network.cut.clear()
+        await database.wait_until_blocked()
+        world.network.disconnected.clear()
         attaching = asyncio.create_task(s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0))
         await s1.node.wait_for_change(LIMIT)
         database.release()
@@ -405,7 +405,7 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
 
     async def story(world: World) -> None:
         hosts = await world.servers("m1", "s1")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         await hosts[1].ha.fetcher.refresh()
         assert not hosts[1].node.is_attached
 
@@ -440,7 +440,7 @@ def test_age_of_a_report_does_not_depend_on_the_clocks_of_servers(run: Run, minu
     async def story(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await s1.ha.heartbeat.force_report()
-        world.clock.began = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
+        world.clock.start_time = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
         await m1.ha.node_sync.sync(reports=True)
         seen = m1.node.view.enrolled["s1"].last_seen
         assert seen is not None
@@ -475,7 +475,7 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
         assert clone.node.mastership is Mastership.PASSIVE
         assert "another running ssod is the master as m1" in clone.node.health.summary()
         assert "another running ssod calls itself m1 too" in original.node.health.summary()
-        await clone.authority.reload()
+        await clone.authorizer.reload()
         assert not (await clone.mastership.deactivate(ADMIN, dry_run=False)).changed
         with pytest.raises(ActivationRefused):
             await clone.mastership.activate(ADMIN, None, dry_run=False)

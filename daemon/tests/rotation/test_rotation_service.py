@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from datetime import timedelta
 
 import pytest
-from simulation import ADMIN, APP, BEGAN, NOBODY, Host, World
+from simulation import ADMIN, APP, NOBODY, START_TIME, Host, World
 
 from ssod.core.crypto.envelope import read_key_id
 from ssod.db.records import BackupRecord
@@ -25,7 +25,7 @@ def record_backup(master: Host) -> None:
     keyring, environment = master.node.keyring, master.environment.read()
     assert keyring is not None
     assert environment.current_key_id is not None
-    record = BackupRecord("b" * 64, environment.current_key_id, BEGAN, "m1:/backup", "passphrase")
+    record = BackupRecord("b" * 64, environment.current_key_id, START_TIME, "m1:/backup", "passphrase")
     master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, frozenset(keyring.keys))
 
 
@@ -50,7 +50,7 @@ async def read_config(host: Host, name: str) -> str:
 async def create_application(master: Host, *others: Host) -> None:
     master.application_repository.put(APP._replace(fields=(Field("x"),)), 1)
     for host in (master, *others):
-        await host.authority.reload()
+        await host.authorizer.reload()
 
 
 def test_every_server_decrypts_old_values_after_a_rotation(run: Run) -> None:
@@ -64,7 +64,7 @@ def test_every_server_decrypts_old_values_after_a_rotation(run: Run) -> None:
             assert host.node.key_id == next_key.hex()
             assert host.node.health.can_encrypt
             assert host.encryption.decrypt(ADMIN, APP, "c", [kept]) == [b"value"]
-        sealed = m2.kept()
+        sealed = m2.sealed_keyring()
         assert sealed is not None
         assert (sealed.current.id, len(sealed.keys)) == (next_key, 2)
 
@@ -97,7 +97,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         if who != "no backup":
             record_backup(m1)
         if who == "s1 is cut off":
-            world.network.cut.add("s1")
+            world.network.disconnected.add("s1")
         if who == "m2 has no sealed copy":
             await m2.ha.fetcher.refresh_now()
             m2.node.seal.set_key_id(None)
@@ -106,7 +106,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
         (condition,) = refusal.value.conditions
         assert condition.startswith(who.split(maxsplit=1)[0])
         assert m1.node.key_id == prepared.current.hex() == m1.environment.read().current_key_id.hex()  # type: ignore[union-attr]
-        world.network.cut.clear()
+        world.network.disconnected.clear()
         record_backup(m1)
         await m2.ha.keyring_store.check_sealed_copy()
         assert (await m1.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
@@ -119,7 +119,7 @@ def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        world.network.cut.add("s1")
+        world.network.disconnected.add("s1")
         prepared = await m1.rotation.prepare(ADMIN)
         record_backup(m1)
         with pytest.raises(ServerNotFound, match="s9"):
@@ -142,7 +142,7 @@ def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
         prepared = await m1.rotation.prepare(ADMIN)
         record_backup(m1)
         await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         await s1.ha.node_sync.sync()
         assert s1.node.key_id == prepared.next_key_id.hex()
         assert s1.node.keyring is not None
@@ -191,7 +191,7 @@ def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await create_application(m1, s1)
-        world.network.cut.add("s1")
+        world.network.disconnected.add("s1")
         await m1.rotation.prepare(ADMIN)
         record_backup(m1)
         await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)
@@ -339,7 +339,7 @@ def test_new_master_replaces_a_next_secret_that_was_lost(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         prepared = await m1.rotation.prepare(ADMIN)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         with pytest.raises(RotationRefused, match="another master made it"):
@@ -431,7 +431,7 @@ def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
         for host in (m1, s1):
             assert first.hex() not in host.node.held_key_ids
             assert await read_config(host, "in") == "value"
-        sealed = m1.kept()
+        sealed = m1.sealed_keyring()
         assert sealed is not None
         assert first not in sealed.keys
 
@@ -447,7 +447,7 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
         before = s1.node.keyring
         await rotate(m1, s1)
         if who == "cut off":
-            world.network.cut.add("s1")
+            world.network.disconnected.add("s1")
         else:
             s1.node.keyring_holder.use(before)
             s1.ha.fetcher.refresh_now = nothing  # type: ignore[method-assign]

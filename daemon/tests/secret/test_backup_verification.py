@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 import msgspec
 import pytest
 from keys import secret
-from simulation import ADMIN, BEGAN, Host, World
+from simulation import ADMIN, START_TIME, Host, World
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.errors import BackupOfAnotherEnvironment, BackupTooOld, NotBackedUp
@@ -38,7 +38,7 @@ def fake_age(monkeypatch: pytest.MonkeyPatch) -> None:
 
 async def master_without_a_backup(world: World) -> tuple[Host, Keyring]:
     m1 = world.host("m1")
-    m1.servers.enrol("m1", "m1:7443", True, BEGAN)
+    m1.servers.enrol("m1", "m1:7443", True, START_TIME)
     await m1.mastership.activate(ADMIN, None, dry_run=False)
     await m1.secret.generate(ADMIN)
     return m1, m1.node.keyring_for_decryption()

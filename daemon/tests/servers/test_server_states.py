@@ -57,7 +57,7 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
 
     async def story(world: World) -> None:
         _, m2, a2, s1 = await world.servers("m1", "m2", "a2", "s1")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         for host in (m2, s1):
             await host.ha.fetcher.refresh_now()
         a2.servers.report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
@@ -88,7 +88,7 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
 
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         m2.mandate.managed_by = "cluster"
         await m2.ha.fetcher.refresh_now()
         page = await looked(m2)
@@ -102,7 +102,7 @@ def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
 
     async def story(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         await m2.ha.fetcher.refresh_now()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         page = await looked(m2)
@@ -173,7 +173,7 @@ def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -
         world.clock.seconds += 1
         await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert states(page_of(s1))["m1"] == ("master", "attached")
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert "not seen for 0 s" in s1.node.health.summary()
 

@@ -14,8 +14,8 @@ def test_report_contains_every_server(run: Run) -> None:
 
     async def story(world: World) -> None:
         m1, _, _, s3 = await world.servers("m1", "s1", "s2", "s3")
-        world.network.cut.add("s1")
-        world.network.old.add("s2")
+        world.network.disconnected.add("s1")
+        world.network.old_versions.add("s2")
         s3.audit.full = True
         master, cut, old, full = await m1.peer_status.collect(ADMIN, selftest=True)
         assert [each.name for each in (master, cut, old, full)] == ["m1", "s1", "s2", "s3"]

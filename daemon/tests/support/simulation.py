@@ -52,21 +52,21 @@ from ssod.seal.sealed_file import SealedCopy
 ADMIN = Call(Caller("user:admin", frozenset({"group:admins"})), "t-1")
 NOBODY = Call(Caller("user:nobody", frozenset()), "t-2")
 APP = Application("app", "", "", True, (), (), (), 0)
-BEGAN = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
+START_TIME = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 
 
 class FakeClock:
-    """Stands still until a test moves it. `began` is the date and time at its second 0."""
+    """Stands still until a test moves it. `start_time` is the date and time at its second 0."""
 
     def __init__(self) -> None:
         self.seconds = 1000.0
-        self.began = BEGAN
+        self.start_time = START_TIME
 
     def monotonic(self) -> float:
         return self.seconds
 
     def now(self) -> Instant:
-        return Instant(self.seconds, self.began + timedelta(seconds=self.seconds))
+        return Instant(self.seconds, self.start_time + timedelta(seconds=self.seconds))
 
 
 class FakeAudit:
@@ -134,23 +134,23 @@ class SwitchedDatabase(Database):
             yield connection
 
 
-class HeldCall:
+class BlockedCall:
     """Wraps a blocking function. The call with this number waits until the test releases it."""
 
     def __init__(self, function: Callable[..., object] = lambda: None, number: int = 1) -> None:
         self._function = function
         self._number = number
         self._calls = itertools.count(1)
-        self._held, self._released = threading.Event(), threading.Event()
+        self._blocked, self._released = threading.Event(), threading.Event()
 
     def __call__(self, *arguments: object) -> Any:
         if next(self._calls) == self._number:
-            self._held.set()
+            self._blocked.set()
             self._released.wait(LIMIT)
         return self._function(*arguments)
 
-    async def wait_until_held(self) -> None:
-        assert await asyncio.to_thread(self._held.wait, LIMIT)
+    async def wait_until_blocked(self) -> None:
+        assert await asyncio.to_thread(self._blocked.wait, LIMIT)
 
     def release(self) -> None:
         self._released.set()
@@ -161,56 +161,56 @@ class Network:
 
     def __init__(self) -> None:
         self.hosts: dict[str, Host] = {}
-        self.cut: set[str] = set()
+        self.disconnected: set[str] = set()
         self.silent: set[str] = set()
-        self.old: set[str] = set()  # hosts with an earlier version
-        self.in_vain = asyncio.Event()  # set when a host waits for one that does not answer
+        self.old_versions: set[str] = set()  # hosts with an earlier version
+        self.is_waiting = asyncio.Event()  # set when a host waits for one that does not answer
         self.fetches: list[str] = []
         self.waits: list[float] = []  # how long each fetch asked the master to wait; this network never waits
         self.answer: KeyringResponse | None = None
 
-    async def fetch_keyring(self, asking: str, master: ServerRecord, etag: str | None) -> KeyringResponse:
+    async def fetch_keyring(self, caller: str, master: ServerRecord, etag: str | None) -> KeyringResponse:
         self.fetches.append(master.name)
-        if master.name in self.cut:
+        if master.name in self.disconnected:
             raise PeerFailed(f"no answer from {master.name}")
         if master.name in self.silent:
-            self.in_vain.set()
+            self.is_waiting.set()
             await asyncio.Event().wait()
         if self.answer is not None:
             return self.answer
-        self._refuse_revoked(asking, master.name)
+        self._refuse_revoked(caller, master.name)
         try:
-            epoch, _, document = await self.hosts[master.name].mastership.serve_keyring(ADMIN, asking, etag, 0)
+            epoch, _, document = await self.hosts[master.name].mastership.serve_keyring(ADMIN, caller, etag, 0)
         except SsodError as error:
             failed = PeerNotMaster if isinstance(error, NotMaster) else PeerFailed
             raise failed(f"{master.name} answered {error.status}: {error.detail}") from None
-        digest = None if master.name in self.old else self.hosts[master.name].node.ledger.digest
+        digest = None if master.name in self.old_versions else self.hosts[master.name].node.ledger.digest
         return KeyringResponse(epoch, Keyring.from_document(document) if document else None, digest)
 
-    async def fetch_ledger(self, asking: str, server: ServerRecord, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
-        if server.name in self.cut | self.silent | self.old or server.name not in self.hosts:
+    async def fetch_ledger(self, caller: str, server: ServerRecord, request: LedgerRequest) -> tuple[Ledger, Keyring | None]:
+        if server.name in self.disconnected | self.silent | self.old_versions or server.name not in self.hosts:
             raise PeerFailed(f"no answer from {server.name}")
         host = self.hosts[server.name]
-        self._refuse_revoked(asking, server.name)
-        if asking not in host.node.view.enrolled:
+        self._refuse_revoked(caller, server.name)
+        if caller not in host.node.view.enrolled:
             await host.ha.node_sync.sync()
-        if asking not in host.node.view.enrolled:
-            raise PeerFailed(f"{asking} is not enrolled")
+        if caller not in host.node.view.enrolled:
+            raise PeerFailed(f"{caller} is not enrolled")
         try:
-            permit = host.authority.authorize(ADMIN, NO_ROLE, audit="later")
-            return host.ha.ledger_sync.handle_pull(permit, asking, request)
+            permit = host.authorizer.authorize(ADMIN, NO_ROLE, audit="later")
+            return host.ha.ledger_sync.handle_pull(permit, caller, request)
         except SsodError as error:
             raise PeerFailed(error.detail) from None
 
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
-        if one in self.hosts[other].authority.revoked_keys:
+        if one in self.hosts[other].authorizer.revoked_keys:
             raise PeerRefused(f"{other} answered 403: the certificate is revoked")
-        if other in self.hosts[one].authority.revoked_keys:
+        if other in self.hosts[one].authorizer.revoked_keys:
             raise PeerFailed(f"{other} is not trusted")
 
     async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
-        if server.name in self.cut:
+        if server.name in self.disconnected:
             return NoticeResult(server.name, False, False, None, None, 0.0, "no answer")
         host = self.hosts[server.name]
         await host.ha.fetcher.refresh_now()
@@ -220,14 +220,14 @@ class Network:
         )
 
     async def get_status(self, server: ServerRecord, *, selftest: bool) -> PeerLook:
-        if server.name in self.cut:
+        if server.name in self.disconnected:
             raise PeerFailed(f"no answer from {server.name}")
-        if server.name in self.old:
+        if server.name in self.old_versions:
             raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
         return await self.hosts[server.name].peer_status.get_local(ADMIN, selftest=selftest)
 
 
-class Line:
+class PeerLink:
     """The connection of one host to the network."""
 
     def __init__(self, network: Network, name: str) -> None:
@@ -257,7 +257,7 @@ class Host(Services):
         self, world: World, name: str, instance: Instance | None = None, *, standby: bool = True, cache_max_age: float = 0
     ) -> None:
         self.root = world.root
-        self.said: list[LogMessage] = []
+        self.log_messages: list[LogMessage] = []
         self.warnings: list[str] = []
         self.audit = FakeAudit()
         self.mandate = FakeMandate()
@@ -265,24 +265,30 @@ class Host(Services):
         self.host_checks: list[Callable[[], str | None]] = [lambda: self.certificate_problem]
         self.database = SwitchedDatabase(connect(world.url), instance)
         self.sealed = world.sealed_copy(name)
-        self.offload = BlockingExecutor()
+        self.executor = BlockingExecutor()
         state = State(name, 60, since=world.clock.now())
-        self.node = Node(state, NodeSettings(self.mandate, standby), world.clock, self.said.append, self.audit, lambda: True)
+        self.node = Node(
+            state, NodeSettings(self.mandate, standby), world.clock, self.log_messages.append, self.audit, lambda: True
+        )
         self.cache = (
-            SealedCache(self.node, self.sealed, self.offload, self.warnings.append, cache_max_age) if cache_max_age else None
+            SealedCache(self.node, self.sealed, self.executor, self.warnings.append, cache_max_age) if cache_max_age else None
         )
         self.application_repository = ApplicationRepository(self.database)
         self.takeover_repository = TakeoverRepository(self.database)
-        self.standing = AccessRepository(self.database)
-        self.authority = Authorizer(
-            self.standing, self.offload, Grants(frozenset({"group:admins"})), self.audit, self._note_removal
+        self.access_repository = AccessRepository(self.database)
+        self.authorizer = Authorizer(
+            self.access_repository, self.executor, Grants(frozenset({"group:admins"})), self.audit, self._update_revocation
         )
         self.ha = HaServices(
             self.node,
-            HaPorts(self.database, self.offload, Line(world.network, name), self.audit, lambda: None, self.warnings.append),
-            KeyringStore(self.node, self.sealed if standby else None, self.offload, self.warnings.append, self.cache),
+            HaPorts(self.database, self.executor, PeerLink(world.network, name), self.audit, lambda: None, self.warnings.append),
+            KeyringStore(self.node, self.sealed if standby else None, self.executor, self.warnings.append, self.cache),
             LedgerStore(
-                self.node, world.root / f"{name}.ledger", self.offload, self.warnings.append, self.authority.set_ledger_revocations
+                self.node,
+                world.root / f"{name}.ledger",
+                self.executor,
+                self.warnings.append,
+                self.authorizer.set_ledger_revocations,
             ),
         )
         self.environment, self.servers = self.ha.environment, self.ha.servers
@@ -293,29 +299,29 @@ class Host(Services):
             node=self.node,
             ha=self.ha,
             database=self.database,
-            authorizer=self.authority,
+            authorizer=self.authorizer,
             audit=self.audit,
             feed=self.feed,
-            executor=self.offload,
-            disk_executor=self.offload,
+            executor=self.executor,
+            disk_executor=self.executor,
             random=random,
             info=self.warnings.append,
             warn=self.warnings.append,
         )
-        re_encryptor = partial(self.offload, BatchReEncryptor(RotationRepository(self.database), random))
+        re_encryptor = partial(self.executor, BatchReEncryptor(RotationRepository(self.database), random))
         super().__init__(self.context, re_encryptor, self.host_checks, lambda: 0.0)
         world.network.hosts[name] = self
 
-    def _note_removal(self) -> None:
-        self.node.certificate.set_revoked(BEGAN if self.node.state.server in self.authority.revoked_keys else None)
+    def _update_revocation(self) -> None:
+        self.node.certificate.set_revoked(START_TIME if self.node.state.server in self.authorizer.revoked_keys else None)
 
-    def kept(self) -> Keyring | None:
+    def sealed_keyring(self) -> Keyring | None:
         """The keyring that is sealed on this host's disk."""
-        kept = self.sealed.read()
-        return kept.keyring if kept is not None else None
+        content = self.sealed.read()
+        return content.keyring if content is not None else None
 
     def close(self) -> None:
-        self.offload.close()
+        self.executor.close()
         self.database.dispose()
 
 
@@ -341,25 +347,25 @@ class World:
         master = hosts[0]
         for host in hosts:
             master.servers.enrol(
-                host.node.state.server, f"{host.node.state.server}:7443", host.node.settings.may_become_master, BEGAN
+                host.node.state.server, f"{host.node.state.server}:7443", host.node.settings.may_become_master, START_TIME
             )
         master.application_repository.put(APP, None)
         await master.mastership.activate(ADMIN, None, dry_run=False)
         await master.secret.generate(ADMIN)
         assert master.node.keyring is not None
-        record = BackupRecord("a" * 64, master.node.keyring.current.id, BEGAN, "m1:/backup", "passphrase")
+        record = BackupRecord("a" * 64, master.node.keyring.current.id, START_TIME, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record)
         for host in hosts:
             await host.ha.fetcher.refresh_now()
-            await host.authority.reload()
+            await host.authorizer.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:
         return SealedCopy(self.root / f"{name}.sealed", [InMemoryKey(CREDENTIAL, SecretBytes(bytes(32)), counting(10_000))])
 
     def sealed(self, name: str) -> Keyring | None:
         """The keyring that is sealed on a server's disk."""
-        kept = self.sealed_copy(name).read()
-        return kept.keyring if kept is not None else None
+        content = self.sealed_copy(name).read()
+        return content.keyring if content is not None else None
 
     def host(self, name: str, instance: Instance | None = None) -> Host:
         return Host(

@@ -1,4 +1,4 @@
-"""Lets a test live through the life of an environment (hosts.World), and put its database or a disk back to an earlier moment."""
+"""Runs a simulated environment over time, and restores its database or a disk from an earlier snapshot."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from contextlib import closing
 from datetime import timedelta
 from typing import NamedTuple
 
-from simulation import ADMIN, BEGAN, Host, World
+from simulation import ADMIN, START_TIME, Host, World
 
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.db.records import BackupRecord, Certificate
 from ssod.servers.removal import remove_server
 
 
-class Moment(NamedTuple):
+class Snapshot(NamedTuple):
     """A copy of the database, and the files of all servers by their names."""
 
     database: bytes
@@ -40,7 +40,7 @@ class Timeline:
         """Like World.servers. Each server has a certificate, whose key is the server's name."""
         hosts = await self.world.servers(*names)
         for name, host in zip(names, hosts, strict=True):
-            CertificateRepository(host.database).record(Certificate(name, name, "1", BEGAN + timedelta(days=9999)), BEGAN)
+            CertificateRepository(host.database).record(Certificate(name, name, "1", START_TIME + timedelta(days=9999)), START_TIME)
         await drain()
         return hosts
 
@@ -51,29 +51,29 @@ class Timeline:
         with self._database() as database, database:
             return database.execute(statement, values).fetchall()
 
-    def moment(self) -> Moment:
+    def snapshot(self) -> Snapshot:
         copy = self.world.root / "copy.db"
-        with self._database() as live, closing(sqlite3.connect(copy)) as kept:
-            live.backup(kept)
+        with self._database() as live, closing(sqlite3.connect(copy)) as saved:
+            live.backup(saved)
         paths = [*self.world.root.glob("*.sealed"), *self.world.root.glob("*.ledger")]
-        return Moment(copy.read_bytes(), {path.name: path.read_bytes() for path in paths})
+        return Snapshot(copy.read_bytes(), {path.name: path.read_bytes() for path in paths})
 
-    def restore_database(self, moment: Moment) -> None:
+    def restore_database(self, snapshot: Snapshot) -> None:
         copy = self.world.root / "copy.db"
-        copy.write_bytes(moment.database)
-        with closing(sqlite3.connect(copy)) as kept, self._database() as live:
-            kept.backup(live)
+        copy.write_bytes(snapshot.database)
+        with closing(sqlite3.connect(copy)) as saved, self._database() as live:
+            saved.backup(live)
 
-    def restore_disk(self, name: str, moment: Moment) -> None:
+    def restore_disk(self, name: str, snapshot: Snapshot) -> None:
         """Switch the server off, and put its files back."""
         self.stop(name)
         for file in (f"{name}.sealed", f"{name}.ledger"):
             (self.world.root / file).unlink(missing_ok=True)
-            if file in moment.files:
-                (self.world.root / file).write_bytes(moment.files[file])
+            if file in snapshot.files:
+                (self.world.root / file).write_bytes(snapshot.files[file])
 
     def stop(self, name: str) -> None:
-        self.world.network.cut.add(name)
+        self.world.network.disconnected.add(name)
         if name in self.running:
             self.running.pop(name).close()
 
@@ -81,7 +81,7 @@ class Timeline:
         """Start a server as ssod does. If it runs, restart it."""
         self.stop(name)
         host = self.world.host(name)
-        self.world.network.cut.discard(name)
+        self.world.network.disconnected.discard(name)
         await host.ha.keyring_store.load()
         await self.poll(host)
         return host
@@ -89,7 +89,7 @@ class Timeline:
     async def poll(self, host: Host) -> None:
         """Run each loop of a server once."""
         await host.ha.fetcher.refresh()
-        await host.authority.reload()
+        await host.authorizer.reload()
         await host.ha.ledger_sync.retry_if_incomplete()
         await drain()
 
@@ -119,7 +119,7 @@ class Timeline:
         """Rotate without the servers that do not get the next secret. Returns the new key id."""
         prepared = await master.rotation.prepare(ADMIN)
         held = master.node.keyring_for_decryption().keys.keys()
-        record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, BEGAN, "m1:/backup", "passphrase")
+        record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, START_TIME, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
         answers = await master.ha.notifier.notify_and_wait(sorted(master.node.view.enrolled), 30)
         without = [each.name for each in answers if prepared.next_key_id.hex() not in each.held_key_ids]
@@ -135,5 +135,5 @@ class Timeline:
         return pruned
 
     async def remove(self, name: str, by: Host) -> None:
-        await remove_server(name, by.ha, by.servers, by.offload, os.urandom)
+        await remove_server(name, by.ha, by.servers, by.executor, os.urandom)
         await self.poll(by)

@@ -23,7 +23,7 @@ APPLICATION = APP._replace(fields=(Field("host"), Field("password")))
 async def host_with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     (m1,) = await world.servers("m1")
     m1.application_repository.put(APPLICATION, 1)
-    await m1.authority.reload()
+    await m1.authorizer.reload()
     await m1.configs.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, 0, dry_run=False)
     repository = UnitCredentialRepository(m1.database)
     units = UnitCredentialService(m1.context, repository, m1.configs)
@@ -55,7 +55,7 @@ def test_unit_gets_nothing_from_a_disabled_application(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, units = await host_with_grant(world)
         m1.application_repository.put(APPLICATION._replace(enabled=False), 2)
-        await m1.authority.reload()
+        await m1.authorizer.reload()
         with pytest.raises(ApplicationDisabled):
             await units.load(UNIT, "job.service", "key")
 

@@ -54,14 +54,14 @@ class Authorizer:
     def __init__(
         self,
         repository: AccessRepository,
-        offload: BlockingExecutor,
+        executor: BlockingExecutor,
         configured: Grants,
         audit: AuditRecorder,
         on_revocations_changed: Callable[[], None] = lambda: None,
     ) -> None:
         self._repository = repository
         self._audit = audit
-        self._offload = offload
+        self._executor = executor
         self._applications: dict[str, Application] | None = None
         self._next_reload_at = float("-inf")
         # Reloads are numbered. `_reloads_started` is the number of the newest one, and `_reloads_running` is how many are running.
@@ -129,7 +129,7 @@ class Authorizer:
         reload_number = self._reloads_started
         self._reloads_running += 1
         try:
-            policy = await self._offload(self._repository.read, names)
+            policy = await self._executor(self._repository.read, names)
         finally:
             self._reloads_running -= 1
         # Reloads overlap: an older result must not overwrite a newer one.

@@ -31,42 +31,42 @@ class MemberChanges(NamedTuple):
 
 
 class RoleService:
-    def __init__(self, repository: AccessRepository, authority: Authorizer, offload: BlockingExecutor) -> None:
+    def __init__(self, repository: AccessRepository, authorizer: Authorizer, executor: BlockingExecutor) -> None:
         self._repository = repository
-        self._authority = authority
-        self._offload = offload
+        self._authorizer = authorizer
+        self._executor = executor
 
     async def list_roles(self, call: Call) -> list[RoleMembers]:
-        self._authority.authorize(call, "read roles", audit="never")
-        await self._authority.reload([])
-        stored = self._authority.stored_grants.members()
+        self._authorizer.authorize(call, "read roles", audit="never")
+        await self._authorizer.reload([])
+        stored = self._authorizer.stored_grants.members()
         return [self._role_members(role, stored[role]) for role in ENVIRONMENT_ROLES]
 
     async def put(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> tuple[RoleMembers, MemberChanges]:
         """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOut if the caller would lose the right to
         undo the change.
         """
-        permit = self._authority.authorize(call, "manage roles", audit="later")
+        permit = self._authorizer.authorize(call, "manage roles", audit="later")
         if role not in ENVIRONMENT_ROLES:
             raise RoleNotFound(f"there is no role {role!r}", next_step=f"name one of {', '.join(ENVIRONMENT_ROLES)}")
         desired = frozenset(map(check_principal, principals))
-        await self._authority.reload([])
-        stored = self._authority.stored_grants.members()
+        await self._authorizer.reload([])
+        stored = self._authorizer.stored_grants.members()
         reject_joined_principals(sorted(desired - stored[role]))
         self._prevent_lockout(call.caller, Grants.from_members(stored | {role: desired}))
         before = stored[role]
         if desired != before and not dry_run:
             permit.audit("manage roles", role)
-            before = await self._offload(self._repository.put_members, role, desired)
-            await self._authority.reload([])
+            before = await self._executor(self._repository.put_members, role, desired)
+            await self._authorizer.reload([])
         return self._role_members(role, desired), MemberChanges(sorted(desired - before), sorted(before - desired))
 
     def _prevent_lockout(self, caller: Caller, stored: Grants) -> None:
-        if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authority.configured_grants):
+        if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authorizer.configured_grants):
             raise WouldLockOut(
                 f"{caller.name} would not be an SSO administrator any more, and could not undo this",
                 next_step="keep one of your own principals among the members, or let another SSO administrator do it",
             )
 
     def _role_members(self, role: str, members: frozenset[str]) -> RoleMembers:
-        return RoleMembers(role, sorted(members), sorted(self._authority.configured_grants.members()[role]))
+        return RoleMembers(role, sorted(members), sorted(self._authorizer.configured_grants.members()[role]))

@@ -13,20 +13,20 @@ from ssod.common.ports import Call, Clock
 
 
 class SsoSwitch:
-    def __init__(self, repository: AccessRepository, authority: Authorizer, offload: BlockingExecutor, clock: Clock) -> None:
+    def __init__(self, repository: AccessRepository, authorizer: Authorizer, executor: BlockingExecutor, clock: Clock) -> None:
         self._repository = repository
-        self._authority = authority
-        self._offload = offload
+        self._authorizer = authorizer
+        self._executor = executor
         self._clock = clock
 
     async def disabled_at(self) -> datetime | None:
         """When SSO was disabled, or None. Every caller may see this, because it explains why requests are refused."""
-        await self._authority.reload([])
-        return self._authority.disabled_at
+        await self._authorizer.reload([])
+        return self._authorizer.disabled_at
 
     async def set_enabled(self, call: Call, *, enabled: bool) -> datetime | None:
         """Enable or disable SSO. Returns when it was disabled, or None if it is enabled."""
-        self._authority.authorize(call, "enable SSO", audit=("enable SSO" if enabled else "disable SSO", ""))
-        disabled_at = await self._offload(self._repository.set_disabled, None if enabled else self._clock.now().utc)
-        await self._authority.reload([])
+        self._authorizer.authorize(call, "enable SSO", audit=("enable SSO" if enabled else "disable SSO", ""))
+        disabled_at = await self._executor(self._repository.set_disabled, None if enabled else self._clock.now().utc)
+        await self._authorizer.reload([])
         return disabled_at

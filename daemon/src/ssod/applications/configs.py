@@ -116,13 +116,13 @@ class ConfigService(Component):
         )
 
     async def list_configs(self, call: Call, application_name: str) -> list[ConfigEntry]:
-        application = await self._authority.get_application(application_name)
-        self._authority.authorize(call, "list configuration", application, audit="never")
-        return await self._offload(self._repository.list_configs, application.name)
+        application = await self._authorizer.get_application(application_name)
+        self._authorizer.authorize(call, "list configuration", application, audit="never")
+        return await self._executor(self._repository.list_configs, application.name)
 
     async def _read(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
         async def load() -> _CachedConfig:
-            return _CachedConfig(await self._offload(self._repository.get_config, application.name, name), {})
+            return _CachedConfig(await self._executor(self._repository.get_config, application.name, name), {})
 
         cached, cached_at = await self._cache.read((application.name, (name,)), load)
         if application.deleting:
@@ -132,17 +132,17 @@ class ConfigService(Component):
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
-        permit = self._authority.authorize(call, _READ_ACTION[reveal], application, audit="later")
+        permit = self._authorizer.authorize(call, _READ_ACTION[reveal], application, audit="later")
         if reveal:
-            self._authority.require_enabled(application)
-        self._authority.require_sso_enabled()
+            self._authorizer.require_enabled(application)
+        self._authorizer.require_sso_enabled()
         return permit
 
     def cached_response(
         self, call: Call, application_name: str, name: str, client_etags: Container[str], *, reveal: bool
     ) -> ConfigResponse | None:
         """Like `get_response`, but only if the answer is in the cache. Otherwise, return None and do nothing."""
-        application = self._authority.cached_application(application_name)
+        application = self._authorizer.cached_application(application_name)
         if application is None:
             return None
         permit = self._authorize_read(call, application, reveal=reveal)
@@ -171,7 +171,7 @@ class ConfigService(Component):
         """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `client_etags`, the
         caller already has this answer, and gets no body.
         """
-        application = await self._authority.get_application(application_name)
+        application = await self._authorizer.get_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         key = (application.name, (name,))
         cached, cached_at = await self._read(application, name)
@@ -190,7 +190,7 @@ class ConfigService(Component):
 
     async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> Configuration:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
-        application = await self._authority.get_application(application_name)
+        application = await self._authorizer.get_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         cached, cached_at = await self._read(application, name)
         return self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
@@ -211,8 +211,8 @@ class ConfigService(Component):
 
     async def get_value(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
         """Return one value, and audit that as `action`. Raises ConfigNotFound."""
-        application = await self._authority.get_application(application_name)
-        self._authority.require_enabled(application)
+        application = await self._authorizer.get_application(application_name)
+        self._authorizer.require_enabled(application)
         cached, _ = await self._read(application, name)
         envelope = cached.record.envelopes.get(field)
         if envelope is None:
@@ -234,8 +234,8 @@ class ConfigService(Component):
         """Replace all values of a configuration. If the stored values are the same, nothing is stored. Returns the version and the
         names of the changed fields.
         """
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "change configuration", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         check_name("configuration", name)
         subject, place = f"{application.name}/{name}", partial(config_place, application.name, name)
         if isinstance(values, Ciphertexts):
@@ -256,20 +256,20 @@ class ConfigService(Component):
             permit.audit("change configuration", subject, keyring.current.id.hex())
             sealed = encrypt_fields(keyring, place, values, self._random)
             record = ConfigRecord(application.name, name, version, self._node.clock.now().utc, sealed)
-            return await self._offload(self._repository.put_config, record, keyring.current.id, version)
+            return await self._executor(self._repository.put_config, record, keyring.current.id, version)
 
         return await self._encryption.with_current_keyring(write), changes
 
     async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool) -> int:
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "change configuration", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         if dry_run:
-            return (await self._offload(self._repository.get_config, application.name, name)).version
+            return (await self._executor(self._repository.get_config, application.name, name)).version
         permit.audit("delete configuration", f"{application.name}/{name}")
-        return await self._offload(self._repository.delete_config, application.name, name)
+        return await self._executor(self._repository.delete_config, application.name, name)
 
     async def _find(self, application: str, name: str) -> ConfigRecord | None:
         try:
-            return await self._offload(self._repository.get_config, application, name)
+            return await self._executor(self._repository.get_config, application, name)
         except ConfigNotFound:
             return None

@@ -40,8 +40,8 @@ class EncryptionService(Component):
 
     def encrypt(self, call: Call, application: Application, context: str, plaintexts: Sequence[bytes]) -> list[str]:
         """Return the ciphertexts as text. Raises Unavailable if this server must not encrypt now."""
-        permit = self._authority.authorize(call, "encrypt", application, audit="later")
-        self._authority.require_enabled(application)
+        permit = self._authorizer.authorize(call, "encrypt", application, audit="later")
+        self._authorizer.require_enabled(application)
         keyring = self._node.keyring_for_encryption()
         permit.audit("encrypt", application.name, keyring.current.id.hex())
         self._count("encrypt", len(plaintexts))
@@ -50,8 +50,8 @@ class EncryptionService(Component):
 
     def decrypt(self, call: Call, application: Application, context: str, ciphertexts: Sequence[str]) -> list[bytes]:
         """Return all plaintexts. If one ciphertext cannot be decrypted, raise an error."""
-        permit = self._authority.authorize(call, "decrypt", application, audit="later")
-        self._authority.require_enabled(application)
+        permit = self._authorizer.authorize(call, "decrypt", application, audit="later")
+        self._authorizer.require_enabled(application)
         keyring = self._node.keyring_for_decryption()
         envelopes = list(map(envelope.from_text, ciphertexts))
         permit.audit("decrypt", application.name, envelope.read_key_id(envelopes[0]).hex())
@@ -98,8 +98,8 @@ class EncryptionService(Component):
     async def selftest(self, call: Call) -> tuple[str, float]:
         """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
         keyring = await self.keyring_for_encryption()
-        await self._authority.ensure_loaded()  # until it has read the database once, this server refuses every program
-        self._authority.authorize(call, NO_ROLE, audit=("selftest", "", keyring.current.id.hex()))
+        await self._authorizer.ensure_loaded()  # until it has read the database once, this server refuses every program
+        self._authorizer.authorize(call, NO_ROLE, audit=("selftest", "", keyring.current.id.hex()))
         started = self._node.clock.monotonic()
         place, value = Place("", "selftest", "", ""), self._random(32)
         if keyring.open(place, keyring.seal(place, value, self._random)) != value:

@@ -31,9 +31,9 @@ class EncryptionRoutes(Component, RouteGroup):
 
     @route("POST", "/v1/encrypt", "Encrypt a value", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS), fast=True)
     def encrypt(self, request: Request, body: EncryptBody) -> schemas.Ciphertext | Awaitable[schemas.Ciphertext]:
-        application = self._authority.cached_application(body.application)
+        application = self._authorizer.cached_application(body.application)
         if application is None:
-            return retry_after(partial(self._authority.get_application, body.application), partial(self.encrypt, request, body))
+            return retry_after(partial(self._authorizer.get_application, body.application), partial(self.encrypt, request, body))
         try:
             (ciphertext,) = self._encryption.encrypt(request.call, application, body.context, (body.plaintext,))
         except MasterLost:
@@ -50,16 +50,16 @@ class EncryptionRoutes(Component, RouteGroup):
         fast=True,
     )
     def decrypt(self, request: Request, body: DecryptBody) -> schemas.Plaintext | Awaitable[schemas.Plaintext]:
-        application = self._authority.cached_application(body.application)
+        application = self._authorizer.cached_application(body.application)
         if application is None:
-            return retry_after(partial(self._authority.get_application, body.application), partial(self.decrypt, request, body))
+            return retry_after(partial(self._authorizer.get_application, body.application), partial(self.decrypt, request, body))
         (plaintext,) = self._encryption.decrypt(request.call, application, body.context, (body.ciphertext,))
         return schemas.Plaintext(plaintext)
 
     @route("POST", "/v1/encrypt-batch", "Encrypt up to 1,000 values", "encrypt", problems=(*APPLICATION_ERRORS, *ENCRYPT_ERRORS))
     async def encrypt_batch(self, request: Request, body: EncryptBatchBody) -> schemas.Ciphertexts:
         name = body.application
-        application = self._authority.cached_application(name) or await self._authority.get_application(name)
+        application = self._authorizer.cached_application(name) or await self._authorizer.get_application(name)
         if not self._node.is_attached:
             await self._encryption.keyring_for_encryption()
         return schemas.Ciphertexts(self._encryption.encrypt(request.call, application, body.context, body.plaintexts))
@@ -74,5 +74,5 @@ class EncryptionRoutes(Component, RouteGroup):
     )
     async def decrypt_batch(self, request: Request, body: DecryptBatchBody) -> schemas.Plaintexts:
         name = body.application
-        application = self._authority.cached_application(name) or await self._authority.get_application(name)
+        application = self._authorizer.cached_application(name) or await self._authorizer.get_application(name)
         return schemas.Plaintexts(self._encryption.decrypt(request.call, application, body.context, body.ciphertexts))

@@ -19,13 +19,13 @@ class ApplicationService(Component):
         self._repository = repository
 
     async def list_visible(self, caller: Caller) -> list[Application]:
-        await self._authority.reload([])
-        applications = await self._offload(self._repository.list_all)
-        return [a for a in applications if self._authority.has_right(caller, "read application", a)]
+        await self._authorizer.reload([])
+        applications = await self._executor(self._repository.list_all)
+        return [a for a in applications if self._authorizer.has_right(caller, "read application", a)]
 
     async def get(self, call: Call, name: str) -> Application:
-        application = await self._offload(self._repository.get, name)
-        self._authority.authorize(call, "read application", application, audit="never")
+        application = await self._executor(self._repository.get, name)
+        self._authorizer.authorize(call, "read application", application, audit="never")
         return application
 
     async def put(
@@ -42,7 +42,7 @@ class ApplicationService(Component):
         # Administrators of an application can change its users, but not its other properties.
         only_users = before is not None and before._replace(users=after.users, deleting=()) == after
         right = "change application users" if only_users else "change application"
-        permit = self._authority.authorize(call, right, before, audit="later")
+        permit = self._authorizer.authorize(call, right, before, audit="later")
         version = before.version if before else 0
         check_version(f"application {after.name}", version, if_version)
         self._validate(after)
@@ -59,25 +59,25 @@ class ApplicationService(Component):
         if dry_run or not plan.changes:
             return after, plan
         permit.audit(right, after.name)
-        application = await self._offload(self._repository.put, after, version, usage)
+        application = await self._executor(self._repository.put, after, version, usage)
         while application.deleting:
             await self._delete_marked_data(after.name)
-            application = await self._offload(self._repository.put, after, version, cleared=application.deleting)
-        await self._authority.reload([after.name])
+            application = await self._executor(self._repository.put, after, version, cleared=application.deleting)
+        await self._authorizer.reload([after.name])
         return application, plan
 
     async def _delete_marked_data(self, name: str) -> None:
         """Delete the data of this application that is marked for deletion. Nobody can read marked data. If the deletion is
         interrupted, the next request to change or delete the application continues it.
         """
-        await self._authority.reload([name])
+        await self._authorizer.reload([name])
         cursor: Cursor | None = START
         while cursor is not None:
-            cursor = await self._offload(self._repository.delete_batch, name, cursor)
+            cursor = await self._executor(self._repository.delete_batch, name, cursor)
 
     async def _find(self, name: str) -> Application | None:
         try:
-            return await self._offload(self._repository.get, name)
+            return await self._executor(self._repository.get, name)
         except ApplicationNotFound:
             return None
 
@@ -104,23 +104,23 @@ class ApplicationService(Component):
         gone = removed_fields(before, after) if before else []
         if before is None or (before.type == after.type and not gone):
             return ApplicationUsage(UsageCounts(0, 0, 0), {})
-        return await self._offload(self._repository.count_data, after.name, gone)
+        return await self._executor(self._repository.count_data, after.name, gone)
 
     async def delete(self, call: Call, name: str, *, with_data: bool, dry_run: bool) -> list[str]:
         """Delete an application. Returns sentences about the data that is deleted with it. Raises ApplicationInUse if it has data
         and `with_data` is False.
         """
-        permit = self._authority.authorize(
-            call, "change application", await self._offload(self._repository.get, name), audit="later"
+        permit = self._authorizer.authorize(
+            call, "change application", await self._executor(self._repository.get, name), audit="later"
         )
-        counts = (await self._offload(self._repository.count_data, name)).all
+        counts = (await self._executor(self._repository.count_data, name)).all
         if not with_data:
             require_unused(name, counts)
         if not dry_run:
             permit.audit("delete application", name)
-            gone = await self._offload(self._repository.delete, name, with_data=with_data)
+            gone = await self._executor(self._repository.delete, name, with_data=with_data)
             while not gone:
                 await self._delete_marked_data(name)
-                gone = await self._offload(self._repository.delete, name, with_data=True, resume=True)
-            await self._authority.reload([name])
+                gone = await self._executor(self._repository.delete, name, with_data=True, resume=True)
+            await self._authorizer.reload([name])
         return describe_deletions(counts)

@@ -51,8 +51,8 @@ class WatchRoutes(Component, RouteGroup):
         application = request.query.get("application")
         after, wait = request.query.get("after"), request.seconds("wait", WAIT_SECONDS)
         if application is not None:
-            found = await self._authority.get_application(application)
-            self._authority.authorize(request.call, "list configuration", found, audit="never")
+            found = await self._authorizer.get_application(application)
+            self._authorizer.authorize(request.call, "list configuration", found, audit="never")
         if after is None:
             return schemas.Watched(self._feed.cursor, [], lost=False)
         loop = asyncio.get_running_loop()
@@ -75,6 +75,6 @@ class WatchRoutes(Component, RouteGroup):
     def _is_visible(self, caller: Caller, change: Change, application: str | None) -> bool:
         if application is not None and change.application not in ("", application):
             return False
-        cached = self._authority.cached_application(change.application)
+        cached = self._authorizer.cached_application(change.application)
         # If an application is gone, only callers that may read all applications are told.
-        return self._authority.has_right(caller, _READ_ACTIONS[change.kind], cached)
+        return self._authorizer.has_right(caller, _READ_ACTIONS[change.kind], cached)

@@ -58,7 +58,8 @@ class LocalServer:
             warn=log.warning,
         )
         worker = ReEncryptionWorker(config.database.url, config.database.password_file)
-        self.services = Services(self.context, worker, [certificate.server_problem], certificate.expires_timestamp)
+        host_checks = [certificate.server_problem]
+        self.services = Services(self.context, worker, host_checks, certificate.expires_timestamp)
 
 
 def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSettings:

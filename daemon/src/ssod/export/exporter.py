@@ -25,11 +25,11 @@ class Exporter(Component):
 
     async def export_page(self, call: Call, after: str | None) -> StorePage:
         """The next page. `after` is the `next` of the page before it, or None for the first page. Raises InvalidValue."""
-        permit = self._authority.authorize(call, "export store", audit="later")
+        permit = self._authorizer.authorize(call, "export store", audit="later")
         cursor = None if after is None else _parse_cursor(after)
         permit.audit("export store", after or "")
-        environment = await self._offload(self._environment.read)
-        rows, last = await self._offload(self._pages.read_page, cursor, PAGE_ENTRIES)
+        environment = await self._executor(self._environment.read)
+        rows, last = await self._executor(self._pages.read_page, cursor, PAGE_ENTRIES)
         return to_document(environment.id, rows, None if last is None else msgspec.json.encode(last).decode())
 
 

@@ -41,10 +41,10 @@ class Importer(Component):
 
     async def import_store(self, call: Call, store: Store, *, dry_run: bool) -> Imported:
         """Import the whole document, or nothing. Raises ImportRefused, which lists every condition that prevents the import."""
-        permit = self._authority.authorize(call, "import store", audit="later")
+        permit = self._authorizer.authorize(call, "import store", audit="later")
         conditions: list[str] = []
         imported = to_rows(store, conditions)
-        existing = await self._offload(self._repository.find_existing, imported)
+        existing = await self._executor(self._repository.find_existing, imported)
         applications = {each.name: each for each in (*imported.applications, *existing.applications)}
         conditions += find_errors(store, imported, applications)
         conditions += await self._account_conflicts(imported, applications)
@@ -66,7 +66,7 @@ class Importer(Component):
         return [
             f"{mapping_label(application, new_owners[account])}: {account} is the account of {owner}"
             for application, new_owners in owners.items()
-            for account, owner in (await self._offload(self._repository.account_owners, application, list(new_owners))).items()
+            for account, owner in (await self._executor(self._repository.account_owners, application, list(new_owners))).items()
             if owner != new_owners[account]
         ]
 
@@ -76,7 +76,7 @@ class Importer(Component):
         else:
             await self._store(permit, new, checked_applications, None)
         # Read only the new applications. A large import has many parts, and would get slower if each part reads all applications.
-        await self._authority.reload([each.name for each in new.applications])
+        await self._authorizer.reload([each.name for each in new.applications])
 
     async def _store(self, permit: Permit, new: Rows, checked_applications: list[Application], keyring: Keyring | None) -> None:
         key_id = keyring.current.id if keyring else None
@@ -84,7 +84,7 @@ class Importer(Component):
             new = await self._re_encrypt(keyring, new)
         for label in row_labels(new):
             permit.audit("import store", label, key_id.hex() if key_id else "")
-        await self._offload(self._repository.add, new, key_id, self._node.clock.now().utc, checked_applications)
+        await self._executor(self._repository.add, new, key_id, self._node.clock.now().utc, checked_applications)
 
     async def _re_encrypt(self, keyring: Keyring, new: Rows) -> Rows:
         """Return the same rows, with all values encrypted with the current secret."""

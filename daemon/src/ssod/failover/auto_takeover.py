@@ -113,7 +113,7 @@ class AutoTakeover(Component):
     async def _read_state(self) -> TakeoverState:
         self._read_at = self._node.clock.monotonic()
         state = self._node.state
-        situation = await self._offload(self._repository.read_state, state.epoch, state.master)
+        situation = await self._executor(self._repository.read_state, state.epoch, state.master)
         if self._node.health.has_removed_master and situation.master == state.master:
             situation = situation._replace(master_problems=("it was removed before the database was rolled back",))
         self._node.takeover.set_state(situation)
@@ -132,7 +132,7 @@ class AutoTakeover(Component):
             if situation.epoch > 0:  # a new environment has had no master yet
                 self._warn_once(f"{standby.name} does not take over from {situation.master or 'anybody'}: {'; '.join(blockers)}")
             return
-        reports = await self._offload(self._repository.read_reports)
+        reports = await self._executor(self._repository.read_reports)
         standby = standby._replace(position=takeover_position(standby.name, node.settings.promotion.rank, reports, situation))
         if not takeover_blockers(standby, situation, watched):
             await self._take_over(situation, watched)
@@ -146,7 +146,7 @@ class AutoTakeover(Component):
         report = (promotion, *self._node.takeover.problems)
         if report != self._last_report or now - self._reported_at >= REPORT_INTERVAL:
             after = promotion.after if promotion.is_automatic else None
-            await self._offload(
+            await self._executor(
                 self._repository.put_report, self._node.state.server, promotion.rank, after, self._node.takeover.problems
             )
             self._last_report, self._reported_at = report, now
@@ -165,7 +165,7 @@ class AutoTakeover(Component):
         if problems:
             self._warn_once(f"this master cannot hand out the keyring, and asks a standby to take over: {'; '.join(problems)}")
         if tuple(problems) != situation.master_problems or (problems and now - self._reported_at >= REPORT_INTERVAL):
-            await self._offload(
+            await self._executor(
                 self._repository.put_report,
                 node.state.server,
                 node.settings.promotion.rank,
@@ -204,12 +204,12 @@ class AutoTakeover(Component):
             return
         if self._node.mastership is not Mastership.ACTIVE:
             return
-        takeover = await self._offload(self._repository.mark_completed, newest.epoch)
+        takeover = await self._executor(self._repository.mark_completed, newest.epoch)
         if takeover is not None:
             self._info(takeover.describe())
             with suppress(AuditUnavailable):  # the takeover itself is already in the audit log
                 line = ("took over from master", takeover.describe(), self._node.key_id or "")
-                self._authority.authorize(_SYSTEM_CALL, NO_ROLE, audit=line)
+                self._authorizer.authorize(_SYSTEM_CALL, NO_ROLE, audit=line)
                 await audit_barrier.wait_written()
             audit_barrier.clear()
             await self._read_state()

@@ -77,7 +77,7 @@ class MastershipService(Component):
 
         Raises ActivationRefused, StaleEpoch, InvalidValue.
         """
-        permit = self._authority.authorize(call, "manage master", audit="later")
+        permit = self._authorizer.authorize(call, "manage master", audit="later")
         if after_restore and not dry_run:
             raise InvalidValue(
                 "after_restore is for a dry run: a server without the master secret cannot become the master",
@@ -109,7 +109,7 @@ class MastershipService(Component):
                 return True, []
             permit.audit("activate master", node.state.server, node.key_id or "")
             with self._activating():
-                epoch = await self._offload(
+                epoch = await self._executor(
                     self._repository.activate, node.state.server, environment.epoch, environment.current_key_id, node.state.epoch
                 )
                 await self._start_epoch(environment, epoch)
@@ -140,9 +140,9 @@ class MastershipService(Component):
             ]
             if failed:
                 raise ActivationRefused(f"{self._node.state.server} cannot take over", conditions=failed)
-            self._authority.authorize(call, NO_ROLE, audit=("take over from master", reason, self._node.key_id or ""))
+            self._authorizer.authorize(call, NO_ROLE, audit=("take over from master", reason, self._node.key_id or ""))
             with self._activating():
-                new_epoch = await self._offload(write)
+                new_epoch = await self._executor(write)
                 if new_epoch is not None:
                     await self._start_epoch(environment, new_epoch)
                     await self._heartbeat.report()
@@ -232,7 +232,7 @@ class MastershipService(Component):
         if environment is None:
             return [f"the SSO database cannot be reached: {self._node.state.database_error}"]
         try:
-            return [] if await self._offload(self._repository.is_writable) else ["the SSO database is read-only"]
+            return [] if await self._executor(self._repository.is_writable) else ["the SSO database is read-only"]
         except DatabaseUnavailable as error:
             return [error.detail]
 
@@ -242,7 +242,7 @@ class MastershipService(Component):
         The mastership ends even if the audit log cannot be written. After the cluster has withdrawn the mandate (the permission to
         be the master), the mastership ends even without the database.
         """
-        permit = self._authority.authorize(call, "manage master", audit="later")
+        permit = self._authorizer.authorize(call, "manage master", audit="later")
         node = self._node
         stepped_down = node.step_down_if_unmandated() or node.lease.pending_step_down is not None
         async with self._lock:
@@ -268,7 +268,7 @@ class MastershipService(Component):
                 self._warn(f"a deactivation by {call.caller.name} was not audited: {error.detail}")
             acts = node.state.mastership is not Mastership.PASSIVE
             try:
-                epoch = await self._offload(self._repository.deactivate, node.state.server, environment.epoch, acts=acts)
+                epoch = await self._executor(self._repository.deactivate, node.state.server, environment.epoch, acts=acts)
             except StaleEpoch:
                 await self._node_sync.sync()
                 if node.has_mandate:
@@ -321,7 +321,7 @@ class MastershipService(Component):
             current = keyring.etag if keyring is not None else None
             left = deadline - node.clock.monotonic()
             if current != etag and keyring is not None:
-                self._authority.authorize(call, NO_ROLE, audit=("disclose keyring", peer, keyring.current.id.hex()))
+                self._authorizer.authorize(call, NO_ROLE, audit=("disclose keyring", peer, keyring.current.id.hex()))
                 return node.state.epoch, current, keyring.to_document()
             if node.is_stopping:
                 raise NotMaster(

@@ -17,21 +17,21 @@ class PauseService(Component):
 
     async def pause(self, call: Call, reason: str, seconds: float | None) -> Pause:
         """Pause takeovers on all hosts. A new pause replaces one with the same reason."""
-        self._authority.authorize(call, "manage master", audit=("pause takeovers", reason))
-        pause = await self._offload(self._repository.pause, reason, call.caller.name, seconds)
+        self._authorizer.authorize(call, "manage master", audit=("pause takeovers", reason))
+        pause = await self._executor(self._repository.pause, reason, call.caller.name, seconds)
         await self._refresh_state()
         return pause
 
     async def resume(self, call: Call, reason: str | None) -> tuple[Pause, ...]:
         """End the pause with this reason, or all pauses. Returns the pauses that it has ended."""
-        self._authority.authorize(call, "manage master", audit=("resume takeovers", reason or ""))
-        ended = await self._offload(self._repository.resume, reason)
+        self._authorizer.authorize(call, "manage master", audit=("resume takeovers", reason or ""))
+        ended = await self._executor(self._repository.resume, reason)
         await self._refresh_state()
         return ended
 
     async def candidates(self, call: Call) -> tuple[TakeoverState, list[Candidate]]:
         """The servers that could take over from the master. Raises DatabaseUnavailable."""
-        self._authority.authorize(call, "manage master", audit="never")
+        self._authorizer.authorize(call, "manage master", audit="never")
         return await self._read_candidates()
 
     async def standbys(self) -> list[Candidate] | None:
@@ -47,13 +47,13 @@ class PauseService(Component):
         return frozenset(each.name for each in await self.standbys() or () if each.fit)
 
     async def _read_candidates(self) -> tuple[TakeoverState, list[Candidate]]:
-        state = await self._offload(self._repository.read_state, self._node.state.epoch, self._node.state.master)
-        servers, reports = await self._offload(self._repository.read_servers), await self._offload(self._repository.read_reports)
+        state = await self._executor(self._repository.read_state, self._node.state.epoch, self._node.state.master)
+        servers, reports = await self._executor(self._repository.read_servers), await self._executor(self._repository.read_reports)
         return state, list_candidates(state, servers, reports)
 
     async def _refresh_state(self) -> None:
         """Read the pauses again, so that the status of this server shows the change at once."""
         if self._node.settings.promotion.is_automatic:
             self._node.takeover.set_state(
-                await self._offload(self._repository.read_state, self._node.state.epoch, self._node.state.master)
+                await self._executor(self._repository.read_state, self._node.state.epoch, self._node.state.master)
             )

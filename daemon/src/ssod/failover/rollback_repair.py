@@ -59,7 +59,7 @@ class RepairService(Component):
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
         """
         node = self._node
-        permit = self._authority.authorize(call, "manage master", audit="later")
+        permit = self._authorizer.authorize(call, "manage master", audit="later")
         await self._read_environment()
         await self._ledger_sync.pull_from_all()
         await self._read_environment()
@@ -78,7 +78,7 @@ class RepairService(Component):
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
     ) -> tuple[bool, list[NoticeResult]]:
         """Like MastershipService.activate, and then repair the database: whoever promotes a server expects it to work."""
-        permit = self._authority.authorize(call, "manage master", audit="later")
+        permit = self._authorizer.authorize(call, "manage master", audit="later")
         changed, replies = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
         if changed and self._node.settings.mandate.managed_by == "cluster":
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
@@ -96,9 +96,9 @@ class RepairService(Component):
         keyring, now = node.keyring_for_decryption(), node.clock.now().utc
         plan = plan_repair(node.ledger, keyring, environment, self._random, now)
         permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
-        await self._offload(self._repository.repair, node.state.server, node.state.epoch, plan, now)
+        await self._executor(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
-        await self._authority.reload([])
+        await self._authorizer.reload([])
         await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), NOTIFY_TIMEOUT)
 
     async def _read_environment(self) -> Environment:

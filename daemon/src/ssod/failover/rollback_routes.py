@@ -49,7 +49,7 @@ class RollbackRoutes(Component, RouteGroup):
     async def ledger(self, request: Request) -> PeerLedger:
         name = await self._peer_auth.authenticate(request)
         pull = LedgerRequest(**msgspec.structs.asdict(request.decode(LedgerBody)))
-        permit = self._authority.authorize(request.call, NO_ROLE, audit="later")
+        permit = self._authorizer.authorize(request.call, NO_ROLE, audit="later")
         ledger, keyring = self._ledger_sync.handle_pull(permit, name, pull)
         # The keyring encodes itself, so that its secrets are never put into a struct.
         return PeerLedger(ledger, cast("Keyring", msgspec.Raw(keyring.to_document())) if keyring is not None else None)

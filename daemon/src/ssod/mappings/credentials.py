@@ -47,8 +47,8 @@ class CredentialService(Component):
 
     async def lookup(self, call: Call, application_name: str) -> DecryptedCredentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "look up own credentials", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "look up own credentials", application, audit="later")
         self.require_available(application)
         sealed, cached_at = await self.find_mapping(application, call.caller, self._node.state.server)
         permit.audit("look up credentials", f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
@@ -56,7 +56,7 @@ class CredentialService(Component):
 
     def require_available(self, application: Application) -> None:
         """Raises an error if the application is disabled, or has no credentials."""
-        self._authority.require_enabled(application)
+        self._authorizer.require_enabled(application)
         if not supports_mappings(application.type):
             raise InvalidValue(
                 f"application {application.name} is of type {application.type}, which keeps no credentials",
@@ -70,7 +70,7 @@ class CredentialService(Component):
         principals = lookup_principals(application.type, caller, server)
 
         async def load() -> SealedMapping:
-            sealed = await self._offload(self._repository.find_first, application.name, principals)
+            sealed = await self._executor(self._repository.find_first, application.name, principals)
             if sealed is None:
                 raise MappingNotFound(
                     f"application {application.name} has no mapping for {caller.name}",

@@ -82,14 +82,14 @@ class MappingService(Component):
         self._encryption = encryption
 
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
-        application = await self._authority.get_application(application_name)
-        self._authority.authorize(call, "list mappings", application, audit=("list mappings", application.name))
+        application = await self._authorizer.get_application(application_name)
+        self._authorizer.authorize(call, "list mappings", application, audit=("list mappings", application.name))
         exclusive = has_unique_accounts(application.type)
-        return await self._offload(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
+        return await self._executor(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
 
     async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
-        application = await self._authority.get_application(application_name)
-        self._authority.authorize(call, "read mapping", application, audit=("read mapping", f"{application.name}/{principal}"))
+        application = await self._authorizer.get_application(application_name)
+        self._authorizer.authorize(call, "read mapping", application, audit=("read mapping", f"{application.name}/{principal}"))
         return (await self._get_stored(application, principal)).mapping
 
     async def put(
@@ -107,12 +107,12 @@ class MappingService(Component):
 
         If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "manage mappings", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
         if ciphertexts is not None:
             place = partial(credential_place, application.name, desired.principal)
             desired = desired._replace(credentials=ciphertexts.decrypt(self._node.keyring_for_decryption(), place))
-        stored = await self._offload(self._repository.find, application.name, _spellings([desired.principal]))
+        stored = await self._executor(self._repository.find, application.name, _spellings([desired.principal]))
         desired = _normalize(desired, stored)
         before = stored.get(desired.principal)
         check_version(f"the mapping of {desired.principal}", before.mapping.version if before else 0, if_version)
@@ -124,9 +124,9 @@ class MappingService(Component):
         """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
         begins with the principal of the mapping.
         """
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "manage mappings", application, audit="later")
-        stored = await self._offload(self._repository.find, application.name, _spellings(each.principal for each in desired))
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
+        stored = await self._executor(self._repository.find, application.name, _spellings(each.principal for each in desired))
         desired = [_normalize(each, stored) for each in desired]
         counts = Counter(each.principal for each in desired)
         duplicates = [f"{principal}: it is there {times} times" for principal, times in counts.items() if times > 1]
@@ -143,31 +143,31 @@ class MappingService(Component):
         if changed and not dry_run:
             await self._write(permit, application, changed)
         elif changed and has_unique_accounts(application.type):
-            await self._offload(self._repository.check_accounts, application.name, [result.mapping for result, _ in changed])
+            await self._executor(self._repository.check_accounts, application.name, [result.mapping for result, _ in changed])
         created = sum(1 for result, _ in changed if not result.mapping.version)
         return BulkResult(created, len(changed) - created, len(desired) - len(changed))
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "manage mappings", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
         mapping = (await self._get_stored(application, principal)).mapping
         if not dry_run:
             await self._delete(permit, application, mapping)
         return mapping.version
 
     async def get_own(self, call: Call, application_name: str) -> Mapping:
-        application = await self._authority.get_application(application_name)
-        self._authority.authorize(call, "manage own mapping", application, audit="never")
+        application = await self._authorizer.get_application(application_name)
+        self._authorizer.authorize(call, "manage own mapping", application, audit="never")
         _require_individual(application)
         return (await self._get_stored(application, call.caller.name)).mapping
 
     async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "manage own mapping", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual(application)
-        stored = await self._offload(self._repository.find, application.name, _spellings([desired.principal]))
+        stored = await self._executor(self._repository.find, application.name, _spellings([desired.principal]))
         desired = _normalize(desired, stored)
         before = stored.get(desired.principal)
         account = before.mapping.external_id if before else None
@@ -186,8 +186,8 @@ class MappingService(Component):
             ) from None
 
     async def delete_own(self, call: Call, application_name: str, *, dry_run: bool) -> int:
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "manage own mapping", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
         _require_individual(application)
         mapping = (await self._get_stored(application, call.caller.name)).mapping
         if mapping.disabled_by_administrator:
@@ -201,7 +201,7 @@ class MappingService(Component):
         return mapping.version
 
     async def _get_stored(self, application: Application, principal: str) -> SealedMapping:
-        stored = await self._offload(self._repository.find, application.name, _spellings([principal]))
+        stored = await self._executor(self._repository.find, application.name, _spellings([principal]))
         if not stored:
             raise MappingNotFound(
                 f"application {application.name} has no mapping of {principal}",
@@ -211,7 +211,7 @@ class MappingService(Component):
 
     async def _delete(self, permit: Permit, application: Application, mapping: Mapping) -> None:
         permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
-        await self._offload(self._repository.delete, application.name, mapping.principal, mapping.version)
+        await self._executor(self._repository.delete, application.name, mapping.principal, mapping.version)
 
     async def _put(
         self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec, *, dry_run: bool
@@ -290,7 +290,7 @@ class MappingService(Component):
             permit.audit("change mapping", subject, key_id.hex() if key_id and result.changes else "")
             changes.append(self._build_change(keyring, application, result, each))
         now = self._node.clock.now().utc
-        await self._offload(self._repository.put, application.name, changes, key_id, now)
+        await self._executor(self._repository.put, application.name, changes, key_id, now)
         return [mapping._replace(version=mapping.version + 1, updated_at=now) for mapping, _ in changes]
 
     def _build_change(

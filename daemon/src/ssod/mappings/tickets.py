@@ -29,9 +29,9 @@ class TicketService(Component):
 
     async def issue(self, call: Call, application_name: str) -> tuple[str, datetime]:
         """Return a ticket for the caller, as text, and when it expires."""
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "issue ticket", application, audit="later")
-        self._authority.authorize(call, "look up own credentials", application, audit="never")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "issue ticket", application, audit="later")
+        self._authorizer.authorize(call, "look up own credentials", application, audit="never")
         self._credentials.require_available(application)
         self._require_tickets_allowed(application)
         # `keyring_for_decryption` also returns the keyring while the master is lost, so this server can still issue tickets then.
@@ -54,9 +54,9 @@ class TicketService(Component):
 
     async def redeem(self, call: Call, application_name: str, text: str, sender: str | None) -> DecryptedCredentials:
         """Return the credentials of the caller who requested the ticket. Raises TicketRejected with the reason."""
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "redeem ticket", application, audit="later")
-        self._authority.require_enabled(application)
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "redeem ticket", application, audit="later")
+        self._authorizer.require_enabled(application)
         self._require_tickets_allowed(application)
         try:
             return await self._redeem(permit, application, text, sender)
@@ -69,7 +69,7 @@ class TicketService(Component):
         ticket = self._decrypt(application, text)
         tickets.validate(ticket, now.timestamp(), sender, validated=application.flags.tickets_validated)
         # If the caller may no longer use the application, refuse a ticket that was issued earlier too.
-        self._authority.authorize(Call(ticket.holder, ""), "look up own credentials", application, audit="never")
+        self._authorizer.authorize(Call(ticket.holder, ""), "look up own credentials", application, audit="never")
         self._credentials.require_available(application)
         sealed, cached_at = await self._credentials.find_mapping(application, ticket.holder, ticket.server)
         if application.flags.tickets_single_use and not await self._mark_redeemed(ticket, now):
@@ -83,7 +83,7 @@ class TicketService(Component):
         except AuditUnavailable:
             audit_barrier.clear()
             # The caller gets no credentials, because the audit log cannot be written. So make the ticket valid again.
-            await self._offload(self._repository.undo_redeem, ticket.id)
+            await self._executor(self._repository.undo_redeem, ticket.id)
             raise
         return self._credentials.decrypt(application, sealed, cached_at)
 
@@ -103,7 +103,7 @@ class TicketService(Component):
     async def _mark_redeemed(self, ticket: Ticket, now: datetime) -> bool:
         expires_at = datetime.fromtimestamp(ticket.expires_at, UTC)
         try:
-            return await self._offload(self._repository.redeem, ticket.id, expires_at, now)
+            return await self._executor(self._repository.redeem, ticket.id, expires_at, now)
         except VersionConflict:  # another request has redeemed it at the same moment
             return False
 

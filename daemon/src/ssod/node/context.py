@@ -38,6 +38,6 @@ class Component:
     def __init__(self, context: Context) -> None:
         self._node = context.node
         self._node_sync = context.ha.node_sync
-        self._authority = context.authorizer
-        self._offload = context.executor
+        self._authorizer = context.authorizer
+        self._executor = context.executor
         self._random = context.random

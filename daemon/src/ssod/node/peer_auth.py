@@ -18,8 +18,8 @@ class PeerAuthenticator(Component):
             raise NotEnrolled(
                 f"the certificate of {peer.name} is only for clients", next_step="a server needs one that also allows serverAuth"
             )
-        await self._authority.ensure_loaded()
-        self._authority.reject_revoked(peer.key)
+        await self._authorizer.ensure_loaded()
+        self._authorizer.reject_revoked(peer.key)
         name = self._find_enrolled_name(peer)
         if name is None:
             await self._node_sync.sync()

@@ -49,10 +49,10 @@ class OpenBaoSystemRoutes(Component, OpenBaoRoutes):
                 f"there is no engine at {request.path[0]!r}", next_step="use secret, kv/APPLICATION or transit/APPLICATION"
             )
         try:
-            application = await self._authority.get_application(name)
+            application = await self._authorizer.get_application(name)
         except ApplicationNotFound as absent:
             raise Forbidden(absent.detail, next_step=absent.next_step) from None
-        self._authority.authorize(
+        self._authorizer.authorize(
             request.call, "encrypt" if kind == "transit" else "list configuration", application, audit="never"
         )
         return _mount_answer(request, f"{kind}/{name}/", kind)

@@ -61,9 +61,9 @@ class OpenBaoTransitRoutes(Component, OpenBaoRoutes):
     def encrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_key(request)
         body = _decode_encrypt_body(request.body or b"{}")
-        application = self._authority.cached_application(name)
+        application = self._authorizer.cached_application(name)
         if application is None:
-            return retry_after(partial(self._authority.get_application, name), partial(self.encrypt, request))
+            return retry_after(partial(self._authorizer.get_application, name), partial(self.encrypt, request))
 
         def encrypt_values(values: Sequence[bytes]) -> list[schemas.Result]:
             sealed = self._encryption.encrypt(request.call, application, context, values)
@@ -90,9 +90,9 @@ class OpenBaoTransitRoutes(Component, OpenBaoRoutes):
     def decrypt(self, request: Request) -> TransitResult | Awaitable[TransitResult]:
         name, context = _parse_key(request)
         body = _decode_decrypt_body(request.body or b"{}")
-        application = self._authority.cached_application(name)
+        application = self._authorizer.cached_application(name)
         if application is None:
-            return retry_after(partial(self._authority.get_application, name), partial(self.decrypt, request))
+            return retry_after(partial(self._authorizer.get_application, name), partial(self.decrypt, request))
 
         def decrypt_values(values: Sequence[str]) -> list[schemas.Result]:
             return [schemas.Result(plaintext=each) for each in self._encryption.decrypt(request.call, application, context, values)]

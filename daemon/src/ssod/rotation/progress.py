@@ -56,7 +56,7 @@ class ReEncryptionCounter(Component):
         if current is None or environment is None:
             return
         retired = [key.key_id for key in environment.keys if key.key_id != current]
-        self.set_remaining(current, await self._offload(self._repository.count_values, retired), before)
+        self.set_remaining(current, await self._executor(self._repository.count_values, retired), before)
 
     def set_remaining(self, current: bytes, remaining: int, re_encrypted_before: int) -> None:
         """Remember the number that the database has counted, unless a batch was re-encrypted in the meantime."""

@@ -102,11 +102,11 @@ class RotationService(Component):
         self._lock = asyncio.Lock()
 
     async def progress(self, call: Call) -> Progress:
-        self._authority.authorize(call, "manage secret", audit="never")
+        self._authorizer.authorize(call, "manage secret", audit="never")
         before = self._counter.re_encrypted
-        environment = await self._offload(self._environment.read)
+        environment = await self._executor(self._environment.read)
         progress = Progress(
-            environment, await self._offload(self._repository.count_by_key), self._node.view.rollback.undoes_rotation
+            environment, await self._executor(self._repository.count_by_key), self._node.view.rollback.undoes_rotation
         )
         if environment.current_key_id is not None:
             self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
@@ -133,7 +133,7 @@ class RotationService(Component):
         NoSecret.
         """
         async with self._lock:
-            permit = self._authority.authorize(call, "manage secret", audit="later")
+            permit = self._authorizer.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._load_state()
             if environment.next_key is not None and self._is_usable(environment.next_key, keyring):
                 return PrepareResult(False, current, environment.next_key.key_id)
@@ -151,7 +151,7 @@ class RotationService(Component):
                     next_step="make room there, then run this again",
                 ) from None
             key = KeyRecord(secret.id, secret.make_canary(self._random), now)
-            await self._offload(self._repository.prepare, self._node.state.server, self._node.state.epoch, key)
+            await self._executor(self._repository.prepare, self._node.state.server, self._node.state.epoch, key)
             await self._keyring_store.update_if_present(lambda in_keyring: in_keyring.with_secret(secret))
             await self._node_sync.sync()
             return PrepareResult(True, current, secret.id)
@@ -168,7 +168,7 @@ class RotationService(Component):
         Raises NotMaster, RotationRefused, ServerNotFound, StaleEpoch.
         """
         async with self._lock:
-            permit = self._authority.authorize(call, "manage secret", audit="later")
+            permit = self._authorizer.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._load_state()
             enrolled = self._node.view.enrolled
             unknown = sorted(set(without) - enrolled.keys())
@@ -189,7 +189,7 @@ class RotationService(Component):
             if dry_run:
                 return SwitchResult(True, current, replies)
             permit.audit("rotate secret", ",".join(without), next_key.key_id.hex())
-            await self._offload(
+            await self._executor(
                 self._repository.switch,
                 self._node.state.server,
                 self._node.state.epoch,
@@ -199,7 +199,7 @@ class RotationService(Component):
             )
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
-            switched = await self._offload(self._environment.read)
+            switched = await self._executor(self._environment.read)
             await self._keyring_store.update_if_present(lambda in_keyring: reconcile_keyring(in_keyring, switched))
             await self._node_sync.sync_and_wait()
             return SwitchResult(True, next_key.key_id, replies)
@@ -235,7 +235,7 @@ class RotationService(Component):
 
     async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> BatchResult:
         """Re-encrypt one batch of values under the current secret. Raises NotMaster, StaleEpoch, VersionConflict."""
-        permit = self._authority.authorize(call, "manage secret", audit="later")
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         keyring = self._node.keyring
         if keyring is None:
@@ -255,11 +255,11 @@ class RotationService(Component):
         that a value or a server may still use. Raises NotMaster, StaleEpoch.
         """
         async with self._lock:
-            permit = self._authority.authorize(call, "manage secret", audit="later")
+            permit = self._authorizer.authorize(call, "manage secret", audit="later")
             environment, keyring, current = await self._load_state()
             if self._node.view.rollback.undoes_rotation:
                 raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR)
-            counts, now = await self._offload(self._repository.count_by_key), self._node.clock.now().utc
+            counts, now = await self._executor(self._repository.count_by_key), self._node.clock.now().utc
             retired_at = _retirement_times(environment, keyring, self._node.ledger)
             pruned, kept = _select_prunable(retired_at, counts, now - timedelta(days=days), count)
             outdated = await self._find_outdated_server(current) if pruned else None
@@ -273,7 +273,7 @@ class RotationService(Component):
                 tags = sign_records(
                     [LedgerRecord(PRUNE, key_id.hex(), format_record_time(now)) for key_id in pruned], keyring, self._random
                 )
-                await self._offload(self._repository.prune, self._node.state.server, self._node.state.epoch, tags)
+                await self._executor(self._repository.prune, self._node.state.server, self._node.state.epoch, tags)
                 await self._node_sync.sync_and_wait()
             return PruneResult(pruned, kept)
 

@@ -71,17 +71,17 @@ class SecretService(Component):
         self._lock = asyncio.Lock()
 
     async def read_environment(self, call: Call) -> Environment:
-        self._authority.authorize(call, "manage secret", audit="never")
-        return await self._offload(self._repository.read)
+        self._authorizer.authorize(call, "manage secret", audit="never")
+        return await self._executor(self._repository.read)
 
     async def generate(self, call: Call) -> Environment:
         """Generate the first master secret of the environment. Raises NotMaster, SecretExists."""
-        permit = self._authority.authorize(call, "manage secret", audit="later")
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
         async with self._lock:
             self._node.require_master()
             await self._node_sync.sync_and_wait()
             self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
-            environment = await self._offload(self._repository.read)
+            environment = await self._executor(self._repository.read)
             if environment.current_key_id is not None:
                 raise SecretExists(
                     f"the environment has the master secret {environment.current_key_id.hex()}",
@@ -99,10 +99,10 @@ class SecretService(Component):
             # between loses no secret that the database names.
             await self._keyring_store.seal(keyring)
             key = KeyRecord(secret.id, secret.make_canary(self._random), now)
-            await self._offload(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
+            await self._executor(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
             self._node.keyring_holder.use(keyring)
             await self._node_sync.sync()
-            return await self._offload(self._repository.read)
+            return await self._executor(self._repository.read)
 
     def _require_keyring(self) -> Keyring:
         if self._node.keyring is None:
@@ -111,7 +111,7 @@ class SecretService(Component):
 
     async def backup(self, call: Call, passphrase: str | None, recipients: list[str], reminder: str | None) -> tuple[bytes, About]:
         """Return the whole keyring as an encrypted age file. This file counts as a backup only after somebody has verified it."""
-        permit = self._authority.authorize(call, "manage secret", audit="later")
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
         keyring = self._require_keyring()
         if passphrase is not None and reminder is not None and passphrase in reminder:
             raise InvalidValue(
@@ -140,7 +140,7 @@ class SecretService(Component):
         """Verify a backup that was read back: decrypt it, and check that it has all secrets. With `record`, the database then
         counts it as verified.
         """
-        permit = self._authority.authorize(call, "manage secret", audit="later")
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
         own_keyring = self._require_keyring()
         digest = backups.sha256(content)
         protection = "passphrase" if opener.passphrase is not None else "recipients"
@@ -164,7 +164,7 @@ class SecretService(Component):
             self._node.view.rollback.raise_if_repair_needed(own_keyring)
             timestamp = self._node.clock.now().utc
             entry = BackupRecord(digest, own_keyring.current.id, timestamp, place, protection)
-            await self._offload(
+            await self._executor(
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
             )
             await self._node_sync.sync()
@@ -174,8 +174,8 @@ class SecretService(Component):
         """Decrypt a backup, and check whether it has the secrets that this database needs. Raises the errors of
         `decrypt_backup`.
         """
-        permit = self._authority.authorize(call, "manage secret", audit="later")
-        environment = await self._offload(self._repository.read)
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
+        environment = await self._executor(self._repository.read)
         permit.audit("compare backup")
         keyring = await backups.decrypt_backup(content, opener)
         digest = backups.sha256(content)
@@ -192,13 +192,13 @@ class SecretService(Component):
 
         If an error is raised, nothing has changed. Raises WrongPassphrase, BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld.
         """
-        permit = self._authority.authorize(call, "manage secret", audit="later")
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
         if not self._node.settings.may_become_master:
             raise RestoreRefused(
                 "this server may not become master, so it keeps no keyring of its own",
                 next_step="restore on the master or on a standby (server.may_become_master)",
             )
-        environment = await self._offload(self._repository.read)
+        environment = await self._executor(self._repository.read)
         permit.audit("restore secret", "dry run" if dry_run else "")
         keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != environment.id:
@@ -236,14 +236,14 @@ class SecretService(Component):
         await self._node_sync.sync_and_wait()  # with the keyring, this server can check the records of prunes
         prunes = [each for each in self._node.ledger.prunes if bytes.fromhex(each.subject) in restored]
         if records := [LedgerRecord(CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
-            await self._offload(self._repository.add_records, sign_records(records, self._require_keyring(), self._random))
+            await self._executor(self._repository.add_records, sign_records(records, self._require_keyring(), self._random))
         await self._ledger_sync.add(replace(rotation, records=tuple(records)))
         await self._keyring_store.update(keyring.with_secrets_of)
         await self._fetcher.refresh()
 
     async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[NoticeResult]:
         """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""
-        permit = self._authority.authorize(call, "manage secret", audit="later")
+        permit = self._authorizer.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         await self._node_sync.sync()
         enrolled = self._node.view.enrolled

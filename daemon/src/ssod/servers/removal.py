@@ -10,17 +10,17 @@ from ssod.node.services import HaServices
 
 
 async def remove_server(
-    name: str, ha: HaServices, servers: ServerRepository, offload: BlockingExecutor, random: RandomBytes
+    name: str, ha: HaServices, servers: ServerRepository, executor: BlockingExecutor, random: RandomBytes
 ) -> None:
     """Revoke the server's certificates, and record the end of its enrolment. The record also covers a certificate that the server
     gets later. Raises ServerIsMaster, ServerNotFound.
     """
     await ha.node_sync.sync_and_wait()
     node = ha.node
-    enrolment_times = [each.enrolled_at for each in await offload(servers.all) if each.name == name]
+    enrolment_times = [each.enrolled_at for each in await executor(servers.all) if each.name == name]
     # Before the first secret, nobody could sign the record, and there is nothing to protect.
     records = tuple(removal_record(name, at) for at in enrolment_times if at is not None and node.ledger.secrets)
     # A server without a keyring cannot sign. The other servers then learn of the record from this server's ledger.
     tags = sign_records(records, node.keyring, random) if node.keyring is not None else {}
-    await offload(servers.remove, name, node.clock.now().utc, tags)
+    await executor(servers.remove, name, node.clock.now().utc, tags)
     await ha.ledger_sync.add(Ledger(node.ledger.environment, records=records))

@@ -22,25 +22,25 @@ class RevocationService(Component):
 
     def list_revocations(self, call: Call) -> list[Revocation]:
         """The revoked certificates that this server knows. This also works while the database is lost."""
-        self._authority.authorize(call, "manage servers", audit="never")
-        return self._authority.revocations
+        self._authorizer.authorize(call, "manage servers", audit="never")
+        return self._authorizer.revocations
 
     async def revoke(self, call: Call, certificate: Certificate) -> None:
         """Revoke a certificate. Raises InvalidValue, and LastCertificate if an enrolled server has no other one."""
-        permit = self._authority.authorize(call, "manage servers", audit="later")
+        permit = self._authorizer.authorize(call, "manage servers", audit="later")
         now = self._node.clock.now().utc
         checked = _validate(certificate, now)
         permit.audit("revoke certificate", f"{checked.name} {checked.key}")
-        await self._offload(self._repository.revoke, checked, now)
+        await self._executor(self._repository.revoke, checked, now)
         await self._node_sync.sync_and_wait()
-        await self._authority.reload([])
+        await self._authorizer.reload([])
 
     async def restore(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
-        self._authority.authorize(call, "manage servers", audit=("restore certificate", key))
+        self._authorizer.authorize(call, "manage servers", audit=("restore certificate", key))
         await self._node_sync.sync_and_wait()
-        await self._authority.reload([])
-        revocations = [LedgerRevocation(*each) for each in self._authority.revocations if each.key == key]
+        await self._authorizer.reload([])
+        revocations = [LedgerRevocation(*each) for each in self._authorizer.revocations if each.key == key]
         if not revocations:
             raise RevocationNotFound(f"no certificate with the key {key} is refused")
         node = self._node
@@ -49,9 +49,9 @@ class RevocationService(Component):
         records = {cancellation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
         # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.
         tags = sign_records(records, node.keyring, self._random) if node.keyring is not None else {}
-        await self._offload(self._repository.restore, revocations[0].name, key, tags)
+        await self._executor(self._repository.restore, revocations[0].name, key, tags)
         await self._ledger_sync.add(Ledger(node.ledger.environment, records=tuple(records)))
-        await self._authority.reload([])
+        await self._authorizer.reload([])
 
 
 def _validate(certificate: Certificate, now: datetime) -> Certificate:

@@ -29,8 +29,8 @@ class ServerRoutes(Component, RouteGroup):
 
     @route("GET", "/v1/servers", "List the enrolled servers", "manage servers")
     async def list_servers(self, request: Request) -> Servers:
-        self._authority.authorize(request.call, "manage servers", audit="never")
-        servers = await self._offload(self._servers.all)
+        self._authorizer.authorize(request.call, "manage servers", audit="never")
+        servers = await self._executor(self._servers.all)
         return Servers(servers=[self._server_answer(each) for each in servers])
 
     @route(
@@ -42,10 +42,10 @@ class ServerRoutes(Component, RouteGroup):
         problems=(VersionConflict, InvalidValue),
     )
     async def enrol(self, request: Request) -> Server:
-        permit = self._authority.authorize(request.call, "manage servers", audit="later")
+        permit = self._authorizer.authorize(request.call, "manage servers", audit="later")
         body, name = request.decode(ServerBody), check_name("server", request.path[0])
         permit.audit("enrol server", name)
-        server = await self._offload(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
+        server = await self._executor(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
         await self._ha.heartbeat.force_report()
         await self._ha.fetcher.refresh()
         return self._server_answer(server)
@@ -58,12 +58,12 @@ class ServerRoutes(Component, RouteGroup):
         problems=(ServerNotFound, ServerIsMaster),
     )
     async def remove(self, request: Request) -> ServerRemoved:
-        permit = self._authority.authorize(request.call, "manage servers", audit="later")
+        permit = self._authorizer.authorize(request.call, "manage servers", audit="later")
         name = request.path[0]
         permit.audit("remove server", name)
-        await remove_server(name, self._ha, self._servers, self._offload, self._random)
-        await self._authority.reload()
-        revoked = [revocation_answer(each) for each in self._authority.revocations if each.name == name]
+        await remove_server(name, self._ha, self._servers, self._executor, self._random)
+        await self._authorizer.reload()
+        revoked = [revocation_answer(each) for each in self._authorizer.revocations if each.name == name]
         return ServerRemoved(revoked=revoked)
 
     def _server_answer(self, server: ServerRecord) -> Server:

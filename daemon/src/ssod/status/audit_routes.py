@@ -15,6 +15,6 @@ class AuditRoutes(Component, RouteGroup):
 
     @route("GET", "/v1/audit/head", "Show the last line number and hash of the audit log", "read audit")
     def head(self, request: Request) -> AuditHead:
-        self._authority.authorize(request.call, "read audit", audit="never")
+        self._authorizer.authorize(request.call, "read audit", audit="never")
         head = self._audit.head
         return AuditHead(sequence=head.sequence, head=head.chain)

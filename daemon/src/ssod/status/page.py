@@ -76,9 +76,9 @@ class StatusPage(Component):
             found.append("the current master secret has no verified backup: run backup_secret.yml")
         if node.takeover.state is not None and node.settings.promotion.is_automatic:
             found.extend(describe_pause(each) for each in active_pauses(node.takeover.state.pauses, node.takeover.state.now))
-        if self._authority.disabled_at is not None:
+        if self._authorizer.disabled_at is not None:
             found.append(
-                f"SSO is disabled everywhere since {self._authority.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
+                f"SSO is disabled everywhere since {self._authorizer.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
             )
         return found
 
@@ -94,7 +94,7 @@ class StatusPage(Component):
     def recent_audit_lines(self, call: Call) -> tuple[list[AuditLine] | None, str | None]:
         """The last lines of this server's audit log, newest first. If the caller has no right to see them: None, and the reason."""
         try:
-            self._authority.authorize(call, "read audit", audit="never")
+            self._authorizer.authorize(call, "read audit", audit="never")
         except (Forbidden, DatabaseUnavailable) as refusal:
             return None, refusal.detail
         return self._audit.recent_lines[::-1], None

@@ -20,7 +20,7 @@ class PeerStatusRoutes(Component, RouteGroup):
 
     @route("POST", "/v1/look", "Ask every enrolled server for its state", "manage servers", body=LookBody)
     async def list_statuses(self, request: Request) -> schemas.Looks:
-        self._authority.authorize(request.call, "manage servers", audit="never")
+        self._authorizer.authorize(request.call, "manage servers", audit="never")
         return schemas.Looks(await self._collector.collect(request.call, selftest=request.decode(LookBody).selftest))
 
     @route("POST", "/v1/peer/look", "Show the state of this server to another one", ENROLLED, body=LookBody)

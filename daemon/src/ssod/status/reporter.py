@@ -112,7 +112,7 @@ class StatusReporter(Component):
             current_key_id=environment.current_key_id.hex() if environment.current_key_id else None,
             backup_verified_at=format_timestamp(backup.verified_at) if backup else None,
             backup_place=backup.place if backup else None,
-            disabled_at=format_timestamp(self._authority.disabled_at),
+            disabled_at=format_timestamp(self._authorizer.disabled_at),
         )
 
     def _rollback(self) -> Rollback | None:
@@ -158,13 +158,13 @@ class StatusReporter(Component):
 
     def _certificate_status(self) -> schemas.Certificate:
         certificate = self._identity()
-        expires, authority = certificate.expiry
+        expires, authorizer = certificate.expiry
         return schemas.Certificate(
             key=certificate.key,
             serial=certificate.serial,
             expires_at=format_timestamp(expires),
             days_left=days_left(expires, self._node.clock.now()),
-            expiring_authority=authority or "",
+            expiring_authority=authorizer or "",
             issuer=certificate.issuer,
             authorities=list(certificate.authorities),
             revoked=self._node.certificate.removal_message is not None,

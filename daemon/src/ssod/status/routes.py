@@ -72,7 +72,7 @@ class StatusRoutes(Component, RouteGroup):
 
     @route("POST", "/v1/refresh", "Read the database, and ask the master for the keyring", "manage servers", body=Empty)
     async def refresh(self, request: Request) -> schemas.Status:
-        self._authority.authorize(request.call, "manage servers", audit="never")
+        self._authorizer.authorize(request.call, "manage servers", audit="never")
         request.decode(Empty)
         await self._fetcher.refresh()
         await self._node_sync.sync_if_stale(reports=True)
@@ -80,7 +80,7 @@ class StatusRoutes(Component, RouteGroup):
 
     @route("POST", "/v1/selftest", "Encrypt a random value, and decrypt it", "manage servers", body=Empty, problems=ENCRYPT_ERRORS)
     async def selftest(self, request: Request) -> schemas.SelfTest:
-        self._authority.authorize(request.call, "manage servers", audit="never")
+        self._authorizer.authorize(request.call, "manage servers", audit="never")
         request.decode(Empty)
         key_id, seconds = await self._encryption.selftest(request.call)
         return schemas.SelfTest(ok=True, key_id=key_id, micros=round(seconds * 1_000_000))

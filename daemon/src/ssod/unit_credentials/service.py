@@ -59,9 +59,9 @@ class UnitCredentialService(Component):
         )
 
     async def list_grants(self, call: Call, application_name: str) -> list[UnitCredential]:
-        application = await self._authority.get_application(application_name)
-        self._authority.authorize(call, "list configuration", application, audit="never")
-        return await self._offload(self._repository.list_grants, application.name)
+        application = await self._authorizer.get_application(application_name)
+        self._authorizer.authorize(call, "list configuration", application, audit="never")
+        return await self._executor(self._repository.list_grants, application.name)
 
     async def get(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
         for grant in await self.list_grants(call, application_name):
@@ -73,8 +73,8 @@ class UnitCredentialService(Component):
         """Create or change a grant. Returns whether this changes anything. The application must already have the field whose value
         the unit gets. The configuration that contains this value can be created later.
         """
-        application = await self._authority.get_application(grant.application)
-        permit = self._authority.authorize(call, "manage unit credentials", application, audit="later")
+        application = await self._authorizer.get_application(grant.application)
+        permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
         check_unit_names(grant.unit, grant.credential)
         check_name("configuration", grant.config)
         require_config_store(application)
@@ -83,14 +83,14 @@ class UnitCredentialService(Component):
             permit.audit(
                 "change unit credential", f"{grant.application}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}"
             )
-        return await self._offload(self._repository.put, grant, dry_run=dry_run)
+        return await self._executor(self._repository.put, grant, dry_run=dry_run)
 
     async def delete(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
-        application = await self._authority.get_application(application_name)
-        permit = self._authority.authorize(call, "manage unit credentials", application, audit="later")
+        application = await self._authorizer.get_application(application_name)
+        permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
         if not dry_run:
             permit.audit("delete unit credential", f"{application.name}: {credential} of {unit}")
-        return await self._offload(self._repository.delete, application.name, unit, credential, dry_run=dry_run)
+        return await self._executor(self._repository.delete, application.name, unit, credential, dry_run=dry_run)
 
     async def load(self, call: Call, unit: str, credential: str) -> bytes:
         """Return the value of the credential that a unit asks for. The unit itself is the caller. It needs a grant, but no role.
@@ -106,7 +106,7 @@ class UnitCredentialService(Component):
                 act="load unit credential",
                 subject=credential,
             ) from None
-        permit = self._authority.authorize(call, NO_ROLE, audit="later")
+        permit = self._authorizer.authorize(call, NO_ROLE, audit="later")
         return await self._configurations.get_value(permit, "load unit credential", grant.application, grant.config, grant.field)
 
     async def _find_grant(self, unit: str, credential: str) -> UnitCredential:
@@ -114,5 +114,5 @@ class UnitCredentialService(Component):
         template = template_name(unit)
         units = [unit, template] if template else [unit]
         key = ("", tuple(f"{each}/{credential}" for each in units))
-        grant, _ = await self._cache.read(key, lambda: self._offload(self._repository.find, units, credential))
+        grant, _ = await self._cache.read(key, lambda: self._executor(self._repository.find, units, credential))
         return grant
