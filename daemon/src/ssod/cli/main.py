@@ -16,7 +16,7 @@ from ssod import __version__
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.exit_codes import DESCRIPTIONS, ExitCode
 from ssod.cli.common.output import echo, escape_line, print_error
-from ssod.cli.common.session import DEFAULT_SOCKET, Session
+from ssod.cli.common.session import Session
 from ssod.cli.common.steps import StepLog
 from ssod.cli.entsso import hints
 from ssod.cli.fast import fastpath
@@ -82,7 +82,7 @@ def ssoctl(
     context: typer.Context,
     socket: Annotated[
         Path, typer.Option("--socket", envvar="SSOD_SOCKET", metavar="PATH", readable=False, help="The unix socket of ssod.")
-    ] = DEFAULT_SOCKET,
+    ] = Path(fastpath.DEFAULT_SOCKET),
     _version: Annotated[
         bool, typer.Option("--version", callback=_show_version, is_eager=True, help="Show the version and build of ssoctl.")
     ] = False,

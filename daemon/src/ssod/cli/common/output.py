@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 import re
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
 
@@ -15,6 +15,10 @@ from ssod.cli.common.errors import CliError
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
+
+    from ssod.cli.common.client import Response
+
+T = TypeVar("T")
 
 # Wider than all our tables. Rich would fold a narrow column to one letter a line, and grep would not find a folded name.
 TABLE_WIDTH = 4096
@@ -71,8 +75,8 @@ def print_bytes(value: bytes) -> None:
     sys.stdout.buffer.flush()
 
 
-def print_table(*parts: RenderableType) -> None:
-    """Print tables and other renderables of Rich. Each row is one line, even if the terminal is narrower: a name that is divided
+def print_table(table: RenderableType) -> None:
+    """Print a table. Each row is one line, even if the terminal is narrower: a name that is divided
     between two lines could not be copied.
     """
     from rich.console import Console
@@ -80,9 +84,22 @@ def print_table(*parts: RenderableType) -> None:
     console = Console(highlight=False, markup=False, emoji=False)
     options = console.options.update(width=TABLE_WIDTH)  # with TERM=dumb, Rich ignores Console(width=...)
     with suppress(BrokenPipeError):
-        for part in parts:
-            for line in console.render_lines(part, options, pad=False):
-                print("".join(segment.text for segment in line).rstrip())
+        for line in console.render_lines(table, options, pad=False):
+            print("".join(segment.text for segment in line).rstrip())
+
+
+def print_json_or_table(response: Response[T], build_table: Callable[[T], RenderableType], *, as_json: bool) -> None:
+    if as_json:
+        print_document(response.raw)
+    else:
+        print_table(build_table(response.document))
+
+
+def print_json_or_text(response: Response[T], text: str, *, as_json: bool) -> None:
+    if as_json:
+        print_document(response.raw)
+    else:
+        echo(text)
 
 
 def warn(line: str) -> None:

@@ -11,12 +11,12 @@ import msgspec
 from ssod.cli.common.client import READ_TIMEOUT
 from ssod.cli.common.output import escape_line
 from ssod.core.ha import staleness
-from ssod.schemas.access import Role
-from ssod.schemas.applications import Application, Config, ConfigLine, UnitCredential
+from ssod.schemas.access import Roles
+from ssod.schemas.applications import Application, Applications, Config, Configs, UnitCredentials
 from ssod.schemas.mappings import Credentials, Mapping
 from ssod.schemas.master import Master
 from ssod.schemas.secret import Key, Rotation, Secret
-from ssod.schemas.servers import Noticed, Revocation, Server
+from ssod.schemas.servers import Noticed, Revocations, Server
 from ssod.schemas.status import Environment, Sealing, Status, ThisServer
 
 if TYPE_CHECKING:
@@ -164,10 +164,10 @@ def _environment_rows(environment: Environment | None) -> list[tuple[str, str | 
     ]
 
 
-def revocations_table(revocations: Iterable[Revocation]) -> Table:
+def revocations_table(listing: Revocations) -> Table:
     return build_table(
         ["certificate of", "revoked", "would expire", "serial", "key"],
-        [[each.name, each.revoked_at, each.expires_at, each.serial, each.key] for each in revocations],
+        [[each.name, each.revoked_at, each.expires_at, each.serial, each.key] for each in listing.revocations],
     )
 
 
@@ -295,7 +295,7 @@ def keys_table(keys: Iterable[Key], held_key_ids: Iterable[str]) -> Table:
     )
 
 
-def applications_table(applications: Iterable[Application]) -> Table:
+def applications_table(listing: Applications) -> Table:
     return build_table(
         ["application", "type", "enabled", "fields", "version", "description"],
         [
@@ -307,7 +307,7 @@ def applications_table(applications: Iterable[Application]) -> Table:
                 format_number(application.version),
                 application.description,
             ]
-            for application in applications
+            for application in listing.applications
         ],
     )
 
@@ -336,10 +336,10 @@ def _format_flag(value: bool | int) -> str:
     return ("yes" if value else "no") if isinstance(value, bool) else str(value)
 
 
-def roles_table(roles: Iterable[Role]) -> Table:
+def roles_table(listing: Roles) -> Table:
     return build_table(
         ["role", "members", "in this server's configuration"],
-        [[role.role, ", ".join(role.members), ", ".join(role.configured)] for role in roles],
+        [[role.role, ", ".join(role.members), ", ".join(role.configured)] for role in listing.roles],
     )
 
 
@@ -347,10 +347,10 @@ def _field_names(application: Application) -> str:
     return ", ".join(f"{field.name} {MASKED}" if field.masked else field.name for field in application.fields)
 
 
-def configs_table(configs: Iterable[ConfigLine]) -> Table:
+def configs_table(listing: Configs) -> Table:
     return build_table(
         ["configuration", "version", "changed", "fields"],
-        [[config.name, format_number(config.version), config.updated_at, ", ".join(config.fields)] for config in configs],
+        [[config.name, format_number(config.version), config.updated_at, ", ".join(config.fields)] for config in listing.configs],
     )
 
 
@@ -362,10 +362,10 @@ def config_table(config: Config) -> Table:
     )
 
 
-def unit_credentials_table(credentials: Iterable[UnitCredential]) -> Table:
+def unit_credentials_table(listing: UnitCredentials) -> Table:
     return build_table(
         ["unit", "credential", "configuration", "field"],
-        [[each.unit, each.credential, each.config, each.field] for each in credentials],
+        [[each.unit, each.credential, each.config, each.field] for each in listing.unit_credentials],
     )
 
 

@@ -11,10 +11,11 @@ import typer
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.json_input import read_json_object
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
+from ssod.cli.common.output import echo, print_document, print_json_or_table
 from ssod.cli.common.principals import exclude_principals, warn_of_unknown
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import ApplicationName, AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import application_table, applications_table
 from ssod.schemas.applications import Application, ApplicationDeleted, Applications, ApplicationWritten
@@ -26,20 +27,14 @@ app = typer.Typer(no_args_is_help=True, help="Manage applications, their users a
 def list_applications(context: typer.Context, as_json: AsJson = False) -> None:
     """List the applications that you may see."""
     response = get_session(context).client.get(api_path("applications"), Applications)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(applications_table(response.document.applications))
+    print_json_or_table(response, applications_table, as_json=as_json)
 
 
 @app.command("show")
 def show_application(context: typer.Context, name: ApplicationName, as_json: AsJson = False) -> None:
     """Show one application."""
     response = get_session(context).client.get(api_path("applications", name), Application)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(application_table(response.document))
+    print_json_or_table(response, application_table, as_json=as_json)
 
 
 @app.command()
@@ -48,12 +43,7 @@ def put(
     *,
     name: ApplicationName,
     file: Annotated[
-        Path,
-        typer.Argument(
-            metavar="FILE",
-            readable=False,
-            help="The application as JSON, in the form of `application show --json`; `-` for standard input.",
-        ),
+        Path, path_argument("The application as JSON, in the form of `application show --json`; `-` for standard input.")
     ],
     if_version: IfVersion = None,
     accept_data_loss: Annotated[

@@ -11,17 +11,16 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN, read_input
+from ssod.cli.common.options import ApplicationName, path_option
 from ssod.cli.common.output import print_bytes
-from ssod.cli.common.session import ApplicationName, get_session
+from ssod.cli.common.session import get_session
 from ssod.core.text import NotText, decode_file
 from ssod.schemas.applications import Ciphertext, Plaintext
 
 EncryptionContext = Annotated[
     str, typer.Argument(metavar="CONTEXT", help="Any text that names the place of the value. Decryption needs the same text.")
 ]
-InputFile = Annotated[
-    Path, typer.Option("--file", metavar="FILE", readable=False, help="Read the value from this file. Default: standard input.")
-]
+InputFile = Annotated[Path, path_option("--file", "Read the value from this file. Default: standard input.")]
 
 
 def encrypt(

@@ -14,9 +14,10 @@ from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.files import STDIN
 from ssod.cli.common.json_input import read_json_object, require_strings
-from ssod.cli.common.output import echo, print_document, print_table, warn_if_cached
+from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
+from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table, warn_if_cached
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
-from ssod.cli.common.session import ApplicationName, AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import config_table, configs_table
 from ssod.cli.data.execute import CommandWithProgram
@@ -34,10 +35,7 @@ ConfigName = Annotated[str, typer.Argument(metavar="NAME")]
 def list_configs(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """List the configurations of an application: names, versions and fields, but no values."""
     response = get_session(context).client.get(api_path("applications", application, "config"), Configs)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(configs_table(response.document.configs))
+    print_json_or_table(response, configs_table, as_json=as_json)
 
 
 @app.command()
@@ -70,10 +68,7 @@ def put(
     application: ApplicationName,
     name: ConfigName,
     file: Annotated[
-        Path | None,
-        typer.Argument(
-            metavar="[FILE]", readable=False, help='All properties as JSON: {"field": "text", ...}; `-` for standard input.'
-        ),
+        Path | None, path_argument('All properties as JSON: {"field": "text", ...}; `-` for standard input.', metavar="[FILE]")
     ] = None,
     assignments: Annotated[
         list[str] | None,
@@ -159,10 +154,11 @@ def delete(
     if not dry_run:
         confirm(f"delete configuration {application}/{name}: its values are lost", yes=yes)
     response = client.change("DELETE", path, None, Deleted, _step(application, name, "deleted"), dry_run=dry_run)
-    if as_json:
-        print_document(response.raw)
-    else:
-        echo(f"{application}/{name}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted")
+    print_json_or_text(
+        response,
+        f"{application}/{name}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted",
+        as_json=as_json,
+    )
 
 
 def _confirm_removals(client: Client, application: str, name: str, body: dict[str, object]) -> None:

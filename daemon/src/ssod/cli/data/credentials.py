@@ -12,8 +12,16 @@ import typer
 from ssod.cli.common.client import Response, api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN, read_line_file
-from ssod.cli.common.output import echo, print_bytes, print_document, print_table, warn_if_cached
-from ssod.cli.common.session import ApplicationName, AsJson, get_session
+from ssod.cli.common.options import ApplicationName, AsJson, path_option
+from ssod.cli.common.output import (
+    echo,
+    print_bytes,
+    print_document,
+    print_json_or_text,
+    print_table,
+    warn_if_cached,
+)
+from ssod.cli.common.session import get_session
 from ssod.cli.common.tables import credentials_table
 from ssod.schemas.mappings import Credentials, Ticket
 
@@ -34,10 +42,7 @@ def get(context: typer.Context, application: ApplicationName, field: FieldOption
 def issue(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """Print a ticket. Give it to a trusted program, which can exchange the ticket for your credentials within a few minutes."""
     response = get_session(context).client.query(api_path("applications", application, "tickets"), {}, Ticket)
-    if as_json:
-        print_document(response.raw)
-    else:
-        echo(response.document.ticket)
+    print_json_or_text(response, response.document.ticket, as_json=as_json)
 
 
 @ticket_app.command()
@@ -51,10 +56,7 @@ def redeem(
             "--sender", metavar="PRINCIPAL", help="The principal that sent the ticket. The ticket must have been issued to it."
         ),
     ] = None,
-    file: Annotated[
-        Path,
-        typer.Option("--file", metavar="FILE", readable=False, help="Read the ticket from this file. Default: standard input."),
-    ] = STDIN,
+    file: Annotated[Path, path_option("--file", "Read the ticket from this file. Default: standard input.")] = STDIN,
     field: FieldOption = None,
     as_json: AsJson = False,
 ) -> None:

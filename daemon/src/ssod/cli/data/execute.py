@@ -14,8 +14,9 @@ from typer.core import TyperCommand
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import UsageError
+from ssod.cli.common.options import ApplicationName
 from ssod.cli.common.output import warn_if_cached
-from ssod.cli.common.session import ApplicationName, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.data.ramfs import create_ramfs
 from ssod.cli.data.startup_retry import retry_during_startup
 from ssod.schemas.applications import Config

@@ -14,9 +14,10 @@ import typer
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import CliError, ProblemError
 from ssod.cli.common.files import check_output_path, stream_size, write_file
+from ssod.cli.common.options import AsJson, DryRun, path_argument, path_option
 from ssod.cli.common.output import echo, print_document
 from ssod.cli.common.progress import progress_bar
-from ssod.cli.common.session import AsJson, DryRun, Session, get_session
+from ssod.cli.common.session import Session, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import Page, render_export
@@ -27,10 +28,7 @@ from ssod.schemas.export import Counts, Imported
 def export(
     context: typer.Context,
     output: Annotated[
-        Path | None,
-        typer.Option(
-            "--output", metavar="FILE", readable=False, help="The file for the export (mode 0600). Default: standard output."
-        ),
+        Path | None, path_option("--output", "The file for the export (mode 0600). Default: standard output.")
     ] = None,
 ) -> None:
     """Export the whole store as YAML, with encrypted values.
@@ -60,9 +58,7 @@ def _fetch_pages(client: Client) -> Iterator[Page]:
 def import_store(
     context: typer.Context,
     *,
-    file: Annotated[
-        Path, typer.Argument(metavar="FILE", readable=False, help="A file that `export` has written; `-` for standard input.")
-    ],
+    file: Annotated[Path, path_argument("A file that `export` has written; `-` for standard input.")],
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:

@@ -20,11 +20,12 @@ import typer
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import CliError, ProblemError, UsageError
 from ssod.cli.common.files import STDIN, read_error, warn_if_readable, write_file
+from ssod.cli.common.options import ApplicationName, AsJson, DryRun, Yes, path_argument
 from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.principals import BulkPrincipalCheck
 from ssod.cli.common.progress import ProgressCallback, progress_bar
 from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
-from ssod.cli.common.session import ApplicationName, AsJson, DryRun, Session, Yes, get_session
+from ssod.cli.common.session import Session, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.formats.csv_reader import LineError, MappingEntry
 from ssod.cli.formats.mapping_reader import Format, read_mappings
@@ -66,10 +67,7 @@ def load(
     context: typer.Context,
     *,
     application: ApplicationName,
-    file: Annotated[
-        Path,
-        typer.Argument(metavar="FILE", readable=False, help="A list of mappings in YAML, JSON or CSV; `-` for standard input."),
-    ],
+    file: Annotated[Path, path_argument("A list of mappings in YAML, JSON or CSV; `-` for standard input.")],
     file_format: Annotated[
         Format | None,
         typer.Option("--format", help="The format. Default: from the file's name (.yml, .yaml, .json, .csv, .tsv or .txt)."),

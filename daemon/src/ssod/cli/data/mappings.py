@@ -12,10 +12,11 @@ import typer
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.json_input import read_json_object, require_strings
-from ssod.cli.common.output import echo, print_document, print_table, warn
+from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_option
+from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table, warn
 from ssod.cli.common.principals import warn_of_unknown
 from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
-from ssod.cli.common.session import ApplicationName, AsJson, DryRun, IfVersion, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import mapping_table, mappings_table
 from ssod.cli.data.mapping_load import load
@@ -59,10 +60,7 @@ def list_mappings(
 def show_mapping(context: typer.Context, application: ApplicationName, principal: Principal, as_json: AsJson = False) -> None:
     """Show one mapping: which fields are set, but no values."""
     response = get_session(context).client.get(_mapping_path(application, principal), Mapping)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(mapping_table(response.document))
+    print_json_or_table(response, mapping_table, as_json=as_json)
 
 
 @app.command()
@@ -84,11 +82,8 @@ def put(
     ] = None,
     credentials: Annotated[
         Path | None,
-        typer.Option(
-            "--credentials",
-            metavar="FILE",
-            readable=False,
-            help='All credentials as JSON: {"field": "text", ...}; `-` for standard input. Default: unchanged.',
+        path_option(
+            "--credentials", 'All credentials as JSON: {"field": "text", ...}; `-` for standard input. Default: unchanged.'
         ),
     ] = None,
     ask: Annotated[bool, typer.Option("--ask", help="Ask for each field at the terminal, without an echo.")] = False,
@@ -154,10 +149,11 @@ def delete(
     if not dry_run:
         confirm(f"delete mapping {application}/{principal}: its credentials are lost", yes=yes)
     response = client.change("DELETE", path, None, Deleted, _step(application, principal, "deleted"), dry_run=dry_run)
-    if as_json:
-        print_document(response.raw)
-    else:
-        echo(f"{application}/{principal}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted")
+    print_json_or_text(
+        response,
+        f"{application}/{principal}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted",
+        as_json=as_json,
+    )
 
 
 app.command("load")(load)

@@ -7,9 +7,10 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.options import ApplicationName, AsJson, DryRun, Yes
+from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import ApplicationName, AsJson, DryRun, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import unit_credentials_table
 from ssod.schemas.applications import UnitCredential, UnitCredentials, UnitCredentialWritten
@@ -26,10 +27,7 @@ Credential = Annotated[str, typer.Argument(metavar="CREDENTIAL", help="The name 
 def list_credentials(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """List what an application gives to units: names, but no values."""
     response = get_session(context).client.get(api_path("applications", application, "unit-credentials"), UnitCredentials)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(unit_credentials_table(response.document.unit_credentials))
+    print_json_or_table(response, unit_credentials_table, as_json=as_json)
 
 
 @app.command("set")
@@ -76,10 +74,7 @@ def delete(
     response = client.change(
         "DELETE", path, None, UnitCredential, _step(application, unit, credential, "taken away"), dry_run=dry_run
     )
-    if as_json:
-        print_document(response.raw)
-    else:
-        echo(f"{credential} {'would be' if dry_run else 'is'} taken away from {unit}")
+    print_json_or_text(response, f"{credential} {'would be' if dry_run else 'is'} taken away from {unit}", as_json=as_json)
 
 
 def _credential_path(application: str, unit: str, credential: str) -> str:

@@ -11,9 +11,10 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import check_output_path, write_file
+from ssod.cli.common.options import DryRun, path_argument, path_option
 from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.progress import progress_bar
-from ssod.cli.common.session import DryRun, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.entsso.accounts import AccountMap, add_missing_accounts, read_accounts
 from ssod.cli.entsso.plan import Plan
@@ -30,10 +31,7 @@ app = typer.Typer(no_args_is_help=True, help="Import from Microsoft's Enterprise
 # More problems than this are only counted.
 MAX_LISTED = 50
 
-Files = Annotated[
-    list[Path],
-    typer.Argument(metavar="FILE...", readable=False, help="XML of ssomanage, exports of the snap-in, or settings of BTDF."),
-]
+Files = Annotated[list[Path], path_argument("XML of ssomanage, exports of the snap-in, or settings of BTDF.", metavar="FILE...")]
 NewNames = Annotated[
     list[str] | None,
     typer.Option(
@@ -45,21 +43,14 @@ ExcludedApplications = Annotated[
 ]
 PasswordFile = Annotated[
     Path | None,
-    typer.Option(
+    path_option(
         "--passphrase-file",
-        metavar="FILE",
-        readable=False,
-        help="A file with the password of encrypted exports, on one line. Without it, you are asked at the terminal.",
+        "A file with the password of encrypted exports, on one line. Without it, you are asked at the terminal.",
     ),
 ]
 IdentityFile = Annotated[
     Path | None,
-    typer.Option(
-        "--identity-file",
-        metavar="KEY",
-        readable=False,
-        help="The file from `original key`, which decrypts the export of a running server.",
-    ),
+    path_option("--identity-file", "The file from `original key`, which decrypts the export of a running server.", metavar="KEY"),
 ]
 Environment = Annotated[
     str | None, typer.Option("--environment", metavar="NAME", help="The environment to import from a spreadsheet of BTDF.")
@@ -75,7 +66,7 @@ Encoding = Annotated[
 @app.command()
 def key(
     context: typer.Context,
-    output: Annotated[Path, typer.Option("--output", metavar="KEY", readable=False, help="The file for the key (mode 0600).")],
+    output: Annotated[Path, path_option("--output", "The file for the key (mode 0600).", metavar="KEY")],
 ) -> None:
     """Create a key that protects an export from a running Enterprise Single Sign-On server.
 
@@ -97,8 +88,8 @@ def key(
 def decrypt(
     context: typer.Context,
     *,
-    file: Annotated[Path, typer.Argument(metavar="FILE", readable=False, help="An export of the snap-in or of a running server.")],
-    output: Annotated[Path, typer.Option("--output", metavar="FILE", readable=False, help="The file for the text (mode 0600).")],
+    file: Annotated[Path, path_argument("An export of the snap-in or of a running server.")],
+    output: Annotated[Path, path_option("--output", "The file for the text (mode 0600).")],
     password: PasswordFile = None,
     identity: IdentityFile = None,
 ) -> None:
@@ -116,12 +107,7 @@ def decrypt(
 def accounts(
     *,
     files: Files,
-    output: Annotated[
-        Path,
-        typer.Option(
-            "--output", metavar="FILE", readable=False, help="The file for the list of accounts. Its existing lines are kept."
-        ),
-    ],
+    output: Annotated[Path, path_option("--output", "The file for the list of accounts. Its existing lines are kept.")],
     without: ExcludedApplications = None,
     environment: Environment = None,
     encoding: Encoding = None,
@@ -146,12 +132,7 @@ def import_files(
     files: Files,
     accounts: Annotated[
         Path | None,
-        typer.Option(
-            "--accounts",
-            metavar="FILE",
-            readable=False,
-            help="The file that names the principal for each Windows account (see `original accounts`).",
-        ),
+        path_option("--accounts", "The file that names the principal for each Windows account (see `original accounts`)."),
     ] = None,
     name: NewNames = None,
     without: ExcludedApplications = None,
@@ -168,11 +149,10 @@ def import_files(
     ] = False,
     tables: Annotated[
         Path | None,
-        typer.Option(
+        path_option(
             "--tables",
+            "Write tables for mappings without credentials to this directory. Default: `mappings` beside the accounts.",
             metavar="DIRECTORY",
-            readable=False,
-            help="Write tables for mappings without credentials to this directory. Default: `mappings` beside the accounts.",
         ),
     ] = None,
     password: PasswordFile = None,

@@ -11,8 +11,9 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import Refused, UsageError
 from ssod.cli.common.files import read_input
+from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, print_document
-from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.secret import escrow
 from ssod.cli.secret.backup_file import describe_backup
@@ -26,7 +27,7 @@ app = typer.Typer(no_args_is_help=True, help="Check a backup, or split the key f
 def verify(
     context: typer.Context,
     *,
-    file: Annotated[Path, typer.Argument(metavar="FILE", readable=False, help="The backup.")],
+    file: Annotated[Path, path_argument("The backup.")],
     passphrase_file: PassphraseFile = None,
     identity_file: IdentityFile = None,
     share_files: ShareFiles = None,
@@ -72,13 +73,7 @@ def shares(
         ),
     ],
     output: Annotated[
-        Path,
-        typer.Option(
-            "--output",
-            metavar="DIRECTORY",
-            readable=False,
-            help="The new directory for escrow.json and the holders' files NAME.age.",
-        ),
+        Path, path_option("--output", "The new directory for escrow.json and the holders' files NAME.age.", metavar="DIRECTORY")
     ],
     as_json: AsJson = False,
 ) -> None:

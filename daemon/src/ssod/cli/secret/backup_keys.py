@@ -11,6 +11,7 @@ import typer
 
 from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.files import parse_line, read_input, warn_if_readable
+from ssod.cli.common.options import path_option
 from ssod.cli.common.output import warn
 from ssod.cli.common.prompts import is_interactive, prompt_new_passphrase, prompt_passphrase
 from ssod.core.text import IDENTITY_PREFIX, NotText, decode_file, find_identities, legacy_passphrases
@@ -18,34 +19,21 @@ from ssod.core.validation_messages import unusual_character_hint
 
 PassphraseFile = Annotated[
     Path | None,
-    typer.Option(
+    path_option(
         "--passphrase-file",
-        metavar="FILE",
-        readable=False,
-        help="A file with the passphrase on one line; `-` for standard input. Without it, you are asked at the terminal.",
+        "A file with the passphrase on one line; `-` for standard input. Without it, you are asked at the terminal.",
     ),
 ]
-OutputFile = Annotated[
-    Path,
-    typer.Option(
-        "--output", metavar="FILE", readable=False, help="The file for the backup. Its description is written to FILE.about.json."
-    ),
-]
+OutputFile = Annotated[Path, path_option("--output", "The file for the backup. Its description is written to FILE.about.json.")]
 Recipients = Annotated[
     list[str] | None,
     typer.Option("--recipient", metavar="age1...", help="An age recipient instead of a passphrase; can be repeated."),
 ]
 IdentityFile = Annotated[
-    Path | None,
-    typer.Option(
-        "--identity-file", metavar="FILE", readable=False, help="A file with the age identity (AGE-SECRET-KEY-1...) of a recipient."
-    ),
+    Path | None, path_option("--identity-file", "A file with the age identity (AGE-SECRET-KEY-1...) of a recipient.")
 ]
 ShareFiles = Annotated[
-    list[Path] | None,
-    typer.Option(
-        "--share-file", metavar="FILE", readable=False, help="A share that its holder has decrypted; repeat this for each share."
-    ),
+    list[Path] | None, path_option("--share-file", "A share that its holder has decrypted; repeat this for each share.")
 ]
 Reminder = Annotated[
     str | None, typer.Option("--reminder", help="A text that reminds you of the passphrase. It is stored unencrypted!")

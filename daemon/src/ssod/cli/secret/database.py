@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from ssod.cli.common.errors import CliError, TemporaryError, UsageError
+from ssod.cli.common.options import path_argument
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
@@ -60,7 +61,7 @@ def migrate(
 @app.command()
 def copy(
     context: typer.Context,
-    file: Annotated[Path, typer.Argument(metavar="DUMP", readable=False, help="A dump of an SQLite database. It is not changed.")],
+    file: Annotated[Path, path_argument("A dump of an SQLite database. It is not changed.", metavar="DUMP")],
     database: Annotated[
         str, typer.Option("--database", metavar="URL", help="The new, empty database: postgresql+psycopg://USER@/NAME?host=...")
     ],

@@ -17,8 +17,9 @@ import typer
 from ssod.cli.common.errors import CliError, ProblemError, UsageError
 from ssod.cli.common.files import check_output_path, fsync_path, publish, read_input, temporary_path
 from ssod.cli.common.json_input import read_json_object
+from ssod.cli.common.options import AsJson, path_argument, path_option
 from ssod.cli.common.output import echo, print_document, print_table
-from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import build_table
 from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_keys
@@ -26,10 +27,8 @@ from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
 
 SQLITE_PREFIX = "sqlite:///"
 
-BackupFile = Annotated[Path, typer.Argument(metavar="BACKUP", readable=False, help="The backup of the master secret.")]
-ConfigFile = Annotated[
-    Path, typer.Option("--config", metavar="FILE", readable=False, help="The configuration file with the URL of the database.")
-]
+BackupFile = Annotated[Path, path_argument("The backup of the master secret.", metavar="BACKUP")]
+ConfigFile = Annotated[Path, path_option("--config", "The configuration file with the URL of the database.")]
 CopyUrl = Annotated[
     str,
     typer.Option(
@@ -111,12 +110,7 @@ def recover(
     share_files: ShareFiles = None,
     principals: Annotated[
         Path | None,
-        typer.Option(
-            "--principals",
-            metavar="FILE",
-            readable=False,
-            help='New names of principals as JSON: {"group:OLD": "group:NEW", ...}; `-` for standard input.',
-        ),
+        path_option("--principals", 'New names of principals as JSON: {"group:OLD": "group:NEW", ...}; `-` for standard input.'),
     ] = None,
     as_json: AsJson = False,
 ) -> None:
@@ -138,7 +132,7 @@ def recover(
 
 def dump(
     *,
-    output: Annotated[Path, typer.Option("--output", metavar="FILE", readable=False, help="The file for the copy (mode 0600).")],
+    output: Annotated[Path, path_option("--output", "The file for the copy (mode 0600).")],
     config: ConfigFile = DEFAULT_CONFIGURATION,
 ) -> None:
     """Copy an SQLite database in a consistent state, while it is being used. For PostgreSQL, use its own pg_dump."""

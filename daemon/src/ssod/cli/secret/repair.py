@@ -6,8 +6,9 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError
+from ssod.cli.common.options import AsJson, DryRun
 from ssod.cli.common.output import echo, print_document
-from ssod.cli.common.session import AsJson, DryRun, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.schemas.rollback import Repaired
 

@@ -13,10 +13,11 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import Refused
 from ssod.cli.common.files import check_output_path
-from ssod.cli.common.output import echo, print_document, print_table, warn
+from ssod.cli.common.options import AsJson, DryRun, Yes
+from ssod.cli.common.output import echo, print_document, print_json_or_table, warn
 from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Session, Yes, get_session
+from ssod.cli.common.session import Session, get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import rotation_table
 from ssod.cli.secret import backup_file
@@ -43,10 +44,7 @@ Rate = Annotated[
 def show_rotation(context: typer.Context, as_json: AsJson = False) -> None:
     """Show the progress of a rotation: the next secret, and how many values are still under a retired one."""
     response = get_session(context).client.get(api_path("secret", "rotation"), Rotation)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(rotation_table(response.document))
+    print_json_or_table(response, rotation_table, as_json=as_json)
 
 
 def rotate(

@@ -10,9 +10,10 @@ import typer
 
 from ssod.cli.common.client import Response, api_path
 from ssod.cli.common.files import check_output_path, read_input
+from ssod.cli.common.options import AsJson, DryRun, Yes, path_argument
 from ssod.cli.common.output import echo, print_document, print_table
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import keys_table, secret_table
 from ssod.cli.secret import backup_file, recovery, rotation
@@ -91,7 +92,7 @@ def backup(
 def restore(
     context: typer.Context,
     *,
-    file: Annotated[Path, typer.Argument(metavar="FILE", readable=False, help="The backup.")],
+    file: Annotated[Path, path_argument("The backup.")],
     passphrase_file: PassphraseFile = None,
     identity_file: IdentityFile = None,
     share_files: ShareFiles = None,

@@ -15,6 +15,7 @@ from ssod.audit.files import READ_ERRORS, find_log_files, read_lines, sort_by_se
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.durations import parse_duration
 from ssod.cli.common.errors import CliError, NotAllowed, UsageError
+from ssod.cli.common.options import path_argument, path_option
 from ssod.cli.common.output import echo, escape_line, print_json, warn
 from ssod.cli.common.session import get_session
 from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
@@ -30,17 +31,9 @@ MAX_FINDINGS = 100
 ANCHOR_FILE = "audit.anchor"
 
 LogFiles = Annotated[
-    list[Path] | None,
-    typer.Argument(
-        metavar="[FILE...]", readable=False, help="All files of one log. They may be compressed. Default: this host's log."
-    ),
+    list[Path] | None, path_argument("All files of one log. They may be compressed. Default: this host's log.", metavar="[FILE...]")
 ]
-ConfigFile = Annotated[
-    Path,
-    typer.Option(
-        "--config", metavar="FILE", readable=False, help="The configuration file, which names this host's log. Not used with FILE."
-    ),
-]
+ConfigFile = Annotated[Path, path_option("--config", "The configuration file, which names this host's log. Not used with FILE.")]
 
 
 @app.command()

@@ -5,10 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-import typer
-
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import read_error
+from ssod.cli.common.options import path_argument
 from ssod.cli.common.output import echo, warn
 from ssod.cli.common.principals import warn_of_unknown
 
@@ -19,7 +18,7 @@ DEFAULT_CONFIGURATION = Path("/etc/ssod/ssod.toml")
 
 
 def check(
-    file: Annotated[Path, typer.Argument(metavar="[FILE]", readable=False, help="The configuration file.")] = DEFAULT_CONFIGURATION,
+    file: Annotated[Path, path_argument("The configuration file.", metavar="[FILE]")] = DEFAULT_CONFIGURATION,
 ) -> None:
     """Check a configuration file of ssod.
 

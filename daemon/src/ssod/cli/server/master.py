@@ -7,9 +7,10 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import api_path
+from ssod.cli.common.options import AsJson, DryRun, Yes
 from ssod.cli.common.output import echo, print_document, print_table, warn
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, DryRun, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import master_table, notified_table
 from ssod.cli.fast import fastpath

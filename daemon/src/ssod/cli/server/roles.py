@@ -8,9 +8,10 @@ import typer
 
 from ssod.cli.common.client import Client, api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.options import AsJson, DryRun
+from ssod.cli.common.output import echo, print_document, print_json_or_table
 from ssod.cli.common.principals import exclude_principals, warn_of_unknown
-from ssod.cli.common.session import AsJson, DryRun, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import roles_table
 from ssod.schemas.access import Role, Roles, RoleWritten
@@ -28,10 +29,7 @@ Principals = Annotated[
 def list_roles(context: typer.Context, as_json: AsJson = False) -> None:
     """List every role with its members: those on every server, and those in this server's configuration file."""
     response = get_session(context).client.get(api_path("roles"), Roles)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(roles_table(response.document.roles))
+    print_json_or_table(response, roles_table, as_json=as_json)
 
 
 @app.command("set")

@@ -18,6 +18,7 @@ import typer
 
 from ssod.cli.common.errors import NotAllowed, UsageError
 from ssod.cli.common.files import check_output_path, fsync_path, publish, read_line_file, temporary_path
+from ssod.cli.common.options import path_option
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
@@ -40,9 +41,7 @@ class KeySource(StrEnum):
     BOTH = "host+tpm2"
 
 
-OutputFile = Annotated[
-    Path, typer.Option("--output", metavar="NAME.cred", readable=False, help="The new file. systemd binds its content to NAME.")
-]
+OutputFile = Annotated[Path, path_option("--output", "The new file. systemd binds its content to NAME.", metavar="NAME.cred")]
 KeySourceOption = Annotated[KeySource, typer.Option("--with-key", help="The key with which systemd-creds encrypts it.")]
 
 
@@ -56,13 +55,8 @@ def create(context: typer.Context, output: OutputFile, with_key: KeySourceOption
     check_output_path(output)
     if output.exists() or output.is_symlink():
         raise _already_exists_error(output)
-    temporary = temporary_path(output)
-    try:
-        with get_session(context).steps.track(Step(f"sealing key {output} was made", f"ls -l {output}")):
-            _encrypt(program, name, with_key, secrets.token_bytes(KEY_BYTES), temporary)
-            _install(temporary, output, _link)
-    finally:
-        temporary.unlink(missing_ok=True)
+    with get_session(context).steps.track(Step(f"sealing key {output} was made", f"ls -l {output}")):
+        _write_encrypted(program, name, with_key, secrets.token_bytes(KEY_BYTES), output, _link)
     echo(f"sealing key {output} is made: only this host can open it")
 
 
@@ -86,13 +80,8 @@ def pin(
     if check:
         echo(f"{output} would be made with this PIN")
         return
-    temporary = temporary_path(output)
-    try:
-        with get_session(context).steps.track(Step(f"the PIN {output} was written", f"ls -l {output}")):
-            _encrypt(program, PIN_NAME, with_key, pin_bytes, temporary)
-            _install(temporary, output, publish)
-    finally:
-        temporary.unlink(missing_ok=True)
+    with get_session(context).steps.track(Step(f"the PIN {output} was written", f"ls -l {output}")):
+        _write_encrypted(program, PIN_NAME, with_key, pin_bytes, output, publish)
     echo(f"{output} is made with this PIN: only this host can open it")
 
 
@@ -133,15 +122,21 @@ def _decrypt(program: str, file: Path) -> bytes | None:
     return process.stdout if process.returncode == 0 else None
 
 
-def _install(temporary: Path, output: Path, put: Callable[[Path, Path], None]) -> None:
+def _write_encrypted(
+    program: str, name: str, with_key: KeySource, content: bytes, output: Path, install: Callable[[Path, Path], None]
+) -> None:
+    temporary = temporary_path(output)
     try:
+        _encrypt(program, name, with_key, content, temporary)
         os.chmod(temporary, 0o600)
         fsync_path(temporary)
-        put(temporary, output)
+        install(temporary, output)
     except FileExistsError:
         raise _already_exists_error(output) from None
     except OSError as error:
         raise UsageError(f"cannot write {output}: {error.strerror}", next_step="nothing was changed") from None
+    finally:
+        temporary.unlink(missing_ok=True)
 
 
 def _link(temporary: Path, output: Path) -> None:

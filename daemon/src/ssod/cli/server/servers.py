@@ -8,9 +8,10 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.options import AsJson, Yes
+from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import revocations_table, servers_table
 from ssod.cli.server.certificates import read_certificate
@@ -82,10 +83,7 @@ def remove(context: typer.Context, name: ServerName, yes: Yes = False, as_json: 
 def revoked(context: typer.Context, as_json: AsJson = False) -> None:
     """List the certificates that this server refuses now."""
     response = get_session(context).client.get(api_path("revocations"), Revocations)
-    if as_json:
-        print_document(response.raw)
-    else:
-        print_table(revocations_table(response.document.revocations))
+    print_json_or_table(response, revocations_table, as_json=as_json)
 
 
 @app.command()
@@ -103,10 +101,11 @@ def revoke(
     response = get_session(context).client.change(
         "PUT", api_path("revocations", key), certificate, Nothing, Step("the certificate was revoked", "ssoctl servers revoked")
     )
-    if as_json:
-        print_document(response.raw)
-    else:
-        echo(f"the certificate of {certificate['name']} is refused everywhere; to undo that: ssoctl servers restore {key}")
+    print_json_or_text(
+        response,
+        f"the certificate of {certificate['name']} is refused everywhere; to undo that: ssoctl servers restore {key}",
+        as_json=as_json,
+    )
 
 
 @app.command()
@@ -121,7 +120,4 @@ def restore(
     response = get_session(context).client.change(
         "DELETE", api_path("revocations", key), None, Nothing, Step("the revocation was cancelled", "ssoctl servers revoked")
     )
-    if as_json:
-        print_document(response.raw)
-    else:
-        echo("certificates with this key are accepted again")
+    print_json_or_text(response, "certificates with this key are accepted again", as_json=as_json)

@@ -5,9 +5,10 @@ from __future__ import annotations
 import typer
 
 from ssod.cli.common.client import Response, api_path
+from ssod.cli.common.options import AsJson, Yes
 from ssod.cli.common.output import echo, print_document
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import AsJson, Yes, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.schemas.access import Sso
 

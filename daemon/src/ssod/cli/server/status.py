@@ -9,8 +9,9 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.exit_codes import ExitCode
+from ssod.cli.common.options import AsJson
 from ssod.cli.common.output import echo, print_document, print_table
-from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.tables import servers_table, stale_reports_warning, status_table
 from ssod.schemas.status import SelfTest, Status
 

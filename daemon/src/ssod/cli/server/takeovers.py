@@ -9,8 +9,9 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.durations import parse_duration
 from ssod.cli.common.errors import UsageError
+from ssod.cli.common.options import AsJson
 from ssod.cli.common.output import echo, print_document, print_table
-from ssod.cli.common.session import AsJson, get_session
+from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import build_table, yes_no
 from ssod.schemas.master import Candidates, Pause, Resumed
