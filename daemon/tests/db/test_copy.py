@@ -12,9 +12,9 @@ from postgres import Postgres
 from sqlalchemy import Column, Engine, Table, delete, insert, inspect, select, text, update
 
 from ssod.db import schema as t
+from ssod.db.clock import as_utc
 from ssod.db.copy import BATCH_ROWS, copy_database
 from ssod.db.engine import connect
-from ssod.db.environment import as_utc
 from ssod.db.migrations import upgrade
 from ssod.db.schema_version import read_version
 from ssod.errors import RestoreRefused, SchemaRefused

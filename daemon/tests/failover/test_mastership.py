@@ -15,6 +15,7 @@ from waiting import timed
 from ssod.common.executor import BlockingExecutor
 from ssod.core.ha.state import HANDOVER_LIMIT, Mastership
 from ssod.db.database import TableLocked
+from ssod.db.environment import EnvironmentRepository
 from ssod.errors import (
     ActivationRefused,
     AuditUnavailable,
@@ -159,8 +160,18 @@ def test_two_activations_at_once_leave_one_master(run: Run) -> None:
     run(story)
 
 
-@pytest.mark.parametrize(("step", "number"), [("read_snapshot", 3), ("confirm", 1)], ids=["reads again", "confirms"])
-def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, number: int) -> None:
+def hold_third_read(repository: EnvironmentRepository) -> BlockedCall:
+    repository.read_snapshot = held = BlockedCall(repository.read_snapshot, 3)  # type: ignore[method-assign]
+    return held
+
+
+def hold_first_confirmation(repository: EnvironmentRepository) -> BlockedCall:
+    repository.confirm = held = BlockedCall(repository.confirm)  # type: ignore[method-assign]
+    return held
+
+
+@pytest.mark.parametrize("hold", [hold_third_read, hold_first_confirmation])
+def test_activation_waits_while_a_restarted_master_resumes(run: Run, hold: Callable[[EnvironmentRepository], BlockedCall]) -> None:
     """The restarted master stays the master, and the epoch does not increase. This also holds if another regular check has
     overtaken the check that the activation started.
     """
@@ -171,8 +182,7 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run, step: str, 
         again = world.host("m1")
         await again.ha.keyring_store.load()
         again.database.hold = first_read = BlockedCall()
-        resuming = BlockedCall(getattr(again.environment, step), number)
-        setattr(again.environment, step, resuming)
+        resuming = hold(again.environment)
         activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
         await first_read.wait_until_blocked()
         regular = asyncio.create_task(again.ha.node_sync.sync())

@@ -52,6 +52,37 @@ def test_master_steps_down_as_soon_as_its_mandate_is_gone(run: Run, how: str) ->
     run(story)
 
 
+def test_reading_the_mastership_changes_nothing(run: Run) -> None:
+    """Without its mandate, a master reads as passive at once. Only an explicit check makes it step down."""
+
+    async def story(world: World) -> None:
+        (m1,) = await world.servers("m1")
+        node, before = m1.node, m1.node.state
+        m1.mandate.gone = True
+        assert node.mastership is Mastership.PASSIVE
+        node.health.summary()
+        assert (node.state, node.lease.pending_step_down) == (before, None)
+        assert node.check_mastership() is Mastership.PASSIVE
+        m1.mandate.gone = False
+        assert node.mastership is Mastership.PASSIVE
+        assert node.lease.pending_step_down is not None
+
+    run(story)
+
+
+@pytest.mark.parametrize("how", ["stop", "status", "score"])
+def test_master_without_its_mandate_steps_down_before_it_reports_or_stops(run: Run, how: str) -> None:
+    async def story(world: World) -> None:
+        m1, m2 = await world.servers("m1", "m2")
+        m1.mandate.gone = True
+        await {"stop": m1.ha.lease.release, "status": m1.ha.node_sync.sync_if_stale, "score": m1.eligibility.cluster_score}[how]()
+        assert m1.node.state.mastership is Mastership.PASSIVE
+        if how == "stop":
+            assert not await waits(world, m2)
+
+    run(story)
+
+
 def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
     """The database names it as the master all the time. The other servers are notified. One that is activated now has to wait for
     it.

@@ -62,12 +62,47 @@ def test_sealed_cache_decrypts_for_a_limited_time_without_the_master(run: Run) -
         world.clock.seconds += HOUR - 601
         assert opens(again, sealed)
         world.clock.seconds += 1
-        with pytest.raises(NoKeyring, match=r"the sealed cache was of use until .* \(sealing\.cache_max_age\)"):
+        with pytest.raises(NoKeyring, match=r"the sealed cache expired at .* \(sealing\.cache_max_age\)"):
             opens(again, sealed)
         assert again.node.key_id is None
         late = await restarted(world)
         with pytest.raises(NoKeyring, match="the master last confirmed the sealed cache at 2026-01-02T03:20:45Z"):
             opens(late, sealed)
+
+    run(story)
+
+
+def test_master_replaces_a_cached_keyring_that_expired_while_the_server_waited(run: Run) -> None:
+    """Reading the expired keyring does not drop it, and the master's keyring does not inherit its expiry."""
+
+    async def story(world: World) -> None:
+        m1, _, sealed = await with_a_value(world)
+        world.network.cut.add("m1")
+        again = await restarted(world)
+        world.clock.seconds += HOUR
+        holder = again.node.keyring_holder
+        assert (holder.keyring, holder.cached_until, holder.is_cached) == (None, None, True)
+        world.network.cut.clear()
+        await m1.ha.node_sync.sync()
+        assert await again.ha.fetcher.fetch(again.node.view.enrolled["m1"], 0)
+        assert opens(again, sealed)
+        assert again.node.health.can_encrypt
+
+    run(story)
+
+
+def test_expired_cached_keyring_cannot_be_made_permanent(run: Run) -> None:
+    """A change that began before the expiry may finish after it."""
+
+    async def story(world: World) -> None:
+        await with_a_value(world)
+        world.network.cut.add("m1")
+        holder = (await restarted(world)).node.keyring_holder
+        cached = holder.keyring
+        assert cached is not None
+        world.clock.seconds += HOUR
+        holder.use(cached)
+        assert holder.keyring is None
 
     run(story)
 

@@ -140,7 +140,7 @@ def test_wrong_password_is_named_and_needs_a_restart(fleet: Make) -> None:
         wait_for(lambda: m2.status()["key_id"], "m2 has opened its sealed copy")
         for refusal in (m2.refused("POST", "/v1/selftest", {}), m2.refused("GET", "/v1/servers")):
             assert refusal["next"].endswith("database.password_file names, then restart ssod")
-            assert "decryption goes on" not in refusal["detail"]
+            assert "decryption continues" not in refusal["detail"]
 
 
 def test_database_that_refuses_an_expired_certificate_is_not_called_lost(authority: Authority, tmp_path: Path) -> None:

@@ -137,7 +137,7 @@ def test_extractable_or_duplicate_keys_are_refused(hsm: SoftHsm) -> None:
     for _ in range(2):
         opened.generate_key(KeyType.AES, 256, label="two", store=True)
     opened.close()
-    for label, reason in (("weak", "can be taken out of it"), ("two", "has 2 keys with the label")):
+    for label, reason in (("weak", "is extractable"), ("two", "has 2 keys with the label")):
         with pytest.raises(SealUnavailable, match=reason):
             token_key(TokenConfig(MODULE, "holdfast", label)).seal(b"", b"")
 

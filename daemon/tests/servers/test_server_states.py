@@ -108,7 +108,7 @@ def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
         page = await looked(m2)
         assert states(page) == {"m1": ("standby", "behind"), "m2": ("master", "attached")}
         assert page.level([]) == "warning"
-        assert page.concerns() == ["m1 is behind: it last said that it follows epoch 1, and this is epoch 2"]
+        assert page.concerns() == ["m1 is behind: it last reported epoch 1, and this is epoch 2"]
 
     run(story)
 

@@ -13,7 +13,8 @@ from ssod.access.revocation_repository import read_revocations
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.clock import as_utc
+from ssod.db.environment import Database, read_environment
 from ssod.db.records import AccessPolicy
 
 

@@ -14,7 +14,8 @@ from sqlalchemy import Connection, func, insert, select, update
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, as_utc
+from ssod.db.clock import as_utc
+from ssod.db.environment import Database
 from ssod.db.ledger import put_records
 from ssod.db.records import Certificate, Revocation
 from ssod.db.revocations import delete_expired

@@ -15,7 +15,8 @@ from ssod.applications.batch_delete import BATCH_SIZE, Cursor, delete_batch, has
 from ssod.db import schema as t
 from ssod.db.applications import DELETING_PREFIX, application_from_row, read_applications
 from ssod.db.changes import APPLICATION_KINDS, Change, announce
-from ssod.db.environment import Database, as_utc, read_environment
+from ssod.db.clock import as_utc
+from ssod.db.environment import Database, read_environment
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_FIELDS, Application, ApplicationUsage, ConfigEntry, ConfigRecord, UsageCounts
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict

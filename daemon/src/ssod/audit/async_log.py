@@ -149,7 +149,7 @@ class AuditLog:
 
     def _log_warnings(self) -> None:
         while self._file.warnings:
-            self._warn(self._file.warnings.pop(0))
+            self._warn(self._file.pop_warning())
 
     def _set_problem(self, problem: AuditProblem | None) -> None:
         if problem != self.problem:

@@ -46,7 +46,7 @@ class AuditWriter:
     """The file of the audit log. All methods may block. Call all of them from the same thread, except `checkpoint()`.
 
     The file `checkpoint_path` has the number and hash of the last line that is certainly on the disk. `mirror` is called with each
-    line. `warnings` has sentences about problems in the log. The caller reports them and then removes them.
+    line. `warnings` has sentences about problems in the log. The caller reports each one with `pop_warning`.
     """
 
     def __init__(self, path: str, checkpoint_path: Path, mirror: Mirror = no_mirror, reserve: int = RESERVE_BYTES) -> None:
@@ -162,6 +162,9 @@ class AuditWriter:
 
     def close(self) -> None:
         self._file.close()
+
+    def pop_warning(self) -> str:
+        return self.warnings.pop(0)
 
     def _read_head(self) -> Head:
         """The last line before this start: in the log itself, or in the newest rotated file if the log is empty."""

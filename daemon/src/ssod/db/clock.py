@@ -29,3 +29,8 @@ def cap_at_database_time(connection: Connection, now: datetime) -> datetime:
     servers still need.
     """
     return min(now, datetime.fromtimestamp(read_clock(connection), UTC))
+
+
+def as_utc(moment: datetime) -> datetime:
+    """Convert a time from the database to UTC. SQLite stores no time zone."""
+    return moment.astimezone(UTC) if moment.tzinfo else moment.replace(tzinfo=UTC)

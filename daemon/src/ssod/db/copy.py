@@ -8,7 +8,7 @@ from typing import Any
 from sqlalchemy import Engine, Row, Table, delete, insert, select
 
 from ssod.db import schema as t
-from ssod.db.environment import as_utc
+from ssod.db.clock import as_utc
 from ssod.db.migrations import upgrade_in_transaction
 from ssod.db.schema_version import read_version
 from ssod.errors import RestoreRefused, SchemaRefused

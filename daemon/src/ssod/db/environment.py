@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import Any
 
 from sqlalchemy import (
@@ -34,7 +34,7 @@ from ssod.core.ha.lease import Instance, LeaseHolder, Rival
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.clock import NOW_SECONDS, NOW_TIMESTAMP, read_clock
+from ssod.db.clock import NOW_SECONDS, NOW_TIMESTAMP, as_utc, read_clock
 from ssod.db.database import Database as Database  # noqa: PLC0414  other files import it from here
 from ssod.db.database import TableLocked
 from ssod.db.ledger import put_records, read_ledger
@@ -50,12 +50,6 @@ from ssod.db.records import (
 )
 from ssod.db.revocations import revoke_certificates
 from ssod.errors import NotMaster, SecretExists, ServerIsMaster, ServerNotFound, StaleEpoch
-
-
-def as_utc(moment: datetime) -> datetime:
-    """Add the time zone UTC to a time from the database, because SQLite does not store time zones."""
-    return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
-
 
 # Announce this after a change of the master, the secrets, the backups or the list of enrolled servers. Do not announce the servers'
 # reports about themselves.

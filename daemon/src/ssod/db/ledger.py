@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from datetime import UTC, datetime
 
 import msgspec
 from sqlalchemy import Connection, DateTime, LargeBinary, cast, delete, insert, null, select, union_all
 
 from ssod.core.ha.ledger import Ledger, LedgerBackup, LedgerRecord, LedgerRevocation, LedgerSecret
 from ssod.db import schema as t
+from ssod.db.clock import as_utc
 from ssod.db.records import Environment, StoredLedger
 
 # One statement reads both tables, because one transaction ends a revocation and records that.
@@ -27,21 +27,16 @@ _SELECT_LEDGER = union_all(
 )
 
 
-def utc(moment: datetime) -> datetime:
-    return moment.astimezone(UTC) if moment.tzinfo else moment.replace(tzinfo=UTC)
-
-
 def read_ledger(connection: Connection, environment: Environment) -> StoredLedger:
     """Read `environment` before this. In the other order, a prune between the two reads would look like a rollback."""
     revocations, tags = [], {}
     for first, second, third, expires_at, revoked_at, tag in connection.execute(_SELECT_LEDGER):
         if tag is None:
-            revocations.append(LedgerRevocation(first, second, third, utc(expires_at), utc(revoked_at)))
+            revocations.append(LedgerRevocation(first, second, third, as_utc(expires_at), as_utc(revoked_at)))
         else:
             tags[LedgerRecord(first, second, third)] = tag
-    ledger = Ledger(
-        environment.id, environment.epoch, environment.master, _ledger_secrets(environment), tuple(revocations), tuple(tags)
-    )
+    secrets = _ledger_secrets(environment)
+    ledger = Ledger(environment.id, environment.epoch, environment.master, secrets, tuple(revocations), tuple(tags))
     return StoredLedger(ledger, tags)
 
 
@@ -49,8 +44,8 @@ def _ledger_secrets(environment: Environment) -> tuple[LedgerSecret, ...]:
     secrets = []
     for key in environment.keys:
         newest = environment.backup if environment.backup is not None and environment.backup.key_id == key.key_id else None
-        backup = LedgerBackup(utc(newest.verified_at), newest.sha256, newest.place, newest.protection) if newest else None
-        secrets.append(LedgerSecret(key.key_id.hex(), utc(key.created_at), utc(key.retired_at) if key.retired_at else None, backup))
+        backup = LedgerBackup(newest.verified_at, newest.sha256, newest.place, newest.protection) if newest else None
+        secrets.append(LedgerSecret(key.key_id.hex(), key.created_at, key.retired_at, backup))
     return tuple(secrets)
 
 

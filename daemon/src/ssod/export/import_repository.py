@@ -16,7 +16,8 @@ from ssod.core.mappings import has_unique_accounts
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, as_utc
+from ssod.db.clock import as_utc
+from ssod.db.environment import Database
 from ssod.db.pagination import Key, index_scan_transaction
 from ssod.db.records import Application, ConfigRecord, SealedMapping, UnitCredential
 from ssod.errors import VersionConflict

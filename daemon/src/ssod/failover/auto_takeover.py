@@ -5,6 +5,7 @@ core/ha/takeover.py decides when a standby takes over. If two standbys try at th
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -15,6 +16,7 @@ from ssod.core.ha.staleness import REPORT_INTERVAL
 from ssod.core.ha.state import Mastership
 from ssod.core.ha.takeover import (
     SYSTEM_CALLER,
+    PromotionPolicy,
     SilenceTimer,
     Standby,
     TakeoverState,
@@ -34,8 +36,8 @@ from ssod.failover.repository import TakeoverRepository
 from ssod.node.context import Component, Context
 from ssod.system import audit_barrier
 
-# A standby that takes over automatically checks the master every LOOK_PAUSE seconds. Any other standby only checks itself, every
-# IDLE_PAUSE seconds.
+# A standby that takes over automatically checks the master every CHECK_INTERVAL seconds. Any other standby only checks itself,
+# every IDLE_INTERVAL seconds.
 CHECK_INTERVAL = 0.5
 IDLE_INTERVAL = 5.0
 # How long a standby waits between two checks of itself (seconds). This check takes longer than a check of the master, because it
@@ -69,14 +71,10 @@ class AutoTakeover(Component):
         self._last_warning: str | None = None
 
     @property
-    def _is_automatic_standby(self) -> bool:
-        """Whether this server takes over automatically if the master is lost."""
-        return self._node.settings.promotion.is_automatic and self._node.settings.may_become_master
-
-    @property
     def check_interval(self) -> float:
-        # The present master also uses the short pause, because it becomes a standby when it steps down.
-        return CHECK_INTERVAL if self._is_automatic_standby else IDLE_INTERVAL
+        # The present master also uses the short interval, because it becomes a standby when it steps down.
+        settings = self._node.settings
+        return CHECK_INTERVAL if settings.promotion.is_automatic and settings.may_become_master else IDLE_INTERVAL
 
     async def check_master(self) -> None:
         """Check the master once, and take over if it is lost. If automatic takeovers are off, a standby only reports whether it
@@ -90,13 +88,13 @@ class AutoTakeover(Component):
             if not self._node.settings.promotion.is_automatic:
                 await self._report_eligibility()
                 return
-            situation = await self._read_state()
-            if situation.is_master(self._node.state.server):
+            state = await self._read_state()
+            if state.is_master(self._node.state.server):
                 self._silence.reset()
-                await self._record_completion(situation)
-                await self._report_as_master(situation)
+                await self._record_completion(state)
+                await self._report_as_master(state)
             else:
-                await self._take_over_if_due(situation)
+                await self._take_over_if_due(state)
         except DatabaseUnavailable:
             self._silence.reset()  # no master can confirm its mastership now, so do not count this time
 
@@ -105,37 +103,35 @@ class AutoTakeover(Component):
         if not self._node.settings.promotion.is_automatic:
             self._node.takeover.set_state(None)
         elif self._node.clock.monotonic() - self._read_at > CHECK_INTERVAL:
-            try:
+            with suppress(DatabaseUnavailable):  # the status shows that the database is lost
                 await self._read_state()
-            except DatabaseUnavailable:
-                return  # the status shows that the database is lost
 
     async def _read_state(self) -> TakeoverState:
         self._read_at = self._node.clock.monotonic()
-        state = self._node.state
-        situation = await self._executor(self._repository.read_state, state.epoch, state.master)
-        if self._node.health.has_removed_master and situation.master == state.master:
-            situation = situation._replace(master_problems=("it was removed before the database was rolled back",))
-        self._node.takeover.set_state(situation)
-        return situation
+        known = self._node.state
+        state = await self._executor(self._repository.read_state, known.epoch, known.master)
+        if self._node.health.has_removed_master and state.master == known.master:
+            state = state._replace(master_problems=("it was removed before the database was rolled back",))
+        self._node.takeover.set_state(state)
+        return state
 
-    async def _take_over_if_due(self, situation: TakeoverState) -> None:
+    async def _take_over_if_due(self, state: TakeoverState) -> None:
         node = self._node
-        watched = self._silence.measure(situation, node.clock.monotonic())
+        silent_for = self._silence.measure(state, node.clock.monotonic())
         await self._report_eligibility()
         standby = Standby(node.state.server, node.settings.promotion, 0, node.takeover.problems)
-        if (situation.master is not None or situation.is_rolled_back) and wait_reason(standby, situation, watched) is not None:
+        if (state.master is not None or state.is_rolled_back) and wait_reason(standby, state, silent_for) is not None:
             self._last_warning = None
             return
-        blockers = standby_blockers(standby, situation)
+        blockers = standby_blockers(standby, state)
         if blockers:
-            if situation.epoch > 0:  # a new environment has had no master yet
-                self._warn_once(f"{standby.name} does not take over from {situation.master or 'anybody'}: {'; '.join(blockers)}")
+            if state.epoch > 0:  # a new environment has had no master yet
+                self._warn_once(f"{standby.name} does not take over from {state.master or 'anybody'}: {'; '.join(blockers)}")
             return
         reports = await self._executor(self._repository.read_reports)
-        standby = standby._replace(position=takeover_position(standby.name, node.settings.promotion.rank, reports, situation))
-        if not takeover_blockers(standby, situation, watched):
-            await self._take_over(situation, watched)
+        standby = standby._replace(position=takeover_position(standby.name, node.settings.promotion.rank, reports, state))
+        if not takeover_blockers(standby, state, silent_for):
+            await self._take_over(state, silent_for)
 
     async def _report_eligibility(self) -> None:
         """Write to the database whether this standby could be the master. The other standbys and people read this."""
@@ -145,49 +141,43 @@ class AutoTakeover(Component):
             self._checked_at = now
         report = (promotion, *self._node.takeover.problems)
         if report != self._last_report or now - self._reported_at >= REPORT_INTERVAL:
-            after = promotion.after if promotion.is_automatic else None
-            await self._executor(
-                self._repository.put_report, self._node.state.server, promotion.rank, after, self._node.takeover.problems
-            )
+            await self._write_report(promotion, self._node.takeover.problems)
             self._last_report, self._reported_at = report, now
 
-    async def _report_as_master(self, situation: TakeoverState) -> None:
+    async def _report_as_master(self, state: TakeoverState) -> None:
         """If this master cannot hand out the keyring, write that to the database, so that a fit standby takes over. This server
         stays the master until then, because there may be no such standby.
         """
         node, now = self._node, self._node.clock.monotonic()
-        if node.mastership is not Mastership.ACTIVE or (
-            not situation.master_problems and now - self._master_checked_at < SELF_CHECK_INTERVAL
-        ):
+        is_due = bool(state.master_problems) or now - self._master_checked_at >= SELF_CHECK_INTERVAL
+        if node.mastership is not Mastership.ACTIVE or not is_due:
             return
         self._master_checked_at = now
-        problems = await self._self_check.problems(is_new_master=summarize_takeovers(situation).replaced is not None)
+        problems = await self._self_check.problems(is_new_master=summarize_takeovers(state).replaced is not None)
         if problems:
             self._warn_once(f"this master cannot hand out the keyring, and asks a standby to take over: {'; '.join(problems)}")
-        if tuple(problems) != situation.master_problems or (problems and now - self._reported_at >= REPORT_INTERVAL):
-            await self._executor(
-                self._repository.put_report,
-                node.state.server,
-                node.settings.promotion.rank,
-                node.settings.promotion.after,
-                problems,
-            )
+        if tuple(problems) != state.master_problems or (problems and now - self._reported_at >= REPORT_INTERVAL):
+            await self._write_report(node.settings.promotion, problems)
             self._last_report, self._reported_at = (), now
 
-    async def _take_over(self, situation: TakeoverState, watched: float) -> None:
-        reason, lost_at = takeover_reason(situation, watched), situation.now - silence_seconds(situation.holder, watched)
-        write = partial(self._repository.take_over, self._node.state.server, situation, reason, lost_at)
+    async def _write_report(self, promotion: PromotionPolicy, problems: Sequence[str]) -> None:
+        after = promotion.after if promotion.is_automatic else None
+        await self._executor(self._repository.put_report, self._node.state.server, promotion.rank, after, problems)
+
+    async def _take_over(self, state: TakeoverState, silent_for: float) -> None:
+        reason, lost_at = takeover_reason(state, silent_for), state.now - silence_seconds(state.holder, silent_for)
+        write = partial(self._repository.take_over, self._node.state.server, state, reason, lost_at)
         try:
-            new_epoch = await self._mastership.take_over(_SYSTEM_CALL, situation.epoch, reason, write)
+            new_epoch = await self._mastership.take_over(_SYSTEM_CALL, state.epoch, reason, write)
         except ActivationRefused as refusal:
             # Report at once that this server cannot be the master, so that the next standby need not wait for it.
             self._node.takeover.set_problems(refusal.conditions)
             self._checked_at = self._node.clock.monotonic()
-            self._warn_once(f"{refusal.detail} from {situation.master}: {'; '.join(refusal.conditions)}")
+            self._warn_once(f"{refusal.detail} from {state.master}: {'; '.join(refusal.conditions)}")
         except DatabaseUnavailable:
             raise
         except SsodError as error:
-            self._warn_once(f"the takeover from {situation.master} is not complete: {error.detail}")
+            self._warn_once(f"the takeover from {state.master} is not complete: {error.detail}")
         else:
             if new_epoch is not None:
                 await self._record_completion(await self._read_state())
@@ -197,10 +187,10 @@ class AutoTakeover(Component):
             self._warn(message)
         self._last_warning = message
 
-    async def _record_completion(self, situation: TakeoverState) -> None:
+    async def _record_completion(self, state: TakeoverState) -> None:
         """After a takeover, record once that this server now acts as the master, and how long there was no master."""
-        newest = situation.takeovers[0] if situation.takeovers else None
-        if newest is None or newest.epoch != situation.epoch or newest.acted_at is not None:
+        newest = state.takeovers[0] if state.takeovers else None
+        if newest is None or newest.epoch != state.epoch or newest.acted_at is not None:
             return
         if self._node.mastership is not Mastership.ACTIVE:
             return

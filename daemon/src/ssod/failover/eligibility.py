@@ -51,8 +51,7 @@ class EligibilityChecker(Component):
         failed = self._problems(host_problems)
         score = SCORE_INELIGIBLE if failed else SCORE_NO_DATABASE if database else SCORE_ELIGIBLE
         reason = "; ".join([*failed, database] if database else failed)
-        self._node.step_down_if_unmandated()  # the cluster relies on the mastership in this answer
-        return ClusterScore(self._node.mastership, self._node.has_mandate, score, reason)
+        return ClusterScore(self._node.check_mastership(), self._node.has_mandate, score, reason)
 
     async def takeover_problems(self) -> list[str]:
         """Why this server cannot take over automatically. Empty if it can, or if only the database is lost."""
@@ -60,12 +59,12 @@ class EligibilityChecker(Component):
 
     def serving_problems(self) -> list[str]:
         """What prevents this server from handing out the keyring. A damaged file does not, because ssod has read it already."""
-        node, found = self._node, []
+        node, problems = self._node, []
         if node.certificate.has_expired(node.clock.now().utc):
-            found.append("the certificate that it uses has expired")
+            problems.append("the certificate that it uses has expired")
         if node.health.audit_problem is not None and node.health.is_audit_down:
-            found.append(node.health.audit_problem.message)
-        return eligibility_problems(self._facts(self._node.view.last_known, found))
+            problems.append(node.health.audit_problem.message)
+        return eligibility_problems(self._facts(self._node.view.last_known, problems))
 
     def _problems(self, host_problems: list[str]) -> list[str]:
         node, environment = self._node, self._node.view.last_known
@@ -91,16 +90,14 @@ class EligibilityChecker(Component):
         if environment is not None:
             is_enrolled = node.state.server in self._node.view.enrolled and node.certificate.removal_message is None
             keyring = keyring_problems(node.keyring, environment, node.ledger.pruned)
-        keyring = [] if after_restore else keyring
-        return EligibilityFacts(
-            node.state.server, node.settings.may_become_master, is_enrolled, tuple(keyring), tuple(host_problems)
-        )
+        unusable = () if after_restore else tuple(keyring)
+        return EligibilityFacts(node.state.server, node.settings.may_become_master, is_enrolled, unusable, tuple(host_problems))
 
     async def _check_disk_with_timeout(self) -> list[str]:
         # Only one check of the disk runs at a time. If the disk hangs, later callers share that check and do not queue.
         if self._disk_check is None or self._disk_check.done():
             self._disk_check = asyncio.create_task(self._check_disk())
-        check = self._disk_check  # `self._probing` may be replaced during the wait
+        check = self._disk_check  # `self._disk_check` may be replaced during the wait
         done, _ = await asyncio.wait({check}, timeout=CHECK_TIMEOUT)
         return check.result() if done else [DISK_TIMED_OUT]
 
@@ -109,20 +106,16 @@ class EligibilityChecker(Component):
         return await self._host_problems()
 
     async def _host_problems(self) -> list[str]:
-        found = [await self._run_check(check) for check in self._host_checks]
-        return [each for each in (*found, await self._audit_problem()) if each is not None]
+        problems = [await self._run_check(check) for check in self._host_checks]
+        has_answered, audit = await self._audit.check(), self._audit.problem
+        problems.append(audit.message if audit is not None else None if has_answered else DISK_TIMED_OUT)
+        return [each for each in problems if each is not None]
 
     async def _run_check(self, check: Callable[[], str | None]) -> str | None:
         try:
             return await self._disk(check)
         except (SsodError, OSError) as error:
             return f"this host's disk cannot be read: {getattr(error, 'strerror', None) or error}"
-
-    async def _audit_problem(self) -> str | None:
-        is_known, problem = await self._audit.check(), self._audit.problem
-        if problem is not None:
-            return problem.message
-        return None if is_known else DISK_TIMED_OUT
 
     async def _database_problem(self) -> str | None:
         task = spawn(self._node_sync.sync_if_stale())

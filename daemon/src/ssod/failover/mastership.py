@@ -86,8 +86,7 @@ class MastershipService(Component):
         async with self._lock:
             node = self._node
             environment = await self._sync_with_peers()
-            node.step_down_if_unmandated()
-            if environment is not None and node.mastership is Mastership.ACTIVE:
+            if environment is not None and node.check_mastership() is Mastership.ACTIVE:
                 return False, []
             failed = await self._failed_conditions(environment, after_restore=after_restore)
             database = await self._database_conditions(environment)
@@ -102,7 +101,7 @@ class MastershipService(Component):
             if database or environment is None:  # only the database prevents the activation
                 raise DatabaseUnavailable(
                     f"{node.state.server} cannot become the master yet, and nothing was changed",
-                    next_step="repair what the condition names, then activate again",
+                    next_step="fix the listed problem, then activate again",
                     conditions=database,
                 )
             if dry_run:
@@ -115,9 +114,8 @@ class MastershipService(Component):
                 await self._start_epoch(environment, epoch)
             # Do not wait for an answer of the earlier master, which may be down.
             notifications = {name: task for name, task in self._notifier.last_broadcast.items() if name != environment.master}
-            replies = await self._notifier.collect_replies(
-                sorted({node.state.server, *notifications}), notifications, REPLY_WAIT_SECONDS
-            )
+            names = sorted({node.state.server, *notifications})
+            replies = await self._notifier.collect_replies(names, notifications, REPLY_WAIT_SECONDS)
             await self._heartbeat.report()
             return True, replies
 
@@ -130,8 +128,8 @@ class MastershipService(Component):
             newest = self._node.state.epoch
             environment = await self._sync_with_peers()
             state = self._node.state
-            acts = state.mastership is not Mastership.PASSIVE and state.older_epoch is None
-            if environment is None or environment.epoch != epoch or state.epoch != newest or acts:
+            is_acting = state.mastership is not Mastership.PASSIVE and state.older_epoch is None
+            if environment is None or environment.epoch != epoch or state.epoch != newest or is_acting:
                 return None
             failed = [
                 *await self._failed_conditions(environment, after_restore=False),
@@ -151,8 +149,7 @@ class MastershipService(Component):
     async def _sync_with_peers(self) -> Environment | None:
         """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
         environment = await self._node_sync.sync_and_wait()
-        self._node.step_down_if_unmandated()
-        if environment is None or self._node.mastership is Mastership.ACTIVE:
+        if environment is None or self._node.check_mastership() is Mastership.ACTIVE:
             return environment
         await self._ledger_sync.prepare_mastership(environment.master)
         # Read again even if another task has asked them already. That task may be about to resume this server's mastership.
@@ -189,8 +186,7 @@ class MastershipService(Component):
         deadline = self._node.clock.monotonic() + CONFIRMATION_WINDOW + REPLY_WAIT_SECONDS
         while True:
             environment = await self._node_sync.sync()
-            self._node.step_down_if_unmandated()
-            if self._node.mastership is Mastership.ACTIVE:
+            if self._node.check_mastership() is Mastership.ACTIVE:
                 return
             if environment is not None and environment.master != self._node.state.server:
                 raise StaleEpoch(self._node.state.epoch, environment.epoch, environment.master)
@@ -200,7 +196,7 @@ class MastershipService(Component):
             if left <= 0:
                 raise MastershipUnconfirmed(
                     f"the database names {self._node.state.server} as master, and it cannot act yet: {self._node.state.reason}",
-                    next_step="it begins by itself as soon as it can; see `ssoctl status`",
+                    next_step="it starts to act as soon as it can; see `ssoctl status`",
                 )
             await asyncio.sleep(min(POLL_INTERVAL, left))  # the earlier master may step down at any moment
 
@@ -226,7 +222,7 @@ class MastershipService(Component):
         if sealed is None and environment.current_key_id is not None:
             return [self._node.seal.problem or "there is no sealed copy of the keyring on this host's disk"]
         failed = keyring_problems(sealed, environment, self._node.ledger.pruned)
-        return [f"the sealed copy on this host's disk is of no use: {each}" for each in failed]
+        return [f"the sealed copy on this host's disk cannot be used: {each}" for each in failed]
 
     async def _database_conditions(self, environment: Environment | None) -> list[str]:
         if environment is None:
@@ -255,9 +251,7 @@ class MastershipService(Component):
                     )
                 return DeactivationResult(stepped_down, False, node.state.epoch)
             if environment.master != node.state.server or node.state.duplicate is not None:
-                return DeactivationResult(
-                    stepped_down, True, environment.epoch
-                )  # another server or a machine of the same name is the master
+                return DeactivationResult(stepped_down, True, environment.epoch)  # the master is another server, or a copy
             if dry_run:
                 return DeactivationResult(True, True, environment.epoch)
             try:
@@ -266,9 +260,9 @@ class MastershipService(Component):
             except AuditUnavailable as error:
                 audit_barrier.clear()
                 self._warn(f"a deactivation by {call.caller.name} was not audited: {error.detail}")
-            acts = node.state.mastership is not Mastership.PASSIVE
+            is_acting = node.state.mastership is not Mastership.PASSIVE
             try:
-                epoch = await self._executor(self._repository.deactivate, node.state.server, environment.epoch, acts=acts)
+                epoch = await self._executor(self._repository.deactivate, node.state.server, environment.epoch, acts=is_acting)
             except StaleEpoch:
                 await self._node_sync.sync()
                 if node.has_mandate:
@@ -284,7 +278,7 @@ class MastershipService(Component):
             return DeactivationResult(True, True, epoch)
 
     async def _sync_for_deactivation(self) -> Environment | None:
-        """Read the environment from the database. None if it does not answer. Without a mandate, wait only LEAVE_SECONDS."""
+        """Read the environment from the database. None if it does not answer. Without a mandate, wait only a short time."""
         if self._node.has_mandate:
             return await self._node_sync.sync()
         task = spawn(self._node_sync.sync())
@@ -325,7 +319,8 @@ class MastershipService(Component):
                 return node.state.epoch, current, keyring.to_document()
             if node.is_stopping:
                 raise NotMaster(
-                    f"{node.state.server} is being stopped", next_step="ask again: it comes back, or another one is promoted"
+                    f"{node.state.server} is being stopped",
+                    next_step="try again after it has restarted, or another server is promoted",
                 )
             if left <= 0 or (node.ledger is not ledger and node.ledger.digest != ledger.digest):
                 return node.state.epoch, current, None

@@ -53,7 +53,6 @@ class PauseService(Component):
 
     async def _refresh_state(self) -> None:
         """Read the pauses again, so that the status of this server shows the change at once."""
-        if self._node.settings.promotion.is_automatic:
-            self._node.takeover.set_state(
-                await self._executor(self._repository.read_state, self._node.state.epoch, self._node.state.master)
-            )
+        node = self._node
+        if node.settings.promotion.is_automatic:
+            node.takeover.set_state(await self._executor(self._repository.read_state, node.state.epoch, node.state.master))

@@ -44,7 +44,7 @@ def _takeover_from_row(row: Any) -> Takeover:
 
 
 def _read_latest_takeovers(connection: Connection) -> tuple[Takeover, ...]:
-    """The last MOST_TAKEOVERS takeovers, newest first. Sort them by epoch, not by time, because clocks may be set back."""
+    """The last MAX_TAKEOVERS takeovers, newest first. Sort them by epoch, not by time, because clocks may be set back."""
     rows = connection.execute(select(t.takeover).order_by(t.takeover.c.epoch.desc()).limit(MAX_TAKEOVERS))
     return tuple(map(_takeover_from_row, rows))
 
@@ -118,12 +118,8 @@ class TakeoverRepository:
         with self._database.transaction() as connection:
             actual = read_environment(connection, lock=True)
             now = read_clock(connection)
-            if (expected.master, expected.epoch, expected.key_id, expected.holder.id) != (
-                actual.master,
-                actual.epoch,
-                _key_id(actual),
-                actual.holder.id,
-            ):
+            current = (actual.master, actual.epoch, _key_id(actual), actual.holder.id)
+            if current != (expected.master, expected.epoch, expected.key_id, expected.holder.id):
                 return None
             if expected.holder.confirmed_at != actual.holder.confirmed_at and not expected.is_master_unfit:
                 return None
@@ -142,12 +138,12 @@ class TakeoverRepository:
         """After the takeover that began `epoch`, record that the new master has started to work. Returns the takeover, which shows
         how long there was no master.
         """
-        is_own_row = t.takeover.c.epoch == epoch
+        in_epoch = t.takeover.c.epoch == epoch
         with self._database.transaction() as connection:
             connection.execute(
-                update(t.takeover).where(is_own_row, t.takeover.c.acted_at.is_(None)).values(acted_at=read_clock(connection))
+                update(t.takeover).where(in_epoch, t.takeover.c.acted_at.is_(None)).values(acted_at=read_clock(connection))
             )
-            row = connection.execute(select(t.takeover).where(is_own_row)).one_or_none()
+            row = connection.execute(select(t.takeover).where(in_epoch)).one_or_none()
         return _takeover_from_row(row) if row is not None else None
 
     def pause(self, reason: str, by: str, seconds: float | None) -> Pause:

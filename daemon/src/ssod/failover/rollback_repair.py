@@ -36,10 +36,8 @@ def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, rand
     keys = [KeyRecord(key, keyring.keys[key].make_canary(random), each.created_at, each.retired_at) for key, each in held.items()]
     current = keyring.current.id if keyring.current.id in held.keys() - ledger.retired else None
     backup = None
-    if current is not None and current != environment.current_key_id and (ledger_backup := held[current].backup) is not None:
-        backup = BackupRecord(
-            ledger_backup.sha256, current, ledger_backup.verified_at, ledger_backup.place, ledger_backup.protection
-        )
+    if current is not None and current != environment.current_key_id and (latest := held[current].backup) is not None:
+        backup = BackupRecord(latest.sha256, current, latest.verified_at, latest.place, latest.protection)
     # If the master has a pruned secret again, it may have encrypted with it since the rollback. So leave that to the next prune.
     pruned = ledger.pruned.difference(keyring.keys)
     return RepairPlan(keys, current, backup, pruned, ledger.active_revocations(now), sign_records(ledger.records, keyring, random))

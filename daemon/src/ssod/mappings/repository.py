@@ -12,7 +12,8 @@ from ssod.applications.repository import lock_for_write, read_live_application
 from ssod.core.mappings import has_unique_accounts, mapping_problem
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, as_utc
+from ssod.db.clock import as_utc
+from ssod.db.environment import Database
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Mapping, MappingChange, SealedMapping
 from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict

@@ -42,11 +42,8 @@ class Followers:
 
     def idle_seconds(self, peer: str) -> float:
         """How long the server `peer` has had no request open here. 0 if it has never asked."""
-        return (
-            0.0
-            if self._open_requests[peer] or peer not in self._last_request_end
-            else self._monotonic() - self._last_request_end[peer]
-        )
+        ended = self._last_request_end.get(peer)
+        return 0.0 if self._open_requests[peer] or ended is None else self._monotonic() - ended
 
     @contextmanager
     def track_attached(self, peer: str) -> Iterator[None]:

@@ -111,7 +111,7 @@ class Heartbeat:
             await self._executor(self._record_certificate)
         except TableLocked as error:
             if not self._is_table_locked:
-                self._warn(f"this server cannot report how it is: {error.detail}")
+                self._warn(f"this server cannot report its state: {error.detail}")
             self._is_table_locked = True
             return False
         except DatabaseUnavailable as error:

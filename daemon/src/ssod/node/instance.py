@@ -40,9 +40,8 @@ def register_instance(path: Path, own_id: str, boot: Path = BOOT_ID_FILE) -> Ins
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         file = os.fstat(descriptor)
-        current = InstanceRecord(
-            own_id, file.st_dev, file.st_ino, os.environ.get(BOOT_ID_VARIABLE) or boot.read_text("ascii").strip()
-        )
+        boot_id = os.environ.get(BOOT_ID_VARIABLE) or boot.read_text("ascii").strip()
+        current = InstanceRecord(own_id, file.st_dev, file.st_ino, boot_id)
         previous = None
         with suppress(*DECODE_ERRORS):
             previous = msgspec.json.decode(os.pread(descriptor, 4096, 0), type=InstanceRecord)

@@ -39,7 +39,7 @@ class KeyringHolder:
     def _expiry_message(self) -> str | None:
         if self._expiry is None or self._clock.monotonic() < self._expiry.monotonic:
             return None
-        return f"the sealed cache was of use until {self._expiry.utc:%Y-%m-%dT%H:%M:%SZ} (sealing.cache_max_age)"
+        return f"the sealed cache expired at {self._expiry.utc:%Y-%m-%dT%H:%M:%SZ} (sealing.cache_max_age)"
 
     def use(self, keyring: Keyring | None) -> None:
         """Replace the keyring. An expiry stays, because the new keyring may have been made from the cached one."""

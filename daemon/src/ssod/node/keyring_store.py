@@ -108,10 +108,6 @@ class KeyringStore:
         copy = self.cache.copy if self.cache is not None else self._copy
         return copy.sealing_key_name if copy is not None else None
 
-    def _set_problem(self, problem: str | None) -> None:
-        if self._node.seal.set_problem(problem) and problem is not None:
-            self._warn(problem)
-
     async def _read_copy(self) -> tuple[SealedContent | None, bool]:
         """Return the content of the sealed copy, and whether a new copy may replace it. If the copy cannot be read only because its
         key is unavailable at the moment, the copy must stay.
@@ -121,12 +117,12 @@ class KeyringStore:
         try:
             content = await self._disk(self._copy.read)
         except (UnsealError, OSError) as error:
-            self._set_problem(f"the sealed copy of the keyring is of no use: {error}")
+            self._node.seal.set_problem(f"the sealed copy of the keyring cannot be used: {error}", self._warn)
             self._node.seal.set_sealing_key(None)
             return None, not isinstance(error, SealUnavailable)
         self._node.seal.set_sealing_key(content.key_name if content is not None else None)
         if content is None or content.key_name == self.sealing_key_name:
-            self._set_problem(None)
+            self._node.seal.set_problem(None)
         return content, True
 
     def drop_if_foreign(self, environment: Environment) -> None:
@@ -163,13 +159,10 @@ class KeyringStore:
         self._node.seal.set_key_id(keyring.current.id)
         self._node.apply(KeyringUnsealed(keyring.epoch))
         if content.key_name != self.sealing_key_name:
-            await self._reseal(content.keyring)
-
-    async def _reseal(self, keyring: Keyring) -> None:
-        try:
-            await self.seal(keyring)
-        except OSError as error:
-            self._set_problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
+            try:
+                await self.seal(content.keyring)
+            except OSError as error:
+                self._node.seal.set_write_error(error, self._warn)
 
     async def check_sealed_copy(self) -> None:
         """Check the sealed copy on the disk. Write a new one if it is missing or outdated, or if it is encrypted with another key
@@ -217,11 +210,8 @@ class KeyringStore:
             written = await self._disk(self._copy.write, keyring)
             self._node.seal.set_key_id(keyring.current.id)
             self._node.seal.set_sealing_key(written.key_name)
-            self._set_problem(
-                f"the sealed copy stays under {written.key_name}, for {self.sealing_key_name} cannot be used: {written.problem}"
-                if written.problem is not None
-                else None
-            )
+            problem = f"the sealed copy is still encrypted with {written.key_name}, because {self.sealing_key_name} cannot be used"
+            self._node.seal.set_problem(f"{problem}: {written.problem}" if written.problem is not None else None, self._warn)
 
     async def update_if_present(self, change: Callable[[Keyring], Keyring]) -> None:
         """Change the present keyring with the function `change`, and use the result. Write it to the sealed copy, if this server
@@ -271,5 +261,5 @@ class KeyringStore:
             await self._write(keyring)
         except OSError as error:
             self._node.seal.set_key_id(None)
-            self._set_problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}")
+            self._node.seal.set_write_error(error, self._warn)
         self._node.keyring_holder.use(keyring)

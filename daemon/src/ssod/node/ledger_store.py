@@ -85,9 +85,8 @@ class LedgerStore:
         node, environment = self._node, stored.ledger.environment
         now, keyring, ours = node.clock.now().utc, node.keyring, self._ledger_for(environment)
         if environment != node.ledger.environment:
-            self._other_ledgers = [
-                each for each in (node.ledger, *self._other_ledgers) if each.environment not in {"", environment}
-            ]
+            ledgers = (node.ledger, *self._other_ledgers)
+            self._other_ledgers = [each for each in ledgers if each.environment not in {"", environment}]
         ledger = merge_ledgers(ours, replace(stored.ledger, records=()), now)
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
             authentic = tuple(each for each in new if is_authentic(each, stored.tags[each], keyring, ledger.retired))
@@ -124,7 +123,7 @@ class LedgerStore:
         self._node.view.set_rollback(rollback)
         await self.save()
         if has_changed:
-            self._warn(rollback.describe(self._node.keyring) or "the SSO database has everything again that it had lost")
+            self._warn(rollback.describe(self._node.keyring) or "the SSO database has been repaired, and no longer lacks anything")
         return has_changed
 
     async def save(self) -> None:

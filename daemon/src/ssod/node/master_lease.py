@@ -1,7 +1,6 @@
 """Keeps this server's mastership in the database: confirms it every few seconds, resumes it after a restart, and releases it.
 
-The database names the master. core/ha/lease.py decides whether this running ssod is meant, or another one with the same server
-name.
+The database names the master. core/ha/lease.py decides whether that means this ssod, or another one with the same name.
 """
 
 from __future__ import annotations
@@ -102,11 +101,8 @@ class MasterLease:
         master then warns people.
         """
         now = self._node.clock.monotonic()
-        if (
-            environment.master == self._node.state.server
-            and self._claim is Claim.TAKEN
-            and now - self._duplicate_reported_at >= RIVAL_REPORT_INTERVAL
-        ):
+        is_duplicate = environment.master == self._node.state.server and self._claim is Claim.TAKEN
+        if is_duplicate and now - self._duplicate_reported_at >= RIVAL_REPORT_INTERVAL:
             self._duplicate_reported_at = now
             await self._executor(self._repository.record_rival, environment.master, environment.epoch)
 
@@ -128,8 +124,7 @@ class MasterLease:
 
     async def release(self) -> None:
         """Release the mastership when `ssod` stops."""
-        self._node.step_down_if_unmandated()
-        if self._node.mastership is Mastership.ACTIVE:
+        if self._node.check_mastership() is Mastership.ACTIVE:
             self._node.lease.queue_step_down(self._node.state.epoch, self._node.lease.confirmed_at)
         await self.record_step_down()
 
@@ -157,8 +152,8 @@ class MasterLease:
         failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned), self._keyring_problems
         self._keyring_problems = failed
         if failed:
-            if failed != before:  # the watcher tries again every second
-                self._warn(f"the database calls this server the master, and it cannot act as one: {'; '.join(failed)}")
+            if failed != before:  # the next sync tries again every second
+                self._warn(f"the database names this server as the master, but it cannot act as one: {'; '.join(failed)}")
             self._do_not_resume(environment, failed[0])
             return
         if self._named_master_at is None or self._named_master_at[0] != environment.epoch:
@@ -167,7 +162,7 @@ class MasterLease:
         # enough, because the database's clock may have been set back.
         waited = node.clock.monotonic() - self._named_master_at[1]
         if takeover_wait_seconds(environment.earlier_master_confirmed) > 0 and waited <= CONFIRMATION_WINDOW:
-            return  # the watcher tries again
+            return  # the next sync tries again
         if node.keyring is not None and node.keyring.epoch != environment.epoch:
             await self._keyring_store.update_if_present(
                 lambda keyring: reconcile_keyring(keyring, environment).with_epoch(environment.epoch)

@@ -42,9 +42,9 @@ class OwnCertificate:
         """Record the certificate in the database, so that it can be revoked if the server is removed. Do this at every report,
         because a restored database may lack it. This function blocks.
         """
-        identity = self.identity
+        node, identity = self._node, self.identity
         self._repository.record(
-            Certificate(self._node.state.server, identity.key, identity.serial, identity.expires_at), self._node.clock.now().utc
+            Certificate(node.state.server, identity.key, identity.serial, identity.expires_at), node.clock.now().utc
         )
 
     def server_problem(self) -> str | None:

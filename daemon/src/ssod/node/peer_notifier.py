@@ -59,12 +59,9 @@ class PeerNotifier:
         node = self._node
         if notifications:
             await asyncio.wait(notifications.values(), timeout=timeout)
-        replies = {
-            name: task.result()
-            if task.done()
-            else NoticeResult(name, False, False, None, None, timeout, f"no answer within {timeout:g} s")
-            for name, task in notifications.items()
-        }
+        detail = f"no answer within {timeout:g} s"
+        replies = {name: NoticeResult(name, False, False, None, None, timeout, detail) for name in notifications}
+        replies |= {name: task.result() for name, task in notifications.items() if task.done()}
         own = node.state.server
         replies[own] = NoticeResult(
             own, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.seal.key_id

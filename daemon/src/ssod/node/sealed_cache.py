@@ -19,13 +19,13 @@ from ssod.core.ha.state import Instant
 from ssod.node.state import Node
 from ssod.seal.sealed_file import SealedCopy, UnsealError
 
-# The cache records when the master last confirmed the keyring, and how much time has passed since then. WRITE_PAUSE is the usual
-# time between two writes of the cache (seconds).
+# The cache records when the master last confirmed the keyring, and how much time has passed since then. WRITE_INTERVAL is the
+# usual time between two writes of the cache (seconds).
 WRITE_INTERVAL = 60.0
 
 
 class CacheUse(NamedTuple):
-    """A cache that is in use while the master is lost. `vouched` and `age` are its state and age at the monotonic time `since`."""
+    """A cache that is in use while the master is lost. It had `confirmed` and `age` at the monotonic time `since`."""
 
     confirmed: LastConfirmed
     since: float
@@ -51,12 +51,12 @@ class SealedCache:
         """
         node = self._node
         async with self._lock:
-            if self._is_removed():
+            if self._node.health.removal_message:
                 return
             try:
                 content = await self._disk(self.copy.read)
             except (UnsealError, OSError) as error:
-                self._refuse(f"the sealed cache of the keyring is of no use: {error}")
+                self._refuse(f"the sealed cache of the keyring cannot be used: {error}")
                 return
             if content is None or content.confirmed is None:
                 return
@@ -74,9 +74,8 @@ class SealedCache:
             self._use = CacheUse(content.confirmed, now.monotonic, self.max_age - left)
             node.seal.set_problem(None)
             node.seal.set_key_id(keyring.current.id)
-            node.keyring_holder.use_cached(
-                keyring, Instant(now.monotonic + left, cache_expiry.expires_at(content.confirmed, self.max_age))
-            )
+            expiry = Instant(now.monotonic + left, cache_expiry.expires_at(content.confirmed, self.max_age))
+            node.keyring_holder.use_cached(keyring, expiry)
             # Record the age now. Otherwise, the cache would look younger if the clock is set back before the next start.
             await self._write(content.keyring, cache_expiry.with_age(content.confirmed, self.max_age - left))
 
@@ -99,7 +98,7 @@ class SealedCache:
         if self._last_write is not None and self._last_write[0] == written[0] and written[1] - self._last_write[1] < WRITE_INTERVAL:
             return
         async with self._lock:
-            if not self._is_removed() and await self._write(keyring, cache_expiry.confirmed_now(now)):
+            if not self._node.health.removal_message and await self._write(keyring, cache_expiry.confirmed_now(now)):
                 self._last_write = written
 
     async def record_age(self) -> None:
@@ -116,7 +115,7 @@ class SealedCache:
         """Destroy the cache if this server's certificate is revoked. `is_revoked`: the master says so. It is not enough that the
         database does not name this server: it may be a restored one, and the cache may have the last copy of a secret.
         """
-        if is_revoked or self._is_removed():
+        if is_revoked or self._node.health.removal_message:
             await self.destroy()
 
     async def destroy(self) -> None:
@@ -136,17 +135,12 @@ class SealedCache:
             self._node.seal.set_key_id(None)
             self._node.seal.set_sealing_key(None)
 
-    def _is_removed(self) -> bool:
-        return self._node.health.removal_message is not None
-
     async def _write(self, keyring: Keyring, confirmed: LastConfirmed) -> bool:
         node = self._node
         try:
             written = await self._disk(self.copy.write, keyring, confirmed)
         except OSError as error:
-            reason = f"the keyring could not be sealed on this host's disk: {error.strerror or error}"
-            if node.seal.set_problem(reason):
-                self._warn(reason)
+            node.seal.set_write_error(error, self._warn)
             return False
         node.seal.set_problem(written.problem)
         node.seal.set_sealing_key(written.key_name)

@@ -20,7 +20,7 @@ from ssod.core.ha.events import (
     WakeWaiters,
 )
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.state import Attachment, Mastership, State, is_attached, mastership_at, may_act_as_master
+from ssod.core.ha.state import Attachment, Mastership, State, is_attached, mastership_at
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.core.ha.transitions import step
 from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster
@@ -103,6 +103,11 @@ class Node:
         self.apply(MandateWithdrawn(self.clock.now()))
         return True
 
+    def check_mastership(self) -> Mastership:
+        """Like `mastership`, for a caller that acts on the answer: if the mandate is gone, this server steps down first."""
+        self.step_down_if_unmandated()
+        return mastership_at(self.state, self.clock.monotonic())
+
     def wake_waiters(self) -> None:
         self._changed.set()
         self._changed = asyncio.Event()
@@ -131,11 +136,10 @@ class Node:
         return keyring
 
     def require_master(self) -> None:
-        self.step_down_if_unmandated()
-        state, now = self.state, self.clock.monotonic()
-        if may_act_as_master(state, now):
+        mastership, state = self.check_mastership(), self.state
+        if mastership is Mastership.ACTIVE:
             return
-        if mastership_at(state, now) is Mastership.UNCONFIRMED:
+        if mastership is Mastership.UNCONFIRMED:
             raise MastershipUnconfirmed(
                 f"{state.server} is the master and cannot confirm it: {state.database_error or state.reason}",
                 next_step=self.health.detached_hint,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 
 from ssod.core.ha.health_messages import removal_message
@@ -22,10 +22,14 @@ class SealStatus:
     def set_sealing_key(self, name: str | None) -> None:
         self.sealing_key = name
 
-    def set_problem(self, problem: str | None) -> bool:
-        """Returns whether the problem is new. Checks repeat every few seconds, and must warn only once."""
-        before, self.problem = self.problem, problem
-        return problem not in {None, before}
+    def set_problem(self, problem: str | None, warn: Callable[[str], None] | None = None) -> None:
+        """Checks repeat every few seconds, so `warn` is called only for a new problem."""
+        if warn is not None and problem is not None and problem != self.problem:
+            warn(problem)
+        self.problem = problem
+
+    def set_write_error(self, error: OSError, warn: Callable[[str], None]) -> None:
+        self.set_problem(f"the keyring could not be sealed on this host's disk: {error.strerror or error}", warn)
 
 
 class CertificateStatus:

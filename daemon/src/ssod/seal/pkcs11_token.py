@@ -92,7 +92,9 @@ class TokenKey:
         label = self._config.key
         keys = list(session.get_objects({Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.LABEL: label}))
         if len(keys) > 1:
-            raise SealUnavailable(f"the token {self._config.token!r} has {len(keys)} keys with the label {label!r}: leave one")
+            raise SealUnavailable(
+                f"the token {self._config.token!r} has {len(keys)} keys with the label {label!r}: delete all but one"
+            )
         if keys:
             key = keys[0]
         elif create:
@@ -101,7 +103,7 @@ class TokenKey:
         else:
             raise SealUnavailable(f"the token {self._config.token!r} has no key with the label {label!r}")
         if not isinstance(key, pkcs11.SecretKey) or key[Attribute.EXTRACTABLE]:
-            raise SealUnavailable(f"the key {label!r} on the token {self._config.token!r} can be taken out of it: make another")
+            raise SealUnavailable(f"the key {label!r} on the token {self._config.token!r} is extractable: create one that is not")
         return key
 
     def _login(self) -> pkcs11.Session:
@@ -121,7 +123,7 @@ class TokenKey:
         except pkcs11.UserAlreadyLoggedIn:
             return token.open(rw=True)  # this process has already logged in to the token
         except UnicodeDecodeError:
-            raise SealUnavailable("the PIN of the token is no text") from None
+            raise SealUnavailable("the PIN of the token is not valid UTF-8") from None
         except (pkcs11.PinIncorrect, pkcs11.PinInvalid, pkcs11.PinLenRange, pkcs11.PinExpired, pkcs11.PinLocked) as error:
             # Do not try this PIN again, because a few wrong attempts lock the token.
             self._pin_error = (

@@ -42,7 +42,7 @@ def _load_token_key(path: Path, credentials: str | None, random: RandomBytes) ->
     except OSError as error:
         raise ConfigurationRefused(
             f"sealing.provider is pkcs11, and {path} cannot be read: {error.strerror}",
-            conditions=["it says module, token and key; the server role writes it"],
+            conditions=["it must name the module, the token and the key; the server role writes it"],
         ) from None
     except msgspec.ValidationError as error:
         raise ConfigurationRefused(f"{path} is refused", conditions=[explain_validation_error(str(error))]) from None

@@ -101,7 +101,7 @@ class SealedCopy:
         return next(key for key in self._keys if key.name == name)
 
     def read(self) -> SealedContent | None:
-        """Return the content of the file, or None if there is none. Raises SealBroken if it cannot be decrypted, and
+        """Return the content of the file, or None if there is none. Raises UnsealError if it cannot be decrypted, and
         SealUnavailable if its key cannot be used now.
         """
         try:

@@ -20,7 +20,6 @@ async def remove_server(
     enrolment_times = [each.enrolled_at for each in await executor(servers.all) if each.name == name]
     # Before the first secret, nobody could sign the record, and there is nothing to protect.
     records = tuple(removal_record(name, at) for at in enrolment_times if at is not None and node.ledger.secrets)
-    # A server without a keyring cannot sign. The other servers then learn of the record from this server's ledger.
-    tags = sign_records(records, node.keyring, random) if node.keyring is not None else {}
+    tags = sign_records(records, node.keyring, random)
     await executor(servers.remove, name, node.clock.now().utc, tags)
     await ha.ledger_sync.add(Ledger(node.ledger.environment, records=records))

@@ -47,8 +47,7 @@ class RevocationService(Component):
         if node.certificate.removal_message is not None:
             node.keyring_for_decryption()  # no other server listens to this one, so it must sign
         records = {cancellation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
-        # A server without a keyring cannot sign. The other servers then learn of the cancellation from this server's ledger.
-        tags = sign_records(records, node.keyring, self._random) if node.keyring is not None else {}
+        tags = sign_records(records, node.keyring, self._random)
         await self._executor(self._repository.restore, revocations[0].name, key, tags)
         await self._ledger_sync.add(Ledger(node.ledger.environment, records=tuple(records)))
         await self._authorizer.reload([])

@@ -45,15 +45,12 @@ class ServerStates:
         is_master = environment is not None and server.name == environment.master
         position: Position = "master" if is_master else "standby" if server.may_become_master else "server"
         if server.name == state.server:
-            lapsed = node.attachment is not state.attachment
-            reason = node.certificate.removal_message or (
-                "the master has not been heard of for too long" if lapsed else state.reason
-            )
+            reason = state.reason if node.attachment is state.attachment else "the master has not answered for too long"
+            reason = node.certificate.removal_message or reason
             return ServerStatus(server.name, position, node.attachment.value, reason, node.health.since.utc)
         if server.name == state.master and node.attachment is Attachment.DETACHED:
-            return ServerStatus(
-                server.name, position, "lost", f"this server does not reach it: {state.reason}", node.health.since.utc
-            )
+            reason = f"this server does not reach it: {state.reason}"
+            return ServerStatus(server.name, position, "lost", reason, node.health.since.utc)
         if server.name == state.master and node.is_attached and state.last_seen is not None:
             # The connection to a frozen master stays open, so only the database shows that it does not act.
             if node.health.is_master_unconfirmed:
@@ -63,18 +60,18 @@ class ServerStates:
 
     def _from_report(self, server: ServerRecord, environment: Environment | None, read_at: datetime) -> tuple[ServerCondition, str]:
         if server.attached is None or server.last_seen is None:
-            return "unknown", "it has never said how it is"
+            return "unknown", "it has never reported its state"
         if is_stale(server.last_seen, read_at):
             reported = "attached" if server.attached else "detached"
-            return "silent", f"it has said nothing for more than {STALE_AFTER_SECONDS:g} s; then it was {reported}"
+            return "silent", f"it has not reported for more than {STALE_AFTER_SECONDS:g} s; before that it was {reported}"
         if not server.attached:
             return "detached", "it reports that it cannot reach the master; its own page shows the reason"
-        return self._contradiction(server, environment) or ("attached", "it says so itself")
+        return self._contradiction(server, environment) or ("attached", "it reports that it is attached")
 
     def _contradiction(self, server: ServerRecord, environment: Environment | None) -> tuple[ServerCondition, str] | None:
         """What contradicts a recent report that says "attached"."""
         if environment is not None and (server.epoch or 0) < environment.epoch:
-            return "behind", f"it last said that it follows epoch {server.epoch}, and this is epoch {environment.epoch}"
+            return "behind", f"it last reported epoch {server.epoch}, and this is epoch {environment.epoch}"
         if self._node.mastership is Mastership.ACTIVE and self._followers.idle_seconds(server.name) > MAX_IDLE_SECONDS:
             return "silent", f"it has not asked this master for more than {MAX_IDLE_SECONDS:g} s, and has not reported why"
         if environment is not None and environment.current_key_id is not None and server.key_id != environment.current_key_id.hex():

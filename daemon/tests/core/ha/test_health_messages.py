@@ -82,7 +82,7 @@ ROWS = [
         LEFT,
         GOOD,
         None,
-        "detached: m1 answered 409; decrypting and encrypting, as another master is about to follow",
+        "detached: m1 answered 409; decrypting and encrypting, while waiting for the next master",
     ),
     Row(
         "the master has left a secret that was never backed up",

@@ -44,7 +44,7 @@ def test_page_shows_a_healthy_environment(healthy: Fleet, look: Look) -> None:
     with socket.socket() as unused:  # it does not listen, so it refuses connections
         unused.bind(("127.0.0.1", 0))
         m1.ok("PUT", "/v1/servers/s9", {"address": f"127.0.0.1:{unused.getsockname()[1]}"})
-        view.shows("#concerns", "s9 is unknown: it has never said how it is")
+        view.shows("#concerns", "s9 is unknown: it has never reported its state")
         view.title_begins("! attached")
         m1.ok("DELETE", "/v1/servers/s9")
     view.title_begins("\u2714 attached")
@@ -75,7 +75,7 @@ def test_page_updates_after_a_lost_master_and_a_promotion(fleet: Make, look: Loo
     assert m2.ok("POST", "/v1/master/activate", {"expected_epoch": 1})["epoch"] == 2
     view.shows("#word", "ATTACHED")
     assert re.search(r"master\s+m2\s+master since\s+.* \(\d+ s ago\)\s+epoch\s+2", view.page.inner_text("#environment"))
-    view.shows("#concerns", "m1 is behind: it last said that it follows epoch 1, and this is epoch 2")
+    view.shows("#concerns", "m1 is behind: it last reported epoch 1, and this is epoch 2")
     expect(view.page.locator("#servers tbody tr").nth(1)).to_contain_text("attached")
     assert not view.page.is_visible("#commands")
     view.picture("promoted")

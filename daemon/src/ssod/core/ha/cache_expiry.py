@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 import msgspec
 
 from ssod.core.ha.state import Instant
+from ssod.core.ha.takeover import format_time
 
 # If the clock goes back by less than this, that is a normal correction (seconds).
 CLOCK_SLACK = 60.0
@@ -40,29 +41,20 @@ def with_age(confirmed: LastConfirmed, age: float) -> LastConfirmed:
 
 
 def seconds_left(confirmed: LastConfirmed, max_age: float, now: Instant) -> float:
-    """For how many seconds the keyring may still be used. Raises TooOld.
+    """For how many seconds the keyring may still be used. Raises CacheExpired.
 
     If the clock was set back, the age is unknown. Then the keyring cannot be used until the clock is right.
     """
     clock = now.utc.timestamp()
     if clock < confirmed.seen - CLOCK_SLACK:
-        raise CacheExpired(
-            f"this host's clock says {_format_time(clock)}, and it was {_format_time(confirmed.seen)} already: "
-            "how old the sealed cache is cannot "
-            "be known; set the clock"
-        )
+        times = f"this host's clock says {format_time(clock)}, and it was {format_time(confirmed.seen)} already"
+        raise CacheExpired(f"{times}, so the age of the sealed cache is unknown; set the clock")
     left = max_age - max(clock - confirmed.at, confirmed.age)
     if left <= 0:
-        raise CacheExpired(
-            f"the master last confirmed the sealed cache at {_format_time(confirmed.at)}, "
-            f"and sealing.cache_max_age is {max_age:.0f} s"
-        )
+        at = format_time(confirmed.at)
+        raise CacheExpired(f"the master last confirmed the sealed cache at {at}, and sealing.cache_max_age is {max_age:.0f} s")
     return left
 
 
 def expires_at(confirmed: LastConfirmed, max_age: float) -> datetime:
     return datetime.fromtimestamp(confirmed.at, UTC) + timedelta(seconds=max_age)
-
-
-def _format_time(seconds: float) -> str:
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"

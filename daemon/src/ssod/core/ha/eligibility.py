@@ -2,16 +2,14 @@
 
 To add a condition:
 
-* If the condition depends on the host, such as a file or the clock, write a function in a new module of `runtime`, and test it in
-  tests/runtime. The function returns the problem or None, and may block. If it raises OSError, ssod reports "this host's disk
+* If the condition depends on the host, such as a file or the clock, write a function in a new module of `failover`, and test it in
+  tests/failover. The function returns the problem or None, and may block. If it raises OSError, ssod reports "this host's disk
   cannot be read", with the reason. The function can read the host's files, but not those in /home and /tmp, nor most of /proc. Add
   the function to `host_checks` in daemon/local_server.py.
-* If the condition depends on what ssod knows already, check it in `problems` below. Add the values that it needs to
-`EligibilityFacts`, and
-  set them in failover/eligibility.py. Add a row to the table in tests/core/ha/test_eligibility_rules.py. The condition needs no
-  other test, because promotions, takeovers and the cluster all call `problems`.
-* List the condition for users in docs/operations/topologies.md, "Which server can be the master". No other page lists the
-conditions.
+* If the condition depends on what ssod knows already, check it in `eligibility_problems` below. Add the values that it needs to
+  `EligibilityFacts`, and set them in failover/eligibility.py. Add a row to the table in tests/core/ha/test_eligibility_rules.py. It
+  needs no other test, because promotions, takeovers and the cluster all call `eligibility_problems`.
+* List the condition for users in docs/operations/topologies.md, "Which server can be the master". No other page lists them.
 
 A problem is one text. If the remedy is not obvious, add it after a colon. The text must not contain a number that changes all the
 time, because standbys write each new text to the database.

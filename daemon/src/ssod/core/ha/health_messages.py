@@ -23,10 +23,6 @@ REVOKED_ALERT = "certificate revoked"
 HINT_FIX_AUDIT_LOG = "free space for the audit log, or repair its disk; no restart is necessary"
 
 
-def _seconds_in_state(state: State, now: Instant) -> int:
-    return max(0, round(now.monotonic - state.since.monotonic))
-
-
 def describe_lost_master(state: State, now: Instant) -> str:
     if state.duplicate is not None or state.older_epoch is not None:
         return state.reason
@@ -36,10 +32,8 @@ def describe_lost_master(state: State, now: Instant) -> str:
         return NO_MASTER if state.reason == NO_MASTER else f"{NO_MASTER} ({state.reason})"
     if state.master == state.server:
         return f"the master is this server, but it does not act ({state.database_error or state.reason})"
-    return (
-        f"master {state.master} not seen for {_seconds_in_state(state, now)} s, "
-        f"since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
-    )
+    seconds = max(0, round(now.monotonic - state.since.monotonic))
+    return f"master {state.master} not seen for {seconds} s, since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
 
 
 def state_since(state: State, now: Instant, silent_since: float | None = None) -> Instant:
@@ -56,13 +50,13 @@ def state_since(state: State, now: Instant, silent_since: float | None = None) -
 
 
 def encrypt_refusal(
-    state: State, keyring: Keyring | None, now: Instant, context: HintFacts, *, while_detached: bool, decrypts: bool = True
+    state: State, keyring: Keyring | None, now: Instant, facts: HintFacts, *, while_detached: bool, decrypts: bool = True
 ) -> Unavailable | None:
     """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master.
     `decrypts`: nothing prevents decryption with the keyring.
     """
     if keyring is None:
-        return no_keyring_error(state, now, context)
+        return no_keyring_error(state, now, facts)
     if not keyring.backed_up:
         return not_backed_up_error(keyring)
     if is_attached(state, now.monotonic) or while_detached or is_awaiting_successor(state, now.monotonic):
@@ -70,10 +64,10 @@ def encrypt_refusal(
     if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
         return MastershipUnconfirmed(
             f"this server is the master and cannot confirm it: {state.database_error or state.reason}",
-            next_step=next_step(state, context),
+            next_step=next_step(state, facts),
         )
-    decryption = "decryption goes on from the cache" if decrypts else "this server cannot decrypt either"
-    return MasterLost(f"{describe_lost_master(state, now)}; {decryption}", next_step=next_step(state, context))
+    decryption = "decryption continues from the cache" if decrypts else "this server cannot decrypt either"
+    return MasterLost(f"{describe_lost_master(state, now)}; {decryption}", next_step=next_step(state, facts))
 
 
 def not_backed_up_error(keyring: Keyring) -> NotBackedUp:
@@ -83,12 +77,12 @@ def not_backed_up_error(keyring: Keyring) -> NotBackedUp:
     )
 
 
-def no_keyring_error(state: State, now: Instant, context: HintFacts, cache: str | None = None) -> NoKeyring:
+def no_keyring_error(state: State, now: Instant, facts: HintFacts, cache: str | None = None) -> NoKeyring:
     """The error of a server without a keyring. `cache` says why its sealed cache is not used."""
     if is_attached(state, now.monotonic):
         return NoKeyring("the environment has no master secret yet", next_step="run site.yml, or `ssoctl secret generate`")
     why = f"; {cache}" if cache is not None else ""
-    return NoKeyring(f"this server holds no keyring: {describe_lost_master(state, now)}{why}", next_step=next_step(state, context))
+    return NoKeyring(f"this server holds no keyring: {describe_lost_master(state, now)}{why}", next_step=next_step(state, facts))
 
 
 def rival_warning(rival: Rival | None, server: str) -> str | None:
@@ -108,10 +102,8 @@ def certificate_warning(expires: datetime | None, now: Instant, authority: str |
     if left >= EXPIRES_SOON_DAYS:
         return None
     when = f"expires in {left} days" if left >= 0 else "HAS EXPIRED"
-    which, next_step = (
-        ("its certificate", HINT_RENEW) if authority is None else (f"the CA {authority} of its certificate", HINT_RENEW_CA)
-    )
-    return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {next_step}"
+    which = "its certificate" if authority is None else f"the CA {authority} of its certificate"
+    return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {HINT_RENEW if authority is None else HINT_RENEW_CA}"
 
 
 def secret_age_warning(keyring: Keyring | None, now: Instant) -> str | None:
@@ -123,7 +115,7 @@ def secret_age_warning(keyring: Keyring | None, now: Instant) -> str | None:
 
 def audit_failure_summary(attachment: Attachment, problem: AuditProblem) -> str:
     """The status of a server that cannot write its audit log. For all other servers, use `health_summary`."""
-    return f"{attachment}: refusing to encrypt and decrypt, as no act can be audited: {problem.message}"
+    return f"{attachment}: refusing to encrypt and decrypt, because nothing can be audited: {problem.message}"
 
 
 def days_left(expires: datetime, now: Instant) -> int:
@@ -150,7 +142,7 @@ def no_access_policy_summary(attachment: Attachment, state: State) -> str:
 
 def _detached_encrypting_summary(state: State, now: Instant) -> str:
     if is_awaiting_successor(state, now.monotonic):
-        return f"detached: {state.reason}; decrypting and encrypting, as another master is about to follow"
+        return f"detached: {state.reason}; decrypting and encrypting, while waiting for the next master"
     return f"detached: {describe_lost_master(state, now)}; decrypting and, as configured, encrypting from cache"
 
 

@@ -8,7 +8,7 @@ from ssod.core.ha.state import Attachment, Mastership, State
 from ssod.core.ha.takeover import PromotionPolicy
 
 HINT_RENEW = "run site.yml, or renew_certificates.yml"
-HINT_RENEW_CA = "run rotate_ca.yml; a CA of your own you renew yourself (docs/operations/certificates.md)"
+HINT_RENEW_CA = "run rotate_ca.yml; if you use your own CA, renew it yourself (docs/operations/certificates.md)"
 HINT_ADD_AGAIN = "stop it, or add it again with add_server.yml -e sso_new_server=HOST"
 HINT_STOP_DUPLICATE = (
     "stop ssod on the machine that is the copy, or give it its own name and certificate (docs/operations/servers.md)"

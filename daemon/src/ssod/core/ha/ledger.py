@@ -154,9 +154,12 @@ def _place(record: LedgerRecord) -> Place:
     return Place("", f"record {record.kind}", record.subject, record.at)
 
 
-def sign_records(records: Iterable[LedgerRecord], keyring: Keyring, random: RandomBytes) -> dict[LedgerRecord, bytes]:
-    """Authenticate records with the current secret. The tag is the envelope of an empty text, with the record as its place."""
-    return {record: keyring.seal(_place(record), b"", random) for record in records}
+def sign_records(records: Iterable[LedgerRecord], keyring: Keyring | None, random: RandomBytes) -> dict[LedgerRecord, bytes]:
+    """Authenticate records with the current secret. The tag is the envelope of an empty text, with the record as its place.
+
+    A server without a keyring cannot sign. The other servers then learn of the records from its ledger.
+    """
+    return {record: keyring.seal(_place(record), b"", random) for record in records} if keyring is not None else {}
 
 
 def is_authentic(record: LedgerRecord, tag: bytes, keyring: Keyring, retired: frozenset[bytes]) -> bool:

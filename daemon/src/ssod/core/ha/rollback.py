@@ -57,11 +57,8 @@ class Rollback(NamedTuple):
 
     def repairable_losses(self, keyring: Keyring | None) -> list[str]:
         """What a master with this keyring can write back."""
-        return [
-            each.text
-            for each in self.losses
-            if each.required_key_id is None or (keyring is not None and each.required_key_id in keyring.keys)
-        ]
+        held = keyring.keys if keyring is not None else {}
+        return [each.text for each in self.losses if each.required_key_id is None or each.required_key_id in held]
 
     def missing_key_ids(self, keyring: Keyring | None) -> list[str]:
         """The key ids of the secrets that this keyring lacks."""
@@ -79,12 +76,9 @@ class Rollback(NamedTuple):
         return HINT_REPAIR if self.repairable_losses(keyring) or keyring is None else HINT_FIND_SECRET
 
     def _describe_losses(self) -> str:
-        more = (
-            f", and {len(self.loss_descriptions) - MAX_LISTED_LOSSES} more"
-            if len(self.loss_descriptions) > MAX_LISTED_LOSSES
-            else ""
-        )
-        return f"the SSO database was rolled back, and has lost {', '.join(self.loss_descriptions[:MAX_LISTED_LOSSES])}{more}"
+        listed, rest = self.loss_descriptions[:MAX_LISTED_LOSSES], len(self.losses) - MAX_LISTED_LOSSES
+        more = f", and {rest} more" if rest > 0 else ""
+        return f"the SSO database was rolled back, and has lost {', '.join(listed)}{more}"
 
     def encrypt_refusal(self, keyring: Keyring) -> Unavailable | None:
         """Why a server with this keyring must not encrypt, or None."""
@@ -133,11 +127,8 @@ def _iter_losses(local: Ledger, stored: Ledger, now: datetime, *, undoes_rotatio
     if undoes_rotation and not undone:  # two histories have each retired the other's secret, so only a rotation helps
         yield Loss("the retirement of its current secret", b"")
     still_revoked = {each.key for each in stored.revocations}
-    yield from (
-        Loss(f"the revocation of {each.name}")
-        for each in local.active_revocations(now + CLOCK_SLACK)
-        if each.key not in still_revoked
-    )
+    revoked = local.active_revocations(now + CLOCK_SLACK)
+    yield from (Loss(f"the revocation of {each.name}") for each in revoked if each.key not in still_revoked)
     for each in sorted(set(local.records) - set(stored.records)):
         yield Loss(_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
 

@@ -19,7 +19,8 @@ STAGGER_SECONDS = 2.0
 # If a master stops in good order, standbys wait this long for it to come back (seconds). This is so short that, if the first
 # standby fails, the second one can still take over before encryption stops (HANDOVER_LIMIT).
 RESTART_GRACE_SECONDS = 6.0
-# After MOST_TAKEOVERS takeovers within PERIOD seconds, ssod pauses takeovers, because another one would not solve the problem.
+# After MAX_TAKEOVERS takeovers within TAKEOVER_WINDOW seconds, ssod pauses takeovers, because another one would not solve the
+# problem.
 MAX_TAKEOVERS = 3
 TAKEOVER_WINDOW = 600.0
 TOO_MANY_TAKEOVERS = f"{MAX_TAKEOVERS} takeovers within {TAKEOVER_WINDOW / 60:g} minutes"
@@ -184,19 +185,15 @@ def global_blockers(state: TakeoverState) -> list[str]:
     """Why no standby may take over from the master, even if it is lost."""
     blockers = [describe_pause(each) for each in active_pauses(state.pauses, state.now)]
     if (state.newest_master if state.is_rolled_back else state.master) is None:
-        blockers.append(
-            "no server is the master, because nobody was made it yet or somebody deactivated it: a person activates the next"
-        )
+        blockers.append("no server is the master, because none was activated yet or somebody deactivated it: activate one by hand")
     return blockers
 
 
 def wait_reason(standby: Standby, state: TakeoverState, watched_seconds: float) -> str | None:
     """Why it is too early for this standby to take over. None if the master has been silent for long enough."""
     holder, master = state.holder, state.master
-    silent, limit = (
-        silence_seconds(holder, watched_seconds),
-        takeover_delay(standby.promotion.after, standby.position, state.holder),
-    )
+    silent = silence_seconds(holder, watched_seconds)
+    limit = takeover_delay(standby.promotion.after, standby.position, state.holder)
     if silent < limit:
         what = "stopped in good order" if has_stopped_cleanly(holder) else "confirmed its mastership"
         return f"{master} {what} {silent:.1f} s ago; {standby.name} takes over after {limit:g} s"
@@ -224,7 +221,7 @@ def takeover_blockers(standby: Standby, state: TakeoverState, watched_seconds: f
 
 class TakeoverSummary(NamedTuple):
     """What to report about takeovers. `stopped`: ssod has paused takeovers, because there were too many. `paused`: a person has
-    paused them. `replaced`: the last takeover, if it was less than PERIOD seconds ago.
+    paused them. `replaced`: the last takeover, if it was less than TAKEOVER_WINDOW seconds ago.
     """
 
     stopped: bool = False
@@ -233,7 +230,7 @@ class TakeoverSummary(NamedTuple):
 
 
 def is_recent(takeover: Takeover, now: float) -> bool:
-    """Whether the takeover counts toward MOST_TAKEOVERS. If the database's clock was set back, a takeover can be in the future."""
+    """Whether the takeover counts toward MAX_TAKEOVERS. If the database's clock was set back, a takeover can be in the future."""
     return abs(now - takeover.at) < TAKEOVER_WINDOW
 
 
@@ -242,10 +239,8 @@ def summarize_takeovers(state: TakeoverState | None) -> TakeoverSummary:
     if state is None:
         return TakeoverSummary()
     is_automatic = [each.by == SYSTEM_CALLER for each in active_pauses(state.pauses, state.now)]
-    newest = state.takeovers[0] if state.takeovers else None
-    return TakeoverSummary(
-        any(is_automatic), not all(is_automatic), newest if newest is not None and is_recent(newest, state.now) else None
-    )
+    newest = next((each for each in state.takeovers[:1] if is_recent(each, state.now)), None)
+    return TakeoverSummary(any(is_automatic), not all(is_automatic), newest)
 
 
 def takeover_reason(state: TakeoverState, watched_seconds: float) -> str:

@@ -62,6 +62,11 @@ def _hand_over(before: State, after: State, reason: str, at: Instant) -> State:
     return replace(_detach(after, reason, at), master_left_at=at if is_attached(before, at.monotonic) else before.master_left_at)
 
 
+def _step_down(before: State, after: State, reason: str, at: Instant, message: LogMessage) -> Result:
+    passive = replace(after, mastership=Mastership.PASSIVE)
+    return _hand_over(before, passive, reason, at), (message, SteppedDown(before.epoch), WakeWaiters())
+
+
 def _attach(state: State, reason: str, at: Instant) -> State:
     since = state.since if state.attachment is Attachment.ATTACHED else at
     return replace(state, attachment=Attachment.ATTACHED, since=since, last_seen=at, reason=reason, master_left_at=None)
@@ -78,7 +83,7 @@ def _database_rolled_back(state: State, after: State, event: EnvironmentRead) ->
     detached = replace(_detach(after, reason, event.at), database_error=None, older_epoch=event.epoch, master_left_at=None)
     if state.older_epoch == event.epoch:
         return detached, ()
-    return detached, (LogMessage(f"{reason}; nothing is taken from it", is_warning=True), WakeWaiters())
+    return detached, (LogMessage(f"{reason}; this server ignores its master", is_warning=True), WakeWaiters())
 
 
 def _epoch_remembered(state: State, event: EpochRemembered) -> Result:
@@ -156,10 +161,8 @@ def _database_lost(state: State, event: DatabaseLost) -> Result:
 
 def _activated(state: State, event: Activated) -> Result:
     attached = _attach(state, "this server is the master", event.at)
-    after = replace(
-        attached, mastership=Mastership.ACTIVE, master=state.server, epoch=event.epoch, database_error=None, duplicate=None
-    )
-    after = replace(after, older_epoch=None)
+    after = replace(attached, mastership=Mastership.ACTIVE, master=state.server, epoch=event.epoch, database_error=None)
+    after = replace(after, duplicate=None, older_epoch=None)
     return after, (LogMessage(f"this server is the master, epoch {event.epoch}"), WakeWaiters(), NotifyPeers())
 
 
@@ -181,12 +184,8 @@ def _master_environment_read(state: State, event: EnvironmentRead) -> Result:
         f"this server was master in epoch {state.epoch}; the database is at epoch {event.epoch} "
         f"(master: {event.master or 'none'}). It has stepped down. Nothing to do here"
     )
-    passive = replace(state, mastership=Mastership.PASSIVE, master=event.master, epoch=event.epoch, database_error=None)
-    return _hand_over(state, passive, f"stepped down: epoch {event.epoch} has begun", event.at), (
-        LogMessage(message, is_warning=True),
-        SteppedDown(state.epoch),
-        WakeWaiters(),
-    )
+    after = replace(state, master=event.master, epoch=event.epoch, database_error=None)
+    return _step_down(state, after, f"stepped down: epoch {event.epoch} has begun", event.at, LogMessage(message, is_warning=True))
 
 
 def _active_database_lost(state: State, event: DatabaseLost) -> Result:
@@ -194,32 +193,21 @@ def _active_database_lost(state: State, event: DatabaseLost) -> Result:
     if state.last_seen is not None and event.at.monotonic - state.last_seen.monotonic <= CONFIRMATION_WINDOW:
         return updated, effects
     unconfirmed = _detach(updated, "this master cannot confirm its mastership: the SSO database cannot be reached", event.at)
-    return replace(unconfirmed, mastership=Mastership.UNCONFIRMED), (
-        *effects,
-        LogMessage("mastership is unconfirmed: the SSO database cannot be reached", is_warning=True),
-        WakeWaiters(),
-    )
+    message = LogMessage("mastership is unconfirmed: the SSO database cannot be reached", is_warning=True)
+    return replace(unconfirmed, mastership=Mastership.UNCONFIRMED), (*effects, message, WakeWaiters())
 
 
 def _deactivated(state: State, event: Deactivated) -> Result:
     # If somebody has restored an older copy of the database, its epoch is lower. Keep the higher epoch, because no epoch may be
     # used twice.
-    passive = replace(state, mastership=Mastership.PASSIVE, master=None, epoch=max(state.epoch, event.epoch))
-    return _hand_over(state, passive, NO_MASTER, event.at), (
-        LogMessage(f"this server is no longer the master, epoch {event.epoch}"),
-        SteppedDown(state.epoch),
-        WakeWaiters(),
-    )
+    after = replace(state, master=None, epoch=max(state.epoch, event.epoch))
+    return _step_down(state, after, NO_MASTER, event.at, LogMessage(f"this server is no longer the master, epoch {event.epoch}"))
 
 
 def _mandate_withdrawn(state: State, event: MandateWithdrawn) -> Result:
     # The database may still name this server as the master. This server acts again only if it gets a new mandate.
-    passive = replace(state, mastership=Mastership.PASSIVE)
-    return _hand_over(state, passive, "the mandate to act as master was withdrawn from this server", event.at), (
-        LogMessage(f"this server has stepped down from epoch {state.epoch}: its mandate to act as master was withdrawn"),
-        SteppedDown(state.epoch),
-        WakeWaiters(),
-    )
+    message = LogMessage(f"this server has stepped down from epoch {state.epoch}: its mandate to act as master was withdrawn")
+    return _step_down(state, state, "the mandate to act as master was withdrawn from this server", event.at, message)
 
 
 def _keyring_unsealed(state: State, event: KeyringUnsealed) -> Result:
