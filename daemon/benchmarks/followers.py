@@ -4,7 +4,7 @@ At the start, they follow the first master. Each certificate in DIRECTORY is one
 further one on the next port. When a server attaches to another master, it prints "attached", the master's name, and the time by the
 monotonic clock, which is the same in all processes.
 
-On a promotion, each server does what ssod does (daemon/pollers.py, node/sync.py):
+On a promotion, each server does what ssod does (daemon/pollers.py, node/ha/sync.py):
 * When the database announces a change of the environment, the server reads which server is the master. It asks a new master for the
   keyring at once, without a random delay. Then it waits for the next keyring in a long poll.
 * If a master refuses, the server asks again at once, and then every second.

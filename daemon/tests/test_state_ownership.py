@@ -28,7 +28,12 @@ def foreign_writes(source: str) -> Iterator[str]:
         target: ast.expr
         if isinstance(node, ast.Attribute | ast.Subscript) and not isinstance(node.ctx, ast.Load):
             target = node
-        elif isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr in MUTATORS and node not in awaited:
+        elif (
+            isinstance(node, ast.Call)
+            and isinstance(node.func, ast.Attribute)
+            and node.func.attr in MUTATORS
+            and node not in awaited
+        ):
             target = node.func.value
         else:
             continue

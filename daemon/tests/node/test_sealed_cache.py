@@ -77,12 +77,12 @@ def test_master_replaces_a_cached_keyring_that_expired_while_the_server_waited(r
 
     async def story(world: World) -> None:
         m1, _, sealed = await with_a_value(world)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         again = await restarted(world)
         world.clock.seconds += HOUR
         holder = again.node.keyring_holder
         assert (holder.keyring, holder.cached_until, holder.is_cached) == (None, None, True)
-        world.network.cut.clear()
+        world.network.disconnected.clear()
         await m1.ha.node_sync.sync()
         assert await again.ha.fetcher.fetch(again.node.view.enrolled["m1"], 0)
         assert opens(again, sealed)
@@ -96,7 +96,7 @@ def test_expired_cached_keyring_cannot_be_made_permanent(run: Run) -> None:
 
     async def story(world: World) -> None:
         await with_a_value(world)
-        world.network.cut.add("m1")
+        world.network.disconnected.add("m1")
         holder = (await restarted(world)).node.keyring_holder
         cached = holder.keyring
         assert cached is not None

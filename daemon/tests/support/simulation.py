@@ -38,10 +38,10 @@ from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository
 from ssod.node.context import Context
+from ssod.node.ha.services import HaPorts, HaServices
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
-from ssod.node.services import HaPorts, HaServices
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository

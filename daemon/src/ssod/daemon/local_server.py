@@ -20,11 +20,11 @@ from ssod.core.ha.takeover import PromotionPolicy
 from ssod.daemon.resources import Resources
 from ssod.daemon.wiring import Services
 from ssod.node.context import Context
+from ssod.node.ha.services import HaPorts, HaServices
 from ssod.node.keyring_store import KeyringStore, create_sealing
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.mandate import ClusterMandate, OperatorMandate
 from ssod.node.own_certificate import OwnCertificate
-from ssod.node.services import HaPorts, HaServices
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.worker_client import ReEncryptionWorker
 from ssod.seal.provider import load_sealing_keys

@@ -12,8 +12,8 @@ from ssod.daemon.local_server import LocalServer
 from ssod.daemon.pollers import POLL_INTERVAL_MASTER
 from ssod.daemon.resources import Resources
 from ssod.errors import DatabaseUnavailable
+from ssod.node.ha.services import HaServices
 from ssod.node.sealed_cache import WRITE_INTERVAL
-from ssod.node.services import HaServices
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.system.tasks import Loop, every
 

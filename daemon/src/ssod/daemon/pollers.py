@@ -14,7 +14,7 @@ from ssod.daemon.change_dispatcher import ChangeDispatcher
 from ssod.db.environment import Database
 from ssod.db.records import Environment, ServerRecord
 from ssod.errors import DatabaseUnavailable
-from ssod.node.services import HaServices
+from ssod.node.ha.services import HaServices
 
 # Seconds between two reads of the database. A master reads often, because it also confirms its mastership. If all servers
 # read so often, they would overload the database. POLL_INTERVAL_LISTENING is for a server that is connected to the master and

@@ -1,1 +1,1 @@
-"""Keeps this server's state and keyring in step with the database and the master."""
+"""The state of this server, and the files on its disk that keep its keyring and ledger."""

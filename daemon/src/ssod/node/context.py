@@ -11,7 +11,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit
 from ssod.core.crypto.keyring import RandomBytes
 from ssod.db.database import Database
-from ssod.node.services import HaServices
+from ssod.node.ha.services import HaServices
 from ssod.node.state import Node
 
 

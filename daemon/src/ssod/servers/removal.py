@@ -6,7 +6,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import RandomBytes
 from ssod.core.ha.ledger import Ledger, removal_record, sign_records
 from ssod.db.environment import ServerRepository
-from ssod.node.services import HaServices
+from ssod.node.ha.services import HaServices
 
 
 async def remove_server(

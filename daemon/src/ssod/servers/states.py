@@ -11,7 +11,7 @@ from ssod.core.alerts.candidates import Candidate
 from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS, ServerCondition, is_stale
 from ssod.core.ha.state import Attachment, Mastership
 from ssod.db.records import Environment, ServerRecord
-from ssod.node.followers import Followers
+from ssod.node.ha.followers import Followers
 from ssod.node.state import Node
 from ssod.schemas.page import Position
 

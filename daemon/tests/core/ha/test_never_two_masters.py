@@ -1,7 +1,7 @@
 """ADR 0003: two servers never act as master at the same moment, even if servers are slow, paused, killed, cloned, promoted or taken
 over.
 
-The test uses the pure parts of ssod in the same way as node/sync.py, with a model of the database's single row. The steps
+The test uses the pure parts of ssod in the same way as node/ha/sync.py, with a model of the database's single row. The steps
 come in any order, and with any delay between a request, the database's answer, and its arrival.
 """
 

@@ -15,8 +15,8 @@ from ssod.core.ha.state import CONFIRMATION_WINDOW, DuplicateInstance, Instant, 
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import RIVAL_REPORT_INTERVAL, Environment
 from ssod.errors import DatabaseUnavailable
+from ssod.node.ha.peer_notifier import PeerNotifier
 from ssod.node.keyring_store import KeyringStore, keyring_problems, reconcile_keyring
-from ssod.node.peer_notifier import PeerNotifier
 from ssod.node.state import Node
 
 

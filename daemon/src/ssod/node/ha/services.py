@@ -9,16 +9,16 @@ from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Audit, Peers
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository, ServerRepository
-from ssod.node.followers import Followers
-from ssod.node.heartbeat import Heartbeat
-from ssod.node.keyring_fetcher import KeyringFetcher
+from ssod.node.ha.followers import Followers
+from ssod.node.ha.heartbeat import Heartbeat
+from ssod.node.ha.keyring_fetcher import KeyringFetcher
+from ssod.node.ha.ledger_sync import LedgerSync
+from ssod.node.ha.master_lease import MasterLease
+from ssod.node.ha.peer_notifier import PeerNotifier
+from ssod.node.ha.sync import NodeSync
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
-from ssod.node.ledger_sync import LedgerSync
-from ssod.node.master_lease import MasterLease
-from ssod.node.peer_notifier import PeerNotifier
 from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 
 
 class HaPorts(NamedTuple):

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable
 
 from ssod.common.ports import NoticeResult, Peers
 from ssod.db.records import ServerRecord
-from ssod.node.followers import Followers
+from ssod.node.ha.followers import Followers
 from ssod.node.state import Node
 from ssod.system.tasks import spawn
 

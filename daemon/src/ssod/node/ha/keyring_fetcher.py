@@ -9,11 +9,11 @@ from ssod.common.ports import CertificateRenewed, KeyringResponse, PeerFailed, P
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import MasterAnswered, MasterLeft, MasterLost
 from ssod.db.records import ServerRecord
-from ssod.node.heartbeat import Heartbeat
+from ssod.node.ha.heartbeat import Heartbeat
+from ssod.node.ha.ledger_sync import LedgerSync
+from ssod.node.ha.sync import NodeSync
 from ssod.node.keyring_store import KeyringStore, reconcile_keyring
-from ssod.node.ledger_sync import LedgerSync
 from ssod.node.state import Node
-from ssod.node.sync import NodeSync
 
 # How long to wait for the master's answer if a caller waits for it too (seconds). The background loop waits longer.
 FETCH_TIMEOUT = 5.0

@@ -8,8 +8,8 @@ import pytest
 from waiting import LIMIT
 
 from ssod.errors import NotMaster
-from ssod.node import followers
-from ssod.node.followers import Followers
+from ssod.node.ha import followers
+from ssod.node.ha.followers import Followers
 
 
 def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -11,10 +11,10 @@ from ssod.core.ha.state import Instant, Mastership
 from ssod.db.database import TableLocked
 from ssod.db.records import Environment, EnvironmentSnapshot
 from ssod.errors import DatabaseUnavailable
-from ssod.node.heartbeat import Heartbeat
+from ssod.node.ha.heartbeat import Heartbeat
+from ssod.node.ha.ledger_sync import LedgerSync
+from ssod.node.ha.master_lease import MasterLease
 from ssod.node.keyring_store import KeyringStore
-from ssod.node.ledger_sync import LedgerSync
-from ssod.node.master_lease import MasterLease
 from ssod.node.state import Node
 from ssod.system.inflight import InFlight
 

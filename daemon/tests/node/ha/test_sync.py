@@ -21,7 +21,7 @@ from ssod.core.ha.staleness import REPORT_INTERVAL
 from ssod.core.ha.state import ATTACHMENT_SLACK, CONFIRMATION_WINDOW, Mastership
 from ssod.db.records import BackupRecord, ServerReport
 from ssod.errors import ActivationRefused, MasterLost, MastershipUnconfirmed, NotMaster
-from ssod.node.sync import MAX_READ_AGE
+from ssod.node.ha.sync import MAX_READ_AGE
 
 REPORT = ServerReport(True, "ab" * 16, None, 1, "9.9.9")
 
