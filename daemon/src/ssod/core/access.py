@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -140,8 +140,9 @@ def normalize_principal(principal: str) -> str:
     return principal.lower() if principal.startswith("certificate:") else principal
 
 
-def _is_member(caller: Caller, granted: Iterable[str]) -> bool:
-    granted = granted if isinstance(granted, frozenset) else frozenset(granted)
+def _is_member(caller: Caller, granted: Collection[str]) -> bool:
+    if not granted:
+        return False
     if not caller.principals.isdisjoint(granted):
         return True
     # Upper and lower case are equal in names of certificates, but not in names of users and groups.
@@ -151,7 +152,7 @@ def _is_member(caller: Caller, granted: Iterable[str]) -> bool:
 
 
 def effective_roles(
-    caller: Caller, grants: Grants, administrators: Iterable[str] = (), users: Iterable[str] = ()
+    caller: Caller, grants: Grants, administrators: Collection[str] = (), users: Collection[str] = ()
 ) -> frozenset[Role]:
     """The caller's environment-wide roles, and the caller's roles in an application with these `administrators` and `users`."""
     caller_roles = set()
