@@ -11,8 +11,8 @@ from cryptography.x509.oid import NameOID
 
 
 class Expiry(NamedTuple):
-    """The earliest time at which a certificate of a chain expires. If this certificate is a CA, `authority` is its name. If it is
-    the server's own certificate, `authority` is None.
+    """The earliest time at which a certificate of a chain expires. If this certificate is a CA, `ca_name` is its name. If it is
+    the server's own certificate, `ca_name` is None.
     """
 
     at: datetime
@@ -64,10 +64,10 @@ def _candidate_chains(
         yield from _candidate_chains((*partial_chain, issuer), intermediates, trusted)
 
 
-def _is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> bool:
+def _is_issued_by(certificate: x509.Certificate, issuer: x509.Certificate) -> bool:
     try:
-        certificate.verify_directly_issued_by(authority)
-    except Exception:  # if `authority` is not the issuer, cryptography raises one of three unrelated exceptions
+        certificate.verify_directly_issued_by(issuer)
+    except Exception:  # if `issuer` is not the issuer, cryptography raises one of three unrelated exceptions
         return False
     return True
 
