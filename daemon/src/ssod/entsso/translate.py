@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Final, Protocol
+from typing import Final
 
 from ssod.core.limits import FIELD_CHARACTERS, FIELDS, LABEL_CHARACTERS, TEXT_CHARACTERS, TICKET_SECONDS
 from ssod.entsso.accounts import is_placeholder
 from ssod.entsso.model import KNOWN_FLAGS, Application, Setting
 from ssod.entsso.names import sanitize_name, unique_names
+from ssod.schemas.applications import Application as ExistingApplication
 
 # The identifier that the Windows snap-in of ENTSSO gives to an application's usual configuration.
 DEFAULT_CONFIG: Final = "ConfigProperties"
@@ -32,15 +33,6 @@ _RENAMED_FLAGS = {"allowtickets": "tickets_allowed", "validatetickets": "tickets
 _FLAG_BY_TYPE = {"config_store": "configstoreapp", "group": "groupapp"}
 # Names of placeholder fields. In ENTSSO, the first field must not be masked, so tools add a placeholder as the first field.
 _DUMMY_LABELS = {"dummy", "unused", "(unused)"}
-
-
-class ExistingApplication(Protocol):
-    @property
-    def type(self) -> str: ...
-    @property
-    def users(self) -> Sequence[str]: ...
-    @property
-    def administrators(self) -> Sequence[str]: ...
 
 
 @dataclass(frozen=True)

@@ -7,8 +7,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from datetime import datetime
 
-import msgspec
-
 from ssod.core.access import check_principal, reject_joined_principals
 from ssod.core.crypto.keyring import Keyring, RandomBytes
 from ssod.db.records import Environment
@@ -17,35 +15,9 @@ from ssod.node.keyring_store import reconcile_keyring
 from ssod.recovery.repository import RecoveryRepository, TakeOverResult
 from ssod.rotation.batch import envelope_place
 from ssod.rotation.repository import ValuePlace
+from ssod.schemas.recovery import ApplicationReport, VerificationReport
 
 MAX_DAMAGED_LISTED = 20
-
-
-class ApplicationReport(msgspec.Struct, frozen=True):
-    """How many values an application has in the database, and how many of them were decrypted for this check."""
-
-    name: str
-    values: int
-    opened: int
-
-
-class VerificationReport(msgspec.Struct, frozen=True):
-    """The result of the check. It contains no stored value. `epoch` is the epoch of the database or of the backup, whichever is
-    higher.
-    """
-
-    environment_id: str
-    epoch: int
-    schema_revision: str
-    current_key_id: str
-    key_ids: list[str]
-    backup_key_ids: list[str]
-    canaries: int
-    values: int
-    opened: int
-    applications: list[ApplicationReport]
-    servers: int
-    principals: list[str]
 
 
 def verify_pair(repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int) -> VerificationReport:

@@ -20,7 +20,8 @@ from ssod.db.environment import Database, EnvironmentRepository
 from ssod.db.schema_version import find_incompatibility
 from ssod.errors import SsodError
 from ssod.recovery.repository import RecoveryRepository
-from ssod.recovery.service import VerificationReport, take_over, verify_pair
+from ssod.recovery.service import take_over, verify_pair
+from ssod.schemas.recovery import ErrorDetails, RecoveryResponse, TakeOverReport
 from ssod.secret.backup import BackupKey, decrypt_backup
 
 
@@ -35,28 +36,6 @@ class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     opener: BackupKey
     sample: int = 0
     renamed: dict[str, str] = {}
-
-
-class TakeOverReport(msgspec.Struct, frozen=True):
-    environment_id: str
-    epoch: int
-    removed_servers: list[str]
-    moved_mappings: int
-
-
-class ErrorDetails(msgspec.Struct, frozen=True):
-    problem: str
-    detail: str
-    next_step: str | None
-    conditions: tuple[str, ...]
-
-
-class RecoveryResponse(msgspec.Struct, omit_defaults=True):
-    """The answer. Exactly one of its members is set."""
-
-    proof: VerificationReport | None = None
-    taken: TakeOverReport | None = None
-    refusal: ErrorDetails | None = None
 
 
 def _handle(request: RecoveryRequest) -> RecoveryResponse:

@@ -73,6 +73,15 @@ class Client:
         """Send a GET. Raises ProblemError, Unreachable or NotAllowed."""
         return self._request("GET", path, None, response_type, timeout=READ_TIMEOUT)
 
+    def find(self, path: str, response_type: type[T], missing: str) -> T | None:
+        """The document from a GET, or None if ssod answers with the problem `missing`, such as `config-not-found`."""
+        try:
+            return self.get(path, response_type).document
+        except ProblemError as problem:
+            if problem.name != missing:
+                raise
+            return None
+
     def query(self, path: str, body: Body, response_type: type[T]) -> Response[T]:
         """Send a POST that changes nothing, such as a decryption."""
         return self._request("POST", path, body, response_type, timeout=CHANGE_TIMEOUT)

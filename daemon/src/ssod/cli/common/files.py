@@ -76,6 +76,12 @@ def check_output_path(path: Path) -> None:
         raise UsageError(f"cannot write into {path.parent}", next_step="name a directory that exists and that you may write to")
 
 
+def check_new_path(path: Path, next_step: str) -> None:
+    check_output_path(path)
+    if os.path.lexists(path):
+        raise UsageError(f"{path} exists, and nothing was changed", next_step=next_step)
+
+
 def write_file(target: Path, data: bytes | Iterable[bytes]) -> None:
     """Create or replace a private file in one step."""
     with staged_file(target, data) as path:

@@ -11,7 +11,7 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import Client, api_path
-from ssod.cli.common.errors import ProblemError, UsageError
+from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN
 from ssod.cli.common.json_input import read_json_object, require_strings
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
@@ -227,15 +227,10 @@ def _read_properties(file: Path) -> dict[str, str]:
 def _read_current(client: Client, application: str, name: str) -> tuple[dict[str, str], int]:
     """The present values, to which --set is applied. Masked values are read only if there are any to keep."""
     path = _config_path(application, name)
-    try:
-        config = client.get(path, Config).document
-        if config.masked:
-            config = client.get(path + "?reveal=true", Config).document
-    except ProblemError as problem:
-        if problem.name != "config-not-found":
-            raise
-        return {}, 0
-    return config.properties, config.version
+    config = client.find(path, Config, "config-not-found")
+    if config and config.masked:
+        config = client.find(path + "?reveal=true", Config, "config-not-found")
+    return (config.properties, config.version) if config else ({}, 0)
 
 
 def _print_result(application: str, name: str, result: ConfigWritten, *, dry_run: bool) -> None:

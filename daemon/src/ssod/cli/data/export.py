@@ -12,7 +12,7 @@ import msgspec
 import typer
 
 from ssod.cli.common.client import Client, api_path
-from ssod.cli.common.errors import CliError, ProblemError
+from ssod.cli.common.errors import CliError
 from ssod.cli.common.files import check_output_path, stream_size, write_file
 from ssod.cli.common.options import AsJson, DryRun, path_argument, path_option
 from ssod.cli.common.output import echo, print_document
@@ -103,13 +103,8 @@ class Importer:
 
     def application_exists(self, application: str) -> bool:
         if application not in self._exists:
-            try:
-                self._client.get(api_path("applications", application), dict)
-                self._exists[application] = True
-            except ProblemError as problem:
-                if problem.name != "application-not-found":
-                    raise
-                self._exists[application] = False
+            document = self._client.find(api_path("applications", application), dict, "application-not-found")
+            self._exists[application] = document is not None
         return self._exists[application]
 
     def import_batch(self, batch: ImportBatch) -> None:

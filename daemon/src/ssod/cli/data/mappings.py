@@ -10,7 +10,7 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import Client, api_path
-from ssod.cli.common.errors import ProblemError, UsageError
+from ssod.cli.common.errors import UsageError
 from ssod.cli.common.json_input import read_json_object, require_strings
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_option
 from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table, warn
@@ -96,13 +96,8 @@ def put(
     client = get_session(context).client
     if ask and credentials is not None:
         raise UsageError("--ask and --credentials cannot be used together", next_step="give one of them")
-    body: dict[str, object] = {}
-    if external_id is not None:
-        body["external_id"] = external_id
-    if position is not None:
-        body["position"] = position
-    if if_version is not None:
-        body["if_version"] = if_version
+    options = {"external_id": external_id, "position": position, "if_version": if_version}
+    body: dict[str, object] = {name: value for name, value in options.items() if value is not None}
     if principal == OWN and (position is not None or if_version is not None):
         raise UsageError("--position and --if-version cannot be used for your own mapping")
     if principal != OWN:
@@ -178,11 +173,8 @@ def _step(application: str, principal: str, verb: str) -> Step:
 
 def _read_current(client: Client, application: str, principal: str) -> dict[str, object]:
     """The present settings and version of a mapping, for a request that changes it. Version 0 if the mapping does not exist yet."""
-    try:
-        mapping = client.get(_mapping_path(application, principal), Mapping).document
-    except ProblemError as problem:
-        if problem.name != "mapping-not-found":
-            raise
+    mapping = client.find(_mapping_path(application, principal), Mapping, "mapping-not-found")
+    if mapping is None:
         return {"if_version": 0}
     return {"external_id": mapping.external_id, "position": mapping.position, "if_version": mapping.version}
 
@@ -191,8 +183,7 @@ def _set_enabled(context: typer.Context, application: str, principal: str, *, en
     if principal == OWN:
         body: dict[str, object] = {"enabled": enabled}
     else:
-        client = get_session(context).client
-        mapping = client.get(_mapping_path(application, principal), Mapping).document
+        mapping = get_session(context).client.get(_mapping_path(application, principal), Mapping).document
         body = {
             "external_id": mapping.external_id,
             "position": mapping.position,

@@ -65,13 +65,8 @@ def _poll_changes(client: Client, application: str, cursor: str | None) -> Watch
 
 
 def _read_version(client: Client, path: str) -> Version:
-    try:
-        config = client.get(path, Config).document
-    except ProblemError as problem:
-        if problem.name != "config-not-found":
-            raise
-        return None
-    return config.updated_at, config.version
+    config = client.find(path, Config, "config-not-found")
+    return (config.updated_at, config.version) if config else None
 
 
 def _retry_until_available(request: Callable[[], T]) -> T:

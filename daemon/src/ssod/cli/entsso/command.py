@@ -10,7 +10,7 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_output_path, write_file
+from ssod.cli.common.files import check_new_path, write_file
 from ssod.cli.common.options import DryRun, path_argument, path_option
 from ssod.cli.common.output import echo, print_document, warn
 from ssod.cli.common.progress import progress_bar
@@ -74,9 +74,7 @@ def key(
     """
     import pyrage
 
-    check_output_path(output)
-    if output.exists() or output.is_symlink():
-        raise UsageError(f"{output} exists, and nothing was changed", next_step="name a new file: a key is never replaced")
+    check_new_path(output, "name a new file: a key is never replaced")
     identity = pyrage.x25519.Identity.generate()
     step = Step(f"key {output} was made", f"ls -l {output}")
     with get_session(context).steps.track(step):
@@ -94,9 +92,7 @@ def decrypt(
     identity: IdentityFile = None,
 ) -> None:
     """Decrypt an export, so that you can correct what the import refuses. The new file has all values in clear text."""
-    check_output_path(output)
-    if output.exists() or output.is_symlink():
-        raise UsageError(f"{output} exists, and nothing was changed", next_step="name a new file")
+    check_new_path(output, "name a new file")
     content = ExportReader(password, None, None, identity).decrypt(file)
     with get_session(context).steps.track(Step(f"{output} was written", f"ls -l {output}")):
         write_file(output, content)

@@ -123,9 +123,8 @@ class Planner:
             if refusal.name != "data-loss":
                 raise
             self.problems.append(
-                f"{desired.name} has the type {before.type} here, and {desired.type} in its file, "
-                "and another type would delete its "
-                f"data: add --without {desired.name}, or delete it first with `ssoctl application delete {desired.name}`"
+                f"{desired.name} has the type {before.type} here, and {desired.type} in its file; changing it would delete its data: "
+                f"add --without {desired.name}, or delete it first with `ssoctl application delete {desired.name}`"
             )
 
     def _describe_differences(self, names: list[str]) -> list[str]:
@@ -153,11 +152,11 @@ class Planner:
             values = {each: value for each, value in values.items() if each not in changed}
         keeps_other_values = bool(preview.changes.removed or (changed and not self._replace))
         self.plan.configs.append(ConfigPlan(application, name, preview.version, values, keeps_other_values))
-        report = [
-            f"configuration {name}: "
-            f"{f'new values for {abbreviate(added)}' if preview.version else f'new, with {abbreviate(values)}'}"
-        ]
-        return (report if added or not preview.version else []) + [f"configuration {name}: {line}" for line in differences]
+        if not preview.version:
+            differences.insert(0, f"new, with {abbreviate(values)}")
+        elif added:
+            differences.insert(0, f"new values for {abbreviate(added)}")
+        return [f"configuration {name}: {line}" for line in differences]
 
     def add_roles(self, desired: Mapping[str, tuple[str, ...]]) -> None:
         """Members are only added, so that nobody loses a role through an import."""

@@ -10,17 +10,7 @@ from yaml import AliasEvent, Event, MappingStartEvent, ScalarEvent, SequenceStar
 
 from ssod.cli.formats.csv_reader import LineError, open_text
 from ssod.cli.formats.export_format import SECTIONS, Item
-from ssod.cli.formats.yaml_events import (
-    ANCHOR_MESSAGE,
-    BOOL_TAG,
-    FLOAT_TAG,
-    INT_TAG,
-    NULL_TAG,
-    STR_TAG,
-    EventReader,
-    line_number,
-    open_yaml,
-)
+from ssod.cli.formats.yaml_events import ANCHOR_MESSAGE, EventReader, Tag, line_number, open_yaml
 from ssod.core.limits import SEALED_BODY_BYTES, format_size
 
 # How deeply lists and dictionaries may be nested. A store needs four levels.
@@ -84,10 +74,10 @@ class _ItemBuilder:
         self._reader.end_document()
 
     def _read_entry(self, event: Event) -> Any:
-        self._reader.start_entry(event)
+        self._reader.source.start_entry(event)
         self._entry_size = 0
         value = self._read_value(event, 1)
-        self._reader.end_entry()
+        self._reader.source.end_entry()
         return value
 
     def _read_value(self, event: Event, depth: int) -> Any:
@@ -161,12 +151,12 @@ class _ItemBuilder:
     def _convert_scalar(self, scalar: Event) -> Any:
         """Convert a value as YAML specifies. A number with leading zeros is decimal, as in `mapping load`."""
         tag = self._reader.resolve_tag(scalar)
-        if tag == STR_TAG:
+        if tag == Tag.STR:
             return scalar.value
-        if tag not in {INT_TAG, FLOAT_TAG, NULL_TAG, BOOL_TAG}:
+        if tag not in {Tag.INT, Tag.FLOAT, Tag.NULL, Tag.BOOL}:
             raise LineError(line_number(scalar), UNSUPPORTED_TYPE)
         try:
-            value = int(scalar.value) if tag == INT_TAG and scalar.value.isdecimal() else self._reader.construct(scalar, tag)
+            value = int(scalar.value) if tag == Tag.INT and scalar.value.isdecimal() else self._reader.construct(scalar, tag)
             msgspec.json.encode(value)
         except (ValueError, LookupError, OverflowError):  # `!!int x`, or a number with a hundred digits
             raise LineError(line_number(scalar), UNSUPPORTED_TYPE) from None

@@ -9,18 +9,7 @@ from typing import Any
 from yaml import Event, MappingStartEvent, ScalarEvent, SequenceStartEvent
 
 from ssod.cli.formats.csv_reader import LineError, MappingEntry, parse_position
-from ssod.cli.formats.yaml_events import (
-    ANCHOR_MESSAGE,
-    BARE_TAG_MESSAGE,
-    FLOAT_TAG,
-    INT_TAG,
-    NULL_TAG,
-    STR_TAG,
-    EventReader,
-    has_bare_tag,
-    line_number,
-    open_yaml,
-)
+from ssod.cli.formats.yaml_events import ANCHOR_MESSAGE, BARE_TAG_MESSAGE, EventReader, Tag, has_bare_tag, line_number, open_yaml
 from ssod.core.validation_messages import unusual_character_hint
 
 ANSIBLE_TAGS = {"!vault", "!vault-encrypted", "!unsafe"}
@@ -32,7 +21,7 @@ def read_yaml_mappings(text: io.TextIOWrapper, *, is_json: bool) -> Generator[Ma
         if not isinstance(root := reader.start_document(), SequenceStartEvent):
             raise LineError(line_number(root), "it does not begin with a list of mappings")
         for event in reader.children():
-            reader.start_entry(event)
+            reader.source.start_entry(event)
             yield MappingEntry(line_number(event), _read_mapping(reader, event))
         reader.end_document()
 
@@ -54,7 +43,7 @@ def _read_mapping(reader: EventReader, start: Event) -> dict[str, Any]:
 
 
 def _read_credentials(reader: EventReader, start: Event) -> dict[str, str] | None:
-    if isinstance(start, ScalarEvent) and reader.resolve_tag(start) == NULL_TAG:
+    if isinstance(start, ScalarEvent) and reader.resolve_tag(start) == Tag.NULL:
         return None
     return {key: _read_scalar(reader, value, key) for key, value in _read_pairs(reader, start, "credentials")}
 
@@ -91,17 +80,17 @@ def _find_type_problem(reader: EventReader, event: Event, *, is_number: bool) ->
     tag = _resolve_tag(reader, event)
     if tag in ANSIBLE_TAGS:
         return f"has {tag}, which only Ansible reads: write the plain text without it"
-    if tag == NULL_TAG:
+    if tag == Tag.NULL:
         return "has no value: leave it out, or write one, in quotes if it begins with #"
     if is_number:
-        return None if tag in {INT_TAG, FLOAT_TAG, STR_TAG} else "is not a number"  # 1.0 and "1" are numbers, too
+        return None if tag in {Tag.INT, Tag.FLOAT, Tag.STR} else "is not a number"  # 1.0 and "1" are numbers, too
     # Another program could read text that looks like a number or a boolean differently.
-    return None if tag == STR_TAG else "is not text: put it in quotes"
+    return None if tag == Tag.STR else "is not text: put it in quotes"
 
 
 def _find_json_problem(reader: EventReader, scalar: Event, *, is_key: bool) -> str | None:
     """YAML accepts more than JSON, such as NaN, which Python writes for a missing value."""
-    if scalar.implicit[0] and not is_key and _resolve_tag(reader, scalar) == STR_TAG:
+    if scalar.implicit[0] and not is_key and _resolve_tag(reader, scalar) == Tag.STR:
         return "is not text: put it in quotes"
     if scalar.start_mark.line != scalar.end_mark.line:
         return r"has a line break, which JSON does not allow: write \n"
@@ -110,5 +99,5 @@ def _find_json_problem(reader: EventReader, scalar: Event, *, is_key: bool) -> s
 
 def _resolve_tag(reader: EventReader, scalar: Event) -> str:
     if scalar.implicit[0] and scalar.value.isdecimal():
-        return INT_TAG  # this includes 0815, which is text in YAML 1.1 and a number in 1.2
+        return Tag.INT  # this includes 0815, which is text in YAML 1.1 and a number in 1.2
     return reader.resolve_tag(scalar)

@@ -10,6 +10,7 @@ import re
 from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
+from enum import StrEnum
 
 import yaml
 from yaml import Event
@@ -19,7 +20,6 @@ from ssod.core.limits import format_size
 from ssod.core.text import find_corruption, has_curly_quotes, has_lost_backslash
 from ssod.core.validation_messages import unusual_character_hint
 
-STR_TAG, INT_TAG, FLOAT_TAG, BOOL_TAG, NULL_TAG = (f"tag:yaml.org,2002:{name}" for name in ("str", "int", "float", "bool", "null"))
 BARE_TAG_MESSAGE = "begins with !, which marks a tag in YAML: put it in quotes"
 ANCHOR_MESSAGE = "begins with &, which marks an anchor in YAML: put it in quotes"
 # How many characters to read at most to complete a line.
@@ -49,10 +49,18 @@ _QUOTING_HINTS = {
 }
 
 
+class Tag(StrEnum):
+    STR = "tag:yaml.org,2002:str"
+    INT = "tag:yaml.org,2002:int"
+    FLOAT = "tag:yaml.org,2002:float"
+    BOOL = "tag:yaml.org,2002:bool"
+    NULL = "tag:yaml.org,2002:null"
+
+
 @contextmanager
 def open_yaml(text: io.TextIOWrapper, *, is_json: bool, max_entry_size: int | None = None) -> Iterator[EventReader]:
     """A reader of `text`. Errors of the parser become LineError. `max_entry_size` is in characters."""
-    source = _Source(JsonAsYaml(text) if is_json else text, max_entry_size)
+    source = TextSource(JsonAsYaml(text) if is_json else text, max_entry_size)
     loader = yaml.CSafeLoader(source)
     try:
         yield EventReader(loader, source, is_json=is_json)
@@ -77,9 +85,9 @@ def has_bare_tag(scalar: Event) -> bool:
 class EventReader:
     """The events of one document. The caller decides which structure and which types it accepts."""
 
-    def __init__(self, loader: yaml.CSafeLoader, source: _Source, *, is_json: bool) -> None:
+    def __init__(self, loader: yaml.CSafeLoader, source: TextSource, *, is_json: bool) -> None:
         self._loader = loader
-        self._source = source
+        self.source = source
         self.is_json = is_json
 
     def next(self) -> Event:
@@ -108,18 +116,12 @@ class EventReader:
     def construct(self, scalar: Event, tag: str) -> object:
         return self._loader.yaml_constructors[tag](self._loader, yaml.ScalarNode(tag, scalar.value))
 
-    def start_entry(self, event: Event) -> None:
-        self._source.start_entry(event)
-
-    def end_entry(self) -> None:
-        self._source.reset_size()
-
     def find_misreading(self, scalar: Event, *, is_line: bool = False) -> str | None:
         """Why the text that YAML has read probably differs from what the author meant. None if there is no sign of that."""
         is_unquoted = scalar.implicit[0]
         if has_bare_tag(scalar):
             return BARE_TAG_MESSAGE
-        if is_unquoted and self._source.matches_at(scalar.end_mark.index, _SUSPICIOUS_COMMENT):
+        if is_unquoted and self.source.matches_at(scalar.end_mark.index, _SUSPICIOUS_COMMENT):
             return "ends before a #, which begins a comment in YAML: put it in quotes"
         if is_unquoted and has_curly_quotes(scalar.value):
             return "is in curly quotes, which become a part of it: use plain quotes"
@@ -153,7 +155,7 @@ class JsonAsYaml:
         return match[0] if match[0][1] in '"\\/bfnrtu' else r"\?"  # JSON does not have this escape; YAML refuses `\?`
 
 
-class _Source:
+class TextSource:
     """The parser's input, in whole lines. It keeps the lines read last, to check text that the parser drops."""
 
     def __init__(self, text: io.TextIOWrapper | JsonAsYaml, max_entry_size: int | None) -> None:
@@ -186,7 +188,7 @@ class _Source:
         """The next read drops the text before this entry."""
         self._position, self.entry_line = event.start_mark.index, line_number(event)
 
-    def reset_size(self) -> None:
+    def end_entry(self) -> None:
         self._entry_size = 0
 
     def matches_at(self, position: int, pattern: re.Pattern[str]) -> bool:

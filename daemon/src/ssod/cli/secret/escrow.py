@@ -15,7 +15,7 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_output_path, fsync_path, read_back, temporary_path, write_file
+from ssod.cli.common.files import check_new_path, fsync_path, read_back, temporary_path, write_file
 from ssod.core.crypto import shares
 from ssod.errors import InvalidValue, SharesRefused
 
@@ -50,9 +50,7 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
     """
     import pyrage
 
-    check_output_path(directory)
-    if directory.exists() or directory.is_symlink():
-        raise UsageError(f"{directory} exists", next_step="name a new directory: shares are never replaced")
+    check_new_path(directory, "name a new directory: shares are never replaced")
     recipients = {name: _parse_recipient(name, text) for name, text in holders}
     if len(recipients) != len(holders):
         raise UsageError("a holder is named twice", next_step="name each once")

@@ -8,7 +8,7 @@ import base64
 import subprocess
 import sys
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, cast
 from urllib.parse import urlsplit
 
 import msgspec
@@ -24,6 +24,7 @@ from ssod.cli.common.steps import Step
 from ssod.cli.common.tables import build_table
 from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_keys
 from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
+from ssod.schemas.recovery import RecoveryResponse, TakeOverReport, VerificationReport
 
 SQLITE_PREFIX = "sqlite:///"
 
@@ -35,40 +36,6 @@ CopyUrl = Annotated[
         "--database", metavar="URL", help="The restored copy: sqlite:////FILE, or postgresql+psycopg://USER@/NAME?host=..."
     ),
 ]
-
-
-class _ApplicationCounts(msgspec.Struct, frozen=True):
-    name: str
-    values: int
-    opened: int
-
-
-class _Proof(msgspec.Struct, frozen=True):
-    environment_id: str
-    schema_revision: str
-    current_key_id: str
-    values: int
-    opened: int
-    applications: list[_ApplicationCounts]
-
-
-class _RecoveryResult(msgspec.Struct, frozen=True):
-    epoch: int
-    removed_servers: list[str]
-    moved_mappings: int
-
-
-class _Refusal(msgspec.Struct, frozen=True):
-    problem: str
-    detail: str
-    conditions: list[str]
-    next_step: str | None = None
-
-
-class _WorkerResponse(msgspec.Struct, frozen=True):
-    proof: msgspec.Raw = msgspec.Raw()
-    taken: msgspec.Raw = msgspec.Raw()
-    refusal: _Refusal | None = None
 
 
 def prove(
@@ -86,18 +53,14 @@ def prove(
     """Prove that a backup opens a restored copy of the SSO database. Prints counts, and never a value. Needs no ssod."""
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
     response = try_keys(keys, lambda key: _run_worker("prove", backup, database, key, sample=sample))
-    raw = bytes(response.proof)
+    proof = cast("VerificationReport", response.proof)
     if as_json:
-        print_document(raw)
+        print_document(msgspec.json.encode(proof))
         return
-    proof = msgspec.json.decode(raw, type=_Proof)
     echo(f"{backup} opens the database of environment {proof.environment_id}: current key id {proof.current_key_id}")
     echo(f"  it decrypts {proof.opened} of {proof.values} values; schema {proof.schema_revision}")
-    print_table(
-        build_table(
-            ["application", "values", "opened"], [(each.name, str(each.values), str(each.opened)) for each in proof.applications]
-        )
-    )
+    rows = [(each.name, str(each.values), str(each.opened)) for each in proof.applications]
+    print_table(build_table(["application", "values", "opened"], rows))
 
 
 def recover(
@@ -121,11 +84,10 @@ def recover(
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
     with get_session(context).steps.track(Step("the copy was changed", "ssoctl secret prove")):
         response = try_keys(keys, lambda key: _run_worker("take over", backup, database, key, renamed=renamed))
-    raw = bytes(response.taken)
+    result = cast("TakeOverReport", response.taken)
     if as_json:
-        print_document(raw)
+        print_document(msgspec.json.encode(result))
         return
-    result = msgspec.json.decode(raw, type=_RecoveryResult)
     echo(f"the copy is ready for other servers: epoch {result.epoch}, no master, no server")
     echo(f"  removed: {', '.join(result.removed_servers) or 'no server'}; renamed mappings: {result.moved_mappings}")
 
@@ -203,7 +165,7 @@ def _read_renames(file: Path) -> dict[str, str]:
 
 def _run_worker(
     action: str, backup: Path, database: str, key: BackupKey, *, sample: int = 0, renamed: dict[str, str] | None = None
-) -> _WorkerResponse:
+) -> RecoveryResponse:
     """A separate process opens the backup, so that the keyring is gone when it ends."""
     content = base64.b64encode(read_input(backup, "the backup")).decode()
     request = {
@@ -224,9 +186,8 @@ def _run_worker(
         raise CliError(
             f"the process that opens the backup ended with status {process.returncode}", next_step="see its messages above"
         )
-    response = msgspec.json.decode(process.stdout, type=_WorkerResponse)
-    if response.refusal is not None:
-        refusal = response.refusal
+    response = msgspec.json.decode(process.stdout, type=RecoveryResponse)
+    if refusal := response.refusal:
         raise ProblemError(
             refusal.detail, name=refusal.problem, status=409, conditions=refusal.conditions, next_step=refusal.next_step or ""
         )

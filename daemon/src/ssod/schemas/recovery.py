@@ -1,0 +1,54 @@
+"""What the recovery process answers to `ssoctl secret prove` and `ssoctl database recover`."""
+
+from __future__ import annotations
+
+import msgspec
+
+
+class ApplicationReport(msgspec.Struct, frozen=True):
+    """How many values an application has in the database, and how many of them were decrypted for this check."""
+
+    name: str
+    values: int
+    opened: int
+
+
+class VerificationReport(msgspec.Struct, frozen=True):
+    """The result of the check. It contains no stored value. `epoch` is the epoch of the database or of the backup, whichever is
+    higher.
+    """
+
+    environment_id: str
+    epoch: int
+    schema_revision: str
+    current_key_id: str
+    key_ids: list[str]
+    backup_key_ids: list[str]
+    canaries: int
+    values: int
+    opened: int
+    applications: list[ApplicationReport]
+    servers: int
+    principals: list[str]
+
+
+class TakeOverReport(msgspec.Struct, frozen=True):
+    environment_id: str
+    epoch: int
+    removed_servers: list[str]
+    moved_mappings: int
+
+
+class ErrorDetails(msgspec.Struct, frozen=True):
+    problem: str
+    detail: str
+    next_step: str | None
+    conditions: tuple[str, ...]
+
+
+class RecoveryResponse(msgspec.Struct, omit_defaults=True):
+    """The answer. Exactly one of its members is set."""
+
+    proof: VerificationReport | None = None
+    taken: TakeOverReport | None = None
+    refusal: ErrorDetails | None = None
