@@ -19,14 +19,14 @@ from ssod.errors import AuditUnavailable
 from ssod.system import audit_barrier
 
 
-class Alice:
+class AliceResolver:
     """Every caller is alice."""
 
     def resolve_cached(self, _peer: Peer) -> Caller:
         return Caller("user:alice", frozenset())
 
 
-class Protocol(PeerProtocol):
+class AliceProtocol(PeerProtocol):
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
         return UnixPeer(1, 1)
 
@@ -40,8 +40,8 @@ class Client(asyncio.Transport):
         self.is_handled = False
         self.written: audit_barrier.Batch = asyncio.get_running_loop().create_future()
         route = Route("GET", "/", self._disclose, RouteSpec("Disclose", "decrypt", str), fast=fast)
-        app = create_app([route], Alice())
-        self.server = Protocol(uvicorn_config(app, Protocol), ServerState(), {})
+        app = create_app([route], AliceResolver())
+        self.server = AliceProtocol(uvicorn_config(app, AliceProtocol), ServerState(), {})
         self.server.connection_made(self)
 
     def _disclose(self, _request: Request) -> Response:
@@ -56,7 +56,7 @@ class Client(asyncio.Transport):
         return False
 
 
-async def turns() -> None:
+async def run_pending_tasks() -> None:
     """Let all other tasks run until they wait. They use no thread and no socket, so this does not depend on time."""
     for _ in range(20):
         await asyncio.sleep(0)
@@ -65,15 +65,15 @@ async def turns() -> None:
 @pytest.mark.parametrize("fast", [True, False], ids=["answered at once", "in its own task"])
 @pytest.mark.parametrize(("error", "status"), [(None, 200), (AuditUnavailable("no space left"), 503)], ids=["written", "failed"])
 def test_value_is_sent_only_after_its_audit_line_is_written(fast: bool, error: AuditUnavailable | None, status: int) -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         client = Client(fast=fast)
         client.server.data_received(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
         assert client.is_handled == fast
-        await turns()
+        await run_pending_tasks()
         assert (client.is_handled, client.received) == (True, b"")
         client.written.set_result(error)
-        await turns()
+        await run_pending_tasks()
         assert client.received.startswith(b"HTTP/1.1 %d " % status)
         assert (b"s3cret" in client.received) == (error is None)
 
-    asyncio.run(story())
+    asyncio.run(scenario())

@@ -24,8 +24,8 @@ DECRYPT: dict[str, Any] = {"application": "app", "context": CANARY, "ciphertext"
 
 
 @dataclass(frozen=True)
-class Bad:
-    says: str
+class BadRequest:
+    label: str
     method: str
     path: str
     body: Any
@@ -40,21 +40,21 @@ class Bad:
         return json.dumps(self.body).encode()
 
 
-def malformed(says: str, body: Any, path: str = "/v1/encrypt", method: str = "POST") -> Bad:
-    return Bad(says, method, path, body, 400, "malformed-request")
+def malformed(label: str, body: Any, path: str = "/v1/encrypt", method: str = "POST") -> BadRequest:
+    return BadRequest(label, method, path, body, 400, "malformed-request")
 
 
-def put(says: str, path: str, body: Any, status: int, problem: str, headers: dict[str, str] | None = None) -> Bad:
-    return Bad(says, "PUT", path, body, status, problem, None if headers is None else JSON | headers)
+def put(label: str, path: str, body: Any, status: int, problem: str, headers: dict[str, str] | None = None) -> BadRequest:
+    return BadRequest(label, "PUT", path, body, status, problem, None if headers is None else JSON | headers)
 
 
-def post(says: str, path: str, body: Any, status: int, problem: str) -> Bad:
-    return Bad(says, "POST", path, body, status, problem)
+def post(label: str, path: str, body: Any, status: int, problem: str) -> BadRequest:
+    return BadRequest(label, "POST", path, body, status, problem)
 
 
-A_BACKUP = base64.b64encode(b"age-encryption.org/v1\n" + CANARY.encode()).decode()
+BACKUP = base64.b64encode(b"age-encryption.org/v1\n" + CANARY.encode()).decode()
 
-INPUTS = [
+BAD_REQUESTS = [
     malformed("no body", b""),
     malformed("half a document", json.dumps(ENCRYPT).encode()[:-3]),
     malformed("two documents", json.dumps(ENCRYPT).encode() * 2),
@@ -92,25 +92,27 @@ INPUTS = [
     malformed("an address with a newline", {"address": "a\nb:1"}, "/v1/servers/s9", "PUT"),
     malformed("a timeout of nothing", {"timeout": 0}, "/v1/secret/distribute"),
     malformed("an endless timeout", b'{"timeout": 1e400}', "/v1/secret/distribute"),
-    Bad("a wrong content type", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", {"Content-Type": "text/plain"}),
-    Bad("no content type", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", {}),
-    Bad("an unknown path", "GET", "/v1/" + CANARY, None, 404, "no-such-path"),
-    Bad("a path above", "GET", "/v1/../../etc/passwd", None, 404, "no-such-path"),
-    Bad("a slash too many", "GET", "/v1/health/", None, 404, "no-such-path"),
-    Bad("an unknown version", "GET", "/v2/health", None, 404, "no-such-path"),
-    Bad("another method", "DELETE", "/v1/encrypt", None, 405, "method-not-allowed"),
-    Bad("an unknown method", "PROPFIND", "/v1/health", None, 405, "method-not-allowed"),
-    Bad("HEAD where there is nothing to get", "HEAD", "/v1/encrypt", None, 405, "method-not-allowed"),
-    Bad("a condition that is not taken", "DELETE", "/v1/applications/app", None, 412, "precondition-failed", {"If-Match": "*"}),
+    BadRequest("a wrong content type", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", {"Content-Type": "text/plain"}),
+    BadRequest("no content type", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", {}),
+    BadRequest("an unknown path", "GET", "/v1/" + CANARY, None, 404, "no-such-path"),
+    BadRequest("a path above", "GET", "/v1/../../etc/passwd", None, 404, "no-such-path"),
+    BadRequest("a slash too many", "GET", "/v1/health/", None, 404, "no-such-path"),
+    BadRequest("an unknown version", "GET", "/v2/health", None, 404, "no-such-path"),
+    BadRequest("another method", "DELETE", "/v1/encrypt", None, 405, "method-not-allowed"),
+    BadRequest("an unknown method", "PROPFIND", "/v1/health", None, 405, "method-not-allowed"),
+    BadRequest("HEAD where there is nothing to get", "HEAD", "/v1/encrypt", None, 405, "method-not-allowed"),
+    BadRequest(
+        "a condition that is not taken", "DELETE", "/v1/applications/app", None, 412, "precondition-failed", {"If-Match": "*"}
+    ),
     put("a condition on a change", "/v1/applications/x", {}, 412, "precondition-failed", {"If-None-Match": "*"}),
-    Bad("a compressed body", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", JSON | {"Content-Encoding": "gzip"}),
+    BadRequest("a compressed body", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", JSON | {"Content-Encoding": "gzip"}),
     malformed("a query that is no UTF-8", None, "/v1/watch?application=%ff", "GET"),
     malformed("many recipients", {"recipients": ["age1"] * (RECIPIENTS + 1)}, "/v1/secret/backup"),
-    Bad("no such application", "GET", f"/v1/applications/{CANARY}", None, 404, "application-not-found"),
+    BadRequest("no such application", "GET", f"/v1/applications/{CANARY}", None, 404, "application-not-found"),
     post("no such application to encrypt for", "/v1/encrypt", ENCRYPT | {"application": CANARY}, 404, "application-not-found"),
-    Bad("no such configuration", "GET", f"/v1/applications/app/config/{CANARY}", None, 404, "config-not-found"),
-    Bad("a configuration like a path", "GET", "/v1/applications/app/config/..%2f..%2fetc", None, 404, "config-not-found"),
-    Bad("no such configuration to delete", "DELETE", "/v1/applications/app/config/nothing", None, 404, "config-not-found"),
+    BadRequest("no such configuration", "GET", f"/v1/applications/app/config/{CANARY}", None, 404, "config-not-found"),
+    BadRequest("a configuration like a path", "GET", "/v1/applications/app/config/..%2f..%2fetc", None, 404, "config-not-found"),
+    BadRequest("no such configuration to delete", "DELETE", "/v1/applications/app/config/nothing", None, 404, "config-not-found"),
     post("no ciphertext", "/v1/decrypt", DECRYPT | {"ciphertext": CANARY}, 422, "ciphertext-rejected"),
     post("an empty ciphertext", "/v1/decrypt", DECRYPT | {"ciphertext": ""}, 422, "ciphertext-rejected"),
     post("a ciphertext too short", "/v1/decrypt", DECRYPT, 422, "ciphertext-rejected"),
@@ -132,10 +134,10 @@ INPUTS = [
         "version-conflict",
     ),
     put("a configuration of nothing", f"/v1/applications/{CANARY}/config/in", {"properties": {}}, 404, "application-not-found"),
-    Bad("an application that is used", "DELETE", "/v1/applications/app", None, 409, "application-in-use"),
+    BadRequest("an application that is used", "DELETE", "/v1/applications/app", None, 409, "application-in-use"),
     put("a server with a blank", "/v1/servers/a%20b", {"address": "h:1"}, 422, "invalid-value"),
-    Bad("no such server", "DELETE", f"/v1/servers/{CANARY[:6]}", None, 404, "server-not-found"),
-    Bad("the master's removal", "DELETE", "/v1/servers/m1", None, 409, "server-is-master"),
+    BadRequest("no such server", "DELETE", f"/v1/servers/{CANARY[:6]}", None, 404, "server-not-found"),
+    BadRequest("the master's removal", "DELETE", "/v1/servers/m1", None, 409, "server-is-master"),
     post("a second secret", "/v1/secret/generate", {}, 409, "secret-exists"),
     post("a short passphrase", "/v1/secret/backup", {"passphrase": CANARY[:11]}, 422, "invalid-value"),
     post("neither passphrase nor recipient", "/v1/secret/backup", {}, 422, "invalid-value"),
@@ -143,13 +145,13 @@ INPUTS = [
     post("a telling reminder", "/v1/secret/backup", {"passphrase": CANARY, "reminder": f"it is {CANARY}"}, 422, "invalid-value"),
     post("a recipient that is none", "/v1/secret/backup", {"recipients": ["age1" + CANARY]}, 422, "invalid-value"),
     post("a backup that is none", "/v1/secret/restore", {"backup": SECRET, "passphrase": CANARY}, 422, "backup-damaged"),
-    post("an identity that is none", "/v1/secret/restore", {"backup": A_BACKUP, "identity": CANARY}, 422, "invalid-value"),
-    post("nothing to open it with", "/v1/secret/restore", {"backup": A_BACKUP}, 422, "invalid-value"),
+    post("an identity that is none", "/v1/secret/restore", {"backup": BACKUP, "identity": CANARY}, 422, "invalid-value"),
+    post("nothing to open it with", "/v1/secret/restore", {"backup": BACKUP}, 422, "invalid-value"),
     post("no such server to distribute to", "/v1/secret/distribute", {"servers": ["s9"]}, 404, "server-not-found"),
 ]
 
 
-def check(status: int, kind: str | None, answer: bytes, expected_status: int, problem: str) -> Any:
+def assert_problem(status: int, kind: str | None, answer: bytes, expected_status: int, problem: str) -> Any:
     assert status == expected_status, answer
     assert kind == "application/problem+json"
     document = json.loads(answer)
@@ -160,15 +162,15 @@ def check(status: int, kind: str | None, answer: bytes, expected_status: int, pr
     return document
 
 
-@pytest.mark.parametrize("bad", INPUTS, ids=lambda bad: bad.says)
-def test_invalid_request_gets_its_status_and_problem_type(m1: Server, face: Files | None, bad: Bad) -> None:
+@pytest.mark.parametrize("bad", BAD_REQUESTS, ids=lambda bad: bad.label)
+def test_invalid_request_gets_its_status_and_problem_type(m1: Server, face: Files | None, bad: BadRequest) -> None:
     """Status and type are the same on both interfaces."""
     headers = bad.headers if bad.headers is not None else JSON
     response, answer = m1.exchange(bad.method, bad.path, bad.content, headers, files=face)
     if bad.method == "HEAD":
         assert (response.status, answer) == (bad.status, b"")
         return
-    check(response.status, response.getheader("Content-Type"), answer, bad.status, bad.problem)
+    assert_problem(response.status, response.getheader("Content-Type"), answer, bad.status, bad.problem)
     assert SECRET not in answer.decode()
 
 
@@ -188,7 +190,7 @@ def test_oversized_body_is_refused_before_it_is_complete(m1: Server, face: Files
         connection.putheader("Content-Length", str(BODY_BYTES + 1))
         connection.endheaders()
     response = connection.getresponse()
-    check(response.status, response.getheader("Content-Type"), response.read(), 413, "body-too-large")
+    assert_problem(response.status, response.getheader("Content-Type"), response.read(), 413, "body-too-large")
     assert response.getheader("Connection") == "close"
     connection.close()
 
@@ -200,7 +202,7 @@ def test_content_type_may_include_a_charset(m1: Server, face: Files | None) -> N
     assert m1.exchange("POST", "/v1/encrypt", body, headers, files=face)[0].status == 200
 
 
-def altered(ciphertext: str) -> dict[str, tuple[str, str, str]]:
+def altered_ciphertexts(ciphertext: str) -> dict[str, tuple[str, str, str]]:
     """Returns wrong ciphertexts. The key says what is wrong, and the value is (context, ciphertext, expected problem)."""
     content = envelope.from_text(ciphertext)
     unknown = content[:1] + bytes(16) + content[17:]
@@ -214,18 +216,18 @@ def altered(ciphertext: str) -> dict[str, tuple[str, str, str]]:
     }
 
 
-@pytest.mark.parametrize("how", altered("hf1." + "A" * 100))
+@pytest.mark.parametrize("how", altered_ciphertexts("hf1." + "A" * 100))
 def test_wrong_ciphertext_is_refused_without_revealing_a_plaintext(m1: Server, face: Files | None, how: str) -> None:
     """The error is the same for a single ciphertext and for a batch that also has valid ones. It contains no plaintext."""
     good = m1.encrypt(CANARY.encode(), "right")
-    context, wrong, problem = altered(good)[how]
+    context, wrong, problem = altered_ciphertexts(good)[how]
     for path, body in (
         ("/v1/decrypt", {"ciphertext": wrong}),
         ("/v1/decrypt-batch", {"ciphertexts": [*([good] * 3 if context == "right" else []), wrong]}),
     ):
         content = json.dumps({"application": "app", "context": context, **body}).encode()
         response, answer = m1.exchange("POST", path, content, JSON, files=face)
-        check(response.status, response.getheader("Content-Type"), answer, 422, problem)
+        assert_problem(response.status, response.getheader("Content-Type"), answer, 422, problem)
         assert SECRET.encode() not in answer
         assert good.encode() not in answer
 
@@ -242,7 +244,7 @@ def test_ciphertext_is_bound_to_its_application(
         assert m1.call("POST", "/v1/encrypt", body | {"plaintext": SECRET}, files=face)[0] == 200
     content = json.dumps(body | {"ciphertext": m1.encrypt(CANARY.encode())}).encode()
     response, answer = m1.exchange("POST", "/v1/decrypt", content, JSON, files=face)
-    check(response.status, response.getheader("Content-Type"), answer, status, problem)
+    assert_problem(response.status, response.getheader("Content-Type"), answer, status, problem)
     assert SECRET not in answer.decode()
 
 

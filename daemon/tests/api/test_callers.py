@@ -26,7 +26,7 @@ pytestmark = pytest.mark.usefixtures("without_a_trace")
 ENCRYPT = {"application": "app", "context": "context", "plaintext": ""}
 
 # Paths that require a role, with a valid body. test_rights.py tests all such paths.
-GUARDED = [
+PROTECTED_REQUESTS = [
     ("POST", "/v1/encrypt", ENCRYPT),
     ("POST", "/v1/encrypt-batch", {"application": "app", "context": "c", "plaintexts": [""]}),
     ("POST", "/v1/decrypt", {"application": "app", "context": "c", "ciphertext": "hf1."}),
@@ -73,7 +73,7 @@ GUARDED = [
     ("PUT", f"/v1/revocations/{'0' * 64}", {"name": "job", "serial": "1", "expires_at": "2100-01-01T00:00:00Z"}),
     ("DELETE", f"/v1/revocations/{'0' * 64}", None),
 ]
-IDS = [f"{method} {path}" for method, path, _ in GUARDED]
+IDS = [f"{method} {path}" for method, path, _ in PROTECTED_REQUESTS]
 OUTSIDE_APPLICATIONS = IDS.index("GET /v1/secret")
 
 
@@ -81,7 +81,7 @@ def problem(answer: Any) -> str:
     return str(answer["type"]).removeprefix("urn:holdfast:problem:")
 
 
-def shake_hands(server: Server, context: ssl.SSLContext) -> bytes:
+def request_over_tls(server: Server, context: ssl.SSLContext) -> bytes:
     """Returns the answer to a request. It is empty if TLS refuses the client, which TLS 1.3 reports only after the request."""
     try:
         with (
@@ -103,15 +103,15 @@ def test_tls_refuses_clients_without_a_valid_certificate(m1: Server, who: str, a
         "expired": lambda: authority.issue(tmp_path, "admin", days=-1),
         "without a certificate": lambda: None,
     }
-    assert shake_hands(m1, client_context(m1.ca, m1.files)).startswith(b"HTTP/1.1 200")
-    assert shake_hands(m1, client_context(m1.ca, files[who]())) == b""
+    assert request_over_tls(m1, client_context(m1.ca, m1.files)).startswith(b"HTTP/1.1 200")
+    assert request_over_tls(m1, client_context(m1.ca, files[who]())) == b""
 
 
 def test_tls_1_2_client_is_refused(m1: Server) -> None:
     """This holds even if its certificate is valid."""
     context = client_context(m1.ca, m1.files)
     context.maximum_version = ssl.TLSVersion.TLSv1_2
-    assert shake_hands(m1, context) == b""
+    assert request_over_tls(m1, context) == b""
 
 
 def test_plain_http_on_the_tls_port_gets_no_http_answer(m1: Server) -> None:
@@ -136,12 +136,12 @@ def test_certificate_without_a_name_is_refused(m1: Server, authority: Authority,
     assert (status, problem(answer)) == (403, "unknown-caller")
 
 
-def dns(name: bytes) -> bytes:
+def encode_dns_name(name: bytes) -> bytes:
     """A DNS name as it is encoded among the subject alternative names. It may contain any bytes."""
     return b"\x82" + bytes([len(name)]) + name
 
 
-def names_of(*encoded: bytes) -> x509.UnrecognizedExtension:
+def alternative_names(*encoded: bytes) -> x509.UnrecognizedExtension:
     content = b"".join(encoded)
     length = bytes([len(content)]) if len(content) < 128 else b"\x82" + len(content).to_bytes(2)
     return x509.UnrecognizedExtension(x509.ExtensionOID.SUBJECT_ALTERNATIVE_NAME, b"\x30" + length + content)
@@ -182,9 +182,9 @@ def test_caller_is_identified_by_the_first_dns_name_of_its_certificate(
 def test_certificate_with_a_malformed_dns_name_gets_no_role(m1: Server, authority: Authority, tmp_path: Path, name: bytes) -> None:
     """Other callers are still served."""
     ca = Issued(authority.certificate, authority.key)
-    strange = write(tmp_path / "strange", issue("job", ca, extension=names_of(dns(name))))
+    strange = write(tmp_path / "strange", issue("job", ca, extension=alternative_names(encode_dns_name(name))))
     context = client_context(m1.ca, strange)
-    assert not shake_hands(m1, context).startswith(b"HTTP/1.1 5")
+    assert not request_over_tls(m1, context).startswith(b"HTTP/1.1 5")
     with suppress(OSError, http.client.HTTPException):
         assert m1.call("POST", "/v1/encrypt", ENCRYPT, files=strange)[0] == 403
     assert m1.call("GET", "/v1/health", files=m1.files)[0] == 200
@@ -222,7 +222,7 @@ def test_enrolled_server_gets_the_keyring_but_no_role(m1: Server) -> None:
     assert m1.call("GET", "/v1/secret", files=m1.files)[0] == 403
 
 
-@pytest.mark.parametrize(("method", "path", "body"), GUARDED, ids=IDS)
+@pytest.mark.parametrize(("method", "path", "body"), PROTECTED_REQUESTS, ids=IDS)
 def test_certificate_without_a_role_is_refused_on_protected_paths(
     m1: Server, issued: Callable[..., Files], method: str, path: str, body: Any
 ) -> None:
@@ -232,7 +232,7 @@ def test_certificate_without_a_role_is_refused_on_protected_paths(
     assert "certificate:stranger" in answer["detail"]
 
 
-@pytest.mark.parametrize(("method", "path", "body"), GUARDED[OUTSIDE_APPLICATIONS:], ids=IDS[OUTSIDE_APPLICATIONS:])
+@pytest.mark.parametrize(("method", "path", "body"), PROTECTED_REQUESTS[OUTSIDE_APPLICATIONS:], ids=IDS[OUTSIDE_APPLICATIONS:])
 def test_application_user_may_not_administer_sso(
     m1: Server, issued: Callable[..., Files], method: str, path: str, body: Any
 ) -> None:
@@ -250,7 +250,7 @@ def test_application_list_contains_only_the_callers_applications(m1: Server, iss
 
 
 @pytest.mark.needs("root")
-class TestAtTheSocket:
+class TestUnixSocket:
     """Callers at the unix socket. The kernel tells ssod which user has connected."""
 
     @staticmethod
@@ -274,7 +274,7 @@ class TestAtTheSocket:
         assert (status, problem(answer)) == (403, "unknown-caller")
         assert "54321" in answer["detail"]
 
-    @pytest.mark.parametrize(("method", "path", "body"), GUARDED, ids=IDS)
+    @pytest.mark.parametrize(("method", "path", "body"), PROTECTED_REQUESTS, ids=IDS)
     def test_user_without_a_role_is_refused_on_protected_paths(self, m1: Server, method: str, path: str, body: Any) -> None:
         """The user exists on this host, but is in no group that has a role."""
         status, answer = self.ask(m1, pwd.getpwnam("nobody").pw_uid, method, path, body)

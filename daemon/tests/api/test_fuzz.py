@@ -23,8 +23,8 @@ from postgres import Postgres
 from servers import Fleet, Server
 from waiting import LIMIT
 
-API = Path(__file__).parents[3] / "docs" / "reference" / "api.md"
-PROBLEMS = set(re.findall(r"[a-z]+(?:-[a-z]+)+|forbidden", API.read_text().split("## Errors")[1].split("## HTTP")[0]))
+API_DOCS = Path(__file__).parents[3] / "docs" / "reference" / "api.md"
+PROBLEMS = set(re.findall(r"[a-z]+(?:-[a-z]+)+|forbidden", API_DOCS.read_text().split("## Errors")[1].split("## HTTP")[0]))
 
 # Each path of docs/reference/api.md with a valid body. Some bodies are wrong on purpose, because otherwise they would take the role
 # of master or derive a key from a passphrase.
@@ -161,7 +161,7 @@ anything = st.recursive(leaves, lambda inner: st.lists(inner, max_size=3) | st.d
 segments = st.sampled_from(["app", "in", "%00", "%ff", "..", "", "%2f", "a%20b", "x" * 300, "%F0%9F%97%9D"])
 # The test never alters these fields. A long passphrase takes seconds, and without a master or with SSO disabled, the other examples
 # would be useless.
-KEPT = {"passphrase", "dry_run", "enabled"}
+UNALTERED_MEMBERS = {"passphrase", "dry_run", "enabled"}
 
 
 @pytest.fixture(scope="module")
@@ -191,7 +191,7 @@ def connections(fuzzed: Server) -> Iterator[list[HTTPConnection]]:
         connection.close()
 
 
-def ask(connection: HTTPConnection, method: str, path: str, body: bytes | None, headers: dict[str, str]) -> None:
+def send_and_check(connection: HTTPConnection, method: str, path: str, body: bytes | None, headers: dict[str, str]) -> None:
     """Fail unless the request is served, or refused with a problem that docs/reference/api.md lists."""
     try:
         connection.request(method, path, body, headers)
@@ -233,7 +233,7 @@ def test_altered_body_never_causes_an_internal_error(connections: list[HTTPConne
     """One member of a valid body is replaced by a random value, removed, or added."""
     method, path, right = data.draw(st.sampled_from([route for route in ROUTES if route[2] is not None]))
     body = copy.deepcopy(right)
-    names = sorted(body.keys() - KEPT)
+    names = sorted(body.keys() - UNALTERED_MEMBERS)
     if names:
         name = data.draw(st.sampled_from(names))
         how = data.draw(st.sampled_from(["replace", "remove", "add"]))
@@ -246,7 +246,7 @@ def test_altered_body_never_causes_an_internal_error(connections: list[HTTPConne
     else:
         body |= data.draw(st.dictionaries(texts, anything, max_size=2))
     for connection in connections:
-        ask(connection, method, path, json.dumps(body).encode(), {"Content-Type": "application/json"})
+        send_and_check(connection, method, path, json.dumps(body).encode(), {"Content-Type": "application/json"})
 
 
 @settings(max_examples=70)
@@ -259,7 +259,7 @@ def test_random_body_never_causes_an_internal_error(
     if path in {"/v1/master/deactivate", "/v1/secret/backup"} and body.startswith(b"{"):
         return
     for connection in connections:
-        ask(connection, method, path, body, {"Content-Type": "application/json"} if typed else {})
+        send_and_check(connection, method, path, body, {"Content-Type": "application/json"} if typed else {})
 
 
 @settings(max_examples=70)
@@ -276,7 +276,7 @@ def test_random_path_never_causes_an_internal_error(
     if (method, first, *rest[:1]) == ("DELETE", "applications", "app"):
         return
     for connection in connections:
-        ask(connection, method, "/".join(["/v1", first, *rest]) + query, None, {})
+        send_and_check(connection, method, "/".join(["/v1", first, *rest]) + query, None, {})
 
 
 REQUESTS = [

@@ -75,7 +75,7 @@ def test_304_response_has_no_content_length(m1: Server, path: str) -> None:
         assert received.endswith(b"\r\n\r\n")
 
 
-def test_204_says_nothing_of_a_body(m1: Server) -> None:
+def test_204_response_has_no_content_headers(m1: Server) -> None:
     """RFC 9110, 8.6: it must not have a Content-Length."""
     received = exchange(m1, get("/v1/auth/token/revoke-self").replace(b"GET", b"POST", 1)).lower()
     assert received.startswith(b"http/1.1 204 ")

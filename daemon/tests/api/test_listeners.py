@@ -18,7 +18,7 @@ from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
 from ssod.errors import ConfigurationRefused
 
 
-def without_ipv6(family: int, kind: int) -> socket.socket:
+def socket_without_ipv6(family: int, kind: int) -> socket.socket:
     """Creates sockets as on a host without IPv6."""
     if family == socket.AF_INET6:
         raise OSError(errno.EAFNOSUPPORT, os.strerror(errno.EAFNOSUPPORT))
@@ -32,16 +32,16 @@ def test_ipv6_wildcard_listens_on_ipv4_and_ipv6(host: str) -> None:
 
 
 def test_ipv6_wildcard_listens_on_ipv4_if_the_host_has_no_ipv6() -> None:
-    with listen_tcp("[::]:0", without_ipv6) as listener, socket.create_connection(listener.getsockname(), timeout=LIMIT):
+    with listen_tcp("[::]:0", socket_without_ipv6) as listener, socket.create_connection(listener.getsockname(), timeout=LIMIT):
         pass
 
 
 def test_single_ipv6_address_is_refused_if_the_host_has_no_ipv6() -> None:
     with pytest.raises(OSError, match=os.strerror(errno.EAFNOSUPPORT)):
-        listen_tcp("[::1]:0", without_ipv6)
+        listen_tcp("[::1]:0", socket_without_ipv6)
 
 
-def refusal_at(address: str, directory: Path) -> ConfigurationRefused:
+def startup_error(address: str, directory: Path) -> ConfigurationRefused:
     """Returns the error of a daemon that cannot start with this address."""
     with pytest.raises(ConfigurationRefused) as refused:
         asyncio.run(Listeners(None).start(str(directory / "socket"), address, ssl.create_default_context()))
@@ -51,17 +51,17 @@ def refusal_at(address: str, directory: Path) -> ConfigurationRefused:
 def test_port_in_use_is_reported_with_a_next_step(tmp_path: Path) -> None:
     with listen_tcp("127.0.0.1:0") as taken:
         port = taken.getsockname()[1]
-        refused = refusal_at(f"127.0.0.1:{port}", tmp_path)
+        refused = startup_error(f"127.0.0.1:{port}", tmp_path)
     assert refused.detail == f"server.listen: cannot listen at 127.0.0.1:{port}: {os.strerror(errno.EADDRINUSE)}"
     assert f"sport = :{port}" in str(refused.next_step)
 
 
 def test_address_of_another_host_is_refused_with_a_next_step(tmp_path: Path) -> None:
-    refused = refusal_at("192.0.2.1:7443", tmp_path)
+    refused = startup_error("192.0.2.1:7443", tmp_path)
     assert refused.next_step == "name an address of this host"
 
 
-class Recording(asyncio.SelectorEventLoop):
+class RecordingLoop(asyncio.SelectorEventLoop):
     """Keeps the options of the TLS listener."""
 
     options: dict[str, Any]
@@ -79,6 +79,6 @@ def test_slow_client_can_read_largest_answer_after_connection_was_closed(tmp_pat
         await faces.start(str(tmp_path / "socket"), "127.0.0.1:0", ssl.create_default_context(ssl.Purpose.CLIENT_AUTH))
         await faces.stop(0)
 
-    with asyncio.Runner(loop_factory=Recording) as runner:
+    with asyncio.Runner(loop_factory=RecordingLoop) as runner:
         runner.run(start_and_stop())
-    assert Recording.options["ssl_shutdown_timeout"] * STALL_BYTES / STALL_SECONDS >= SEALED_BODY_BYTES
+    assert RecordingLoop.options["ssl_shutdown_timeout"] * STALL_BYTES / STALL_SECONDS >= SEALED_BODY_BYTES

@@ -22,7 +22,7 @@ Address = tuple[socket.AddressFamily, str]
 
 
 @contextmanager
-def connected(listening: Address, to: Address, uid: int) -> Iterator[list[socket.socket]]:
+def connection_pair(listening: Address, to: Address, uid: int) -> Iterator[list[socket.socket]]:
     """Returns both ends of a connection: first that of the server, then that of the user."""
     with socket.socket(listening[0]) as listener:
         listener.bind((listening[1], 0))
@@ -45,14 +45,14 @@ MAPPED = (socket.AF_INET6, "::ffff:127.0.0.1")
 @pytest.mark.parametrize(("listening", "to"), [(IPV4, IPV4), (IPV6, IPV6), (IPV4, MAPPED)], ids=["IPv4", "IPv6", "IPv4 by IPv6"])
 def test_local_tcp_connection_is_attributed_to_its_user(listening: Address, to: Address, uid: int) -> None:
     """This is the user who created the socket, for IPv4 and IPv6."""
-    with connected(listening, to, uid) as (ours, _):
+    with connection_pair(listening, to, uid) as (ours, _):
         assert find_peer(get_endpoints(ours)) == LoopbackPeer(uid)
 
 
 @pytest.mark.needs("root")
 def test_closed_client_socket_has_no_user() -> None:
     """The kernel's table wrongly shows root as the owner of such a socket."""
-    with connected(IPV4, IPV4, NOBODY) as (ours, theirs):
+    with connection_pair(IPV4, IPV4, NOBODY) as (ours, theirs):
         theirs.close()
         assert ours.recv(1) == b""
         assert find_peer(get_endpoints(ours)) == LoopbackPeer(None)
@@ -60,7 +60,7 @@ def test_closed_client_socket_has_no_user() -> None:
 
 def test_reset_connection_has_no_user() -> None:
     """The connection may have been reset before the server checked it."""
-    with connected(IPV4, IPV4, os.getuid()) as (ours, theirs):
+    with connection_pair(IPV4, IPV4, os.getuid()) as (ours, theirs):
         theirs.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         theirs.close()
         with pytest.raises(ConnectionResetError):

@@ -36,7 +36,7 @@ def test_an_idle_connection_is_closed_without_another_request(tmp_path: Path, mo
     certificate, key = authority.issue(tmp_path, "s1")
     files = TlsConfig(str(certificate), str(key), str(authority.write(tmp_path / "ca.pem")))
 
-    async def story() -> int:
+    async def scenario() -> int:
         ended: asyncio.Queue[int] = asyncio.Queue()
         server = await asyncio.start_server(partial(_serve, ended), "127.0.0.1", 0, ssl=server_context(files))
         address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
@@ -50,4 +50,4 @@ def test_an_idle_connection_is_closed_without_another_request(tmp_path: Path, mo
         server.close()
         return answered
 
-    assert asyncio.run(story()) == 2
+    assert asyncio.run(scenario()) == 2

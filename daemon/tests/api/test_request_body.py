@@ -33,32 +33,32 @@ BATCH = RouteSpec("Encrypt", "encrypt", Ciphertexts, d.EncryptBatchBody)
 JSON = (b"content-type", b"application/json")
 
 
-class Quick(selectors.DefaultSelector):
+class SkippingSelector(selectors.DefaultSelector):
     """Skips all waiting times in which nothing else happens."""
 
-    passed = 0.0
+    elapsed = 0.0
 
     def select(self, timeout: float | None = None) -> Any:
         assert timeout is not None, "nothing will ever happen"
-        self.passed += timeout
+        self.elapsed += timeout
         return super().select(0)
 
 
-def run(story: Callable[[], Coroutine[Any, Any, None]]) -> float:
+def run(scenario: Callable[[], Coroutine[Any, Any, None]]) -> float:
     """Returns the simulated duration in seconds. Nobody really waits for it."""
-    quick = Quick()
+    selector = SkippingSelector()
 
     def make() -> asyncio.AbstractEventLoop:
-        loop = asyncio.SelectorEventLoop(quick)
-        loop.time = lambda: quick.passed  # type: ignore[method-assign]
+        loop = asyncio.SelectorEventLoop(selector)
+        loop.time = lambda: selector.elapsed  # type: ignore[method-assign]
         return loop
 
     with asyncio.Runner(loop_factory=make) as runner:
-        runner.run(story())
-    return quick.passed
+        runner.run(scenario())
+    return selector.elapsed
 
 
-def upload(*parts: bytes, size: int | None = None, ends: bool = True) -> BodyReader:
+def body_reader(*parts: bytes, size: int | None = None, ends: bool = True) -> BodyReader:
     """A body that arrives in these parts. `size` is the size that the client has announced."""
     left = list(parts)
 
@@ -70,42 +70,44 @@ def upload(*parts: bytes, size: int | None = None, ends: bool = True) -> BodyRea
     return BodyReader([JSON, length], receive)
 
 
-async def admit(caller: Caller, act: str) -> None:
+async def admit(caller: Caller, action: str) -> None:
     if caller != ALICE:
-        raise Forbidden(f"{caller.name} may not {act}")
+        raise Forbidden(f"{caller.name} may not {action}")
 
 
-async def whole(uploads: BodyBudget, body: BodyReader, caller: Caller = ALICE, about: RouteSpec = BATCH) -> bytes:
+async def read_body(budget: BodyBudget, body: BodyReader, caller: Caller = ALICE, spec: RouteSpec = BATCH) -> bytes:
     await body.read_small()
-    uploads.release(await uploads.read(body, caller, about))
+    budget.release(await budget.read(body, caller, spec))
     return body.take()
 
 
-def refused(error: type[SsodError], body: Callable[[], Awaitable[object]]) -> None:
-    async def story() -> None:
+def assert_refused(error: type[SsodError], body: Callable[[], Awaitable[object]]) -> None:
+    async def scenario() -> None:
         with pytest.raises(error):
             await body()
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("is_announced", [True, False])
 @pytest.mark.parametrize("size", [1, SMALL_BODY_BYTES, SMALL_BODY_BYTES + 1, BODY_BYTES])
 def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         sent = bytes(range(256)) * (size // 256) + b"x" * (size % 256)
         half = size // 2
-        assert await whole(BodyBudget(admit), upload(sent[:half], sent[half:], size=size if is_announced else None)) == sent
+        assert (
+            await read_body(BodyBudget(admit), body_reader(sent[:half], sent[half:], size=size if is_announced else None)) == sent
+        )
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("size", [SMALL_BODY_BYTES + 1, None])
 def test_large_body_is_refused_from_a_caller_without_a_role(size: int | None) -> None:
     """Such a caller may send only a small body. A path for which no role is needed accepts no large body from anybody."""
-    body = upload(bytes(SMALL_BODY_BYTES + 1), ends=False, size=size)
-    refused(Forbidden, lambda: whole(BodyBudget(admit), body, BOB))
-    refused(BodyTooLarge, lambda: whole(BodyBudget(admit), body, about=RouteSpec("x", ENROLLED, dict, d.NoticeBody)))
+    body = body_reader(bytes(SMALL_BODY_BYTES + 1), ends=False, size=size)
+    assert_refused(Forbidden, lambda: read_body(BodyBudget(admit), body, BOB))
+    assert_refused(BodyTooLarge, lambda: read_body(BodyBudget(admit), body, spec=RouteSpec("x", ENROLLED, dict, d.NoticeBody)))
 
 
 def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
@@ -117,19 +119,19 @@ def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
 
 
 def test_large_body_waits_until_there_is_memory_for_it() -> None:
-    async def story() -> None:
-        uploads, size = BodyBudget(admit), LARGE_BODIES_BYTES // 8
-        taken = [await uploads.read(upload(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
+    async def scenario() -> None:
+        budget, size = BodyBudget(admit), LARGE_BODIES_BYTES // 8
+        taken = [await budget.read(body_reader(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
         with pytest.raises(Busy):
-            await whole(uploads, upload(bytes(size), size=size))
-        waiting = asyncio.create_task(whole(uploads, upload(bytes(size), size=size)))
+            await read_body(budget, body_reader(bytes(size), size=size))
+        waiting = asyncio.create_task(read_body(budget, body_reader(bytes(size), size=size)))
         await asyncio.sleep(MEMORY_WAIT_SECONDS / 2)
         assert not waiting.done()
-        assert await whole(uploads, upload(b"small", size=5)) == b"small"
-        uploads.release(taken.pop())
+        assert await read_body(budget, body_reader(b"small", size=5)) == b"small"
+        budget.release(taken.pop())
         assert len(await waiting) == size
 
-    assert run(story) == pytest.approx(1.5 * MEMORY_WAIT_SECONDS)
+    assert run(scenario) == pytest.approx(1.5 * MEMORY_WAIT_SECONDS)
 
 
 class Client(asyncio.Transport):
@@ -141,7 +143,7 @@ class Client(asyncio.Transport):
         self._is_closing = False
         route = Route("POST", "/", lambda request: Response(b"%d" % len(request.body)), BATCH)
         app = create_app([route], CALLERS, admit=admit)
-        self.server = OfAlice(uvicorn_config(app, OfAlice), ServerState(), {})
+        self.server = AliceProtocol(uvicorn_config(app, AliceProtocol), ServerState(), {})
         self.server.connection_made(self)
 
     def write(self, data: Any) -> None:
@@ -164,7 +166,7 @@ class Client(asyncio.Transport):
         await asyncio.sleep(seconds)
 
 
-class OfAlice(PeerProtocol):
+class AliceProtocol(PeerProtocol):
     def identify_peer(self, _transport: asyncio.Transport) -> UnixPeer:
         return UnixPeer(1, 1)
 
@@ -174,7 +176,7 @@ HEAD = b"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent
 
 
 def test_slow_body_is_accepted_while_data_keeps_arriving() -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         client = Client()
         await client.send(HEAD % (10 * STALL_BYTES), 1)
         for _ in range(10):
@@ -182,14 +184,14 @@ def test_slow_body_is_accepted_while_data_keeps_arriving() -> None:
             await client.send(bytes(STALL_BYTES), STALL_SECONDS - 2)
         assert client.received.endswith(b"\r\n\r\n%d" % (10 * STALL_BYTES))
 
-    assert run(story) == pytest.approx(10 * (STALL_SECONDS - 2) + 1)
+    assert run(scenario) == pytest.approx(10 * (STALL_SECONDS - 2) + 1)
 
 
 @pytest.mark.parametrize("begun", [b"POST / HTTP/1.1\r\nHost: ", HEAD % 100, HEAD % (10 * STALL_BYTES)])
 def test_stalled_request_times_out(begun: bytes) -> None:
     """This includes a request that arrives one byte at a time."""
 
-    async def story() -> None:
+    async def scenario() -> None:
         client = Client()
         await client.send(begun, 1)
         while not client.is_closing():
@@ -197,20 +199,20 @@ def test_stalled_request_times_out(begun: bytes) -> None:
         assert client.received.startswith(b"HTTP/1.1 408 ")
         assert client.received.count(b"HTTP/1.1") == 1
 
-    assert run(story) == pytest.approx(STALL_SECONDS, abs=1)
+    assert run(scenario) == pytest.approx(STALL_SECONDS, abs=1)
 
 
 def test_memory_is_released_when_a_client_disconnects() -> None:
-    async def gone() -> dict[str, Any]:
+    async def disconnect() -> dict[str, Any]:
         return {"type": "http.disconnect"}
 
-    async def story() -> None:
-        uploads = BodyBudget(admit, room=BODY_BYTES)
+    async def scenario() -> None:
+        budget = BodyBudget(admit, capacity=BODY_BYTES)
         for _ in range(3):
             with pytest.raises(Malformed):
-                await whole(uploads, BodyReader([JSON, (b"content-length", b"%d" % BODY_BYTES)], gone))
+                await read_body(budget, BodyReader([JSON, (b"content-length", b"%d" % BODY_BYTES)], disconnect))
 
-    assert run(story) == 0
+    assert run(scenario) == 0
 
 
 def test_caller_without_a_role_is_refused_before_sending_a_large_body(m1: Server, issued: Callable[[str], Files]) -> None:
@@ -229,16 +231,16 @@ def test_application_user_may_send_a_large_batch(m1: Server, issued: Callable[[s
     """The user has a role only in this application, and can decrypt everything again. This includes the largest possible value."""
     for number, size in ((1000, 200), (1, 11 << 20)):
         value = "QUJD" * (size // 3)
-        about = {"application": "app", "context": "c"}
+        spec = {"application": "app", "context": "c"}
         files, headers = issued("job"), {"Content-Type": "application/json"}
-        body = json.dumps({**about, "plaintexts": [value] * number}).encode()
+        body = json.dumps({**spec, "plaintexts": [value] * number}).encode()
         response, answer = m1.exchange("POST", "/v1/encrypt-batch", body, headers, files=files)
         assert response.status == 200
         ciphertexts = json.loads(answer)["ciphertexts"]
         response, answer = m1.exchange(
-            "POST", "/v1/decrypt-batch", json.dumps({**about, "ciphertexts": ciphertexts}).encode(), headers, files=files
+            "POST", "/v1/decrypt-batch", json.dumps({**spec, "ciphertexts": ciphertexts}).encode(), headers, files=files
         )
         assert json.loads(answer) == {"plaintexts": [value] * number}
-        body = json.dumps({**about, "ciphertext": ciphertexts[0]}).encode()
+        body = json.dumps({**spec, "ciphertext": ciphertexts[0]}).encode()
         response, answer = m1.exchange("POST", "/v1/decrypt", body, headers, files=files)
         assert json.loads(answer) == {"plaintext": value}

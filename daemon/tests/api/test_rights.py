@@ -34,13 +34,13 @@ USERS = {
     Role.APPLICATION_USER: "games",
     Role.SSO_AUDITOR: "mail",
 }
-PEOPLE = {
+APPLICATION_MEMBERS = {
     "administrators": ["group:sys", "certificate:sys"],
     "users": ["user:games", "certificate:games"],
     "enabled": True,
     "fields": [{"name": "host"}],
 }
-MORE_USERS = PEOPLE | {"users": ["user:man"]}
+MORE_USERS = APPLICATION_MEMBERS | {"users": ["user:man"]}
 ACCOUNT = {"principal": "user:x", "external_id": "x"}
 VALUE = {"application": "app", "context": "c"}
 
@@ -81,8 +81,8 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
     ("change configuration", "PUT", "/v1/applications/app/config/in?dry_run=true", {"properties": {"host": "x"}}),
     ("change configuration", "DELETE", "/v1/applications/app/config/in?dry_run=true", None),
     ("read application", "GET", "/v1/applications/app", None),
-    ("change application", "PUT", "/v1/applications/new?dry_run=true", PEOPLE),
-    ("change application", "PUT", "/v1/applications/app?dry_run=true", PEOPLE | {"contact": "x"}),
+    ("change application", "PUT", "/v1/applications/new?dry_run=true", APPLICATION_MEMBERS),
+    ("change application", "PUT", "/v1/applications/app?dry_run=true", APPLICATION_MEMBERS | {"contact": "x"}),
     ("change application", "PUT", "/v1/applications/app?dry_run=true", MORE_USERS | {"enabled": False}),
     ("change application", "PUT", "/v1/applications/app?dry_run=true", MORE_USERS | {"administrators": ["group:sys"]}),
     ("change application", "DELETE", "/v1/applications/app?dry_run=true", None),
@@ -146,7 +146,7 @@ OPERATIONS: list[tuple[str, str, str, Any]] = [
 ]
 # These require no role. Some are open to every known caller, lists show only what the caller may see, and some are only for
 # enrolled servers.
-WITHOUT_A_ROLE = {
+PATHS_WITHOUT_ROLE = {
     ("GET", "/"),
     ("GET", "/v1/health"),
     ("GET", "/v1/page"),
@@ -187,9 +187,9 @@ def set_up(fleet: Fleet, rename: Callable[[Any], Any] = lambda body: body) -> Se
     for path, body in (
         ("/v1/roles/sso_affiliate_administrator", {"members": ["group:bin", "certificate:bin"]}),
         ("/v1/roles/sso_auditor", {"members": ["user:mail", "certificate:mail"]}),
-        ("/v1/applications/app", PEOPLE),
+        ("/v1/applications/app", APPLICATION_MEMBERS),
         ("/v1/applications/app/config/in", {"properties": {"host": "h"}}),
-        ("/v1/applications/accounts", PEOPLE | {"type": "individual"}),
+        ("/v1/applications/accounts", APPLICATION_MEMBERS | {"type": "individual"}),
     ):
         m1.ok("PUT", path, rename(body))
     return m1
@@ -221,7 +221,7 @@ def with_own_user(role: Role, body: Any) -> Any:
 
 
 @pytest.fixture(scope="module")
-def where_own_user_is(new_fleet: Callable[[], Fleet]) -> Callable[[Role], Server]:
+def server_with_own_role(new_fleet: Callable[[], Fleet]) -> Callable[[Role], Server]:
     """For each role, a server on which the user that runs the tests has only this role."""
 
     @cache
@@ -267,24 +267,24 @@ each_operation = pytest.mark.parametrize(
 
 
 @pytest.mark.parametrize("role", Role)
-@pytest.mark.parametrize("face", [pytest.param("unix", marks=pytest.mark.needs("root")), "tls"])
+@pytest.mark.parametrize("listener", [pytest.param("unix", marks=pytest.mark.needs("root")), "tls"])
 @each_operation
 def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
-    m1: Server, issued: dict[str, Files], act: str, method: str, path: str, body: Any, face: str, role: Role
+    m1: Server, issued: dict[str, Files], act: str, method: str, path: str, body: Any, listener: str, role: Role
 ) -> None:
     """Callers with any other role get the error `forbidden`."""
     user = USERS[role]
-    forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if face == "tls" else None)
+    forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if listener == "tls" else None)
     assert forbidden == (role not in RIGHTS[act])
 
 
 @each_operation
 @pytest.mark.parametrize("role", Role)
 def test_own_user_has_only_the_rights_of_its_role_at_the_socket(
-    where_own_user_is: Callable[[Role], Server], act: str, method: str, path: str, body: Any, role: Role
+    server_with_own_role: Callable[[Role], Server], act: str, method: str, path: str, body: Any, role: Role
 ) -> None:
     """This needs no second Unix user, and so no root."""
-    forbidden = is_forbidden(where_own_user_is(role), method, path, with_own_user(role, body), os.getuid(), None)
+    forbidden = is_forbidden(server_with_own_role(role), method, path, with_own_user(role, body), os.getuid(), None)
     assert forbidden == (role not in RIGHTS[act])
 
 
@@ -296,4 +296,4 @@ def test_every_action_has_a_tested_operation() -> None:
 def test_every_documented_path_is_tested_or_needs_no_role() -> None:
     """If you add a path to docs/reference/api.md, add it to OPERATIONS or to WITHOUT_A_ROLE."""
     asked = {(method, operation(method, path.partition("?")[0]) or path) for _, method, path, _ in OPERATIONS}
-    assert documented() - WITHOUT_A_ROLE == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in asked}
+    assert documented() - PATHS_WITHOUT_ROLE == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in asked}

@@ -65,7 +65,7 @@ CONFIGURATION = {
 # Existing names, so that not every request fails because of an unknown name.
 ME = f"user:{pwd.getpwuid(os.getuid()).pw_name}"
 USERS = [ME, "certificate:admin", "certificate:job"]
-KNOWN = {
+EXISTING_NAMES = {
     "application": ["app", "login"],
     "config": ["in"],
     "server": ["m1"],
@@ -83,7 +83,7 @@ LONGEST_WAIT = 0.05
 PASSPHRASE = 12
 
 
-class Face(HTTPAdapter):
+class ListenerAdapter(HTTPAdapter):
     """Sends requests through one persistent connection to an interface of ssod."""
 
     def __init__(self, server: Server, files: Files | None) -> None:
@@ -131,7 +131,7 @@ def restore(m1: Server) -> None:
         m1.ok("PUT", f"/v1/applications/login/mappings/{user}", mapping)
 
 
-def made_quick(case: Case) -> Case:
+def speed_up(case: Case) -> Case:
     """Make a request fast: with a short wait, and without a passphrase, which takes a second by design."""
     wait = case.query.get("wait")
     if isinstance(wait, float | int):
@@ -141,12 +141,12 @@ def made_quick(case: Case) -> Case:
     return case
 
 
-def written_as_integers(value: Any) -> Any:
+def floats_to_integers(value: Any) -> Any:
     """For a schema, 1.0 is an integer. ssod refuses it, and no schema can express that."""
     if isinstance(value, dict):
-        return {name: written_as_integers(each) for name, each in value.items()}
+        return {name: floats_to_integers(each) for name, each in value.items()}
     if isinstance(value, list):
-        return list(map(written_as_integers, value))
+        return list(map(floats_to_integers, value))
     return int(value) if isinstance(value, float) and value.is_integer() else value
 
 
@@ -158,20 +158,20 @@ def with_described_status(case: Case) -> Case:
     return case
 
 
-def made_right(case: Case) -> Case:
-    case.body = written_as_integers(case.body)
+def normalize(case: Case) -> Case:
+    case.body = floats_to_integers(case.body)
     return case
 
 
 @st.composite
-def known(draw: st.DrawFn, cases: st.SearchStrategy[Case]) -> Case:
+def with_existing_names(draw: st.DrawFn, cases: st.SearchStrategy[Case]) -> Case:
     """Replace unknown names by existing ones."""
     case = draw(cases)
-    for name in case.path_parameters.keys() & KNOWN.keys():
-        case.path_parameters[name] = draw(st.sampled_from(KNOWN[name]))
+    for name in case.path_parameters.keys() & EXISTING_NAMES.keys():
+        case.path_parameters[name] = draw(st.sampled_from(EXISTING_NAMES[name]))
     if isinstance(case.body, dict):
-        for name in case.body.keys() & KNOWN.keys():
-            case.body[name] = draw(st.sampled_from(KNOWN[name]))
+        for name in case.body.keys() & EXISTING_NAMES.keys():
+            case.body[name] = draw(st.sampled_from(EXISTING_NAMES[name]))
         for name in ("properties", "credentials"):
             if case.body.get(name):
                 case.body[name] = {"host": "h"}
@@ -179,29 +179,35 @@ def known(draw: st.DrawFn, cases: st.SearchStrategy[Case]) -> Case:
 
 
 def cases_of(operation: Any) -> st.SearchStrategy[Case]:
-    right = operation.as_strategy(GenerationMode.POSITIVE).map(made_right)
-    return (right | known(right) | operation.as_strategy(GenerationMode.NEGATIVE)).map(made_quick).map(with_described_status)
+    right = operation.as_strategy(GenerationMode.POSITIVE).map(normalize)
+    return (
+        (right | with_existing_names(right) | operation.as_strategy(GenerationMode.NEGATIVE))
+        .map(speed_up)
+        .map(with_described_status)
+    )
 
 
 @pytest.fixture(params=CALLERS)
-def face(request: pytest.FixtureRequest, m1: Server, issued: Callable[..., Files]) -> Iterator[Face]:
+def listener(request: pytest.FixtureRequest, m1: Server, issued: Callable[..., Files]) -> Iterator[ListenerAdapter]:
     """An SSO administrator on each interface. Over TLS, also a user of the application and an enrolled server."""
     caller = request.param
-    made = Face(m1, None if caller == "unix" else m1.files if caller == "m1" else issued(caller))
+    made = ListenerAdapter(m1, None if caller == "unix" else m1.files if caller == "m1" else issued(caller))
     yield made
     made.close()
 
 
-def test_every_answer_matches_the_api_description(edge_fleet: Fleet, m1: Server, face: Face, subtests: pytest.Subtests) -> None:
+def test_every_answer_matches_the_api_description(
+    edge_fleet: Fleet, m1: Server, listener: ListenerAdapter, subtests: pytest.Subtests
+) -> None:
     """Status, content type, headers and schema must match. Input that the schema allows must be readable, and other input must be
     refused.
     """
     schema = schemathesis.openapi.from_dict(m1.ok("GET", "/v1/openapi.json"), config=SchemathesisConfig.from_dict(CONFIGURATION))
     session = requests.Session()
-    session.mount("http://", face)
+    session.mount("http://", listener)
     operations = [found.ok() for found in schema.get_all_operations()]
     is_changed = True
-    while face.sent < REQUESTS // len(CALLERS):
+    while listener.sent < REQUESTS // len(CALLERS):
         for operation in operations:
             if is_changed:
                 restore(m1)

@@ -22,7 +22,7 @@ from ssod.system.peer_process import get_start_time
 ALICE, BOB = UnixPeer(1, 1), UnixPeer(2, 2)
 
 
-class Directory:
+class FakeNameService:
     """The name service with its data about all users. It can hang or fail."""
 
     def __init__(self) -> None:
@@ -38,15 +38,15 @@ class Directory:
         return UserGroups(f"user{uid}", dict(self.groups), {group: f"held{group}" for group in held - self.groups.keys()})
 
 
-Story = Callable[[CallerResolver, Directory, FakeClock], Awaitable[None]]
+Scenario = Callable[[CallerResolver, FakeNameService, FakeClock], Awaitable[None]]
 
 
-def play(story: Story) -> None:
-    clock, directory = FakeClock(), Directory()
+def run_scenario(scenario: Scenario) -> None:
+    clock, directory = FakeClock(), FakeNameService()
 
     async def live() -> None:
         try:
-            await story(CallerResolver(clock, lambda _: None, directory), directory, clock)
+            await scenario(CallerResolver(clock, lambda _: None, directory), directory, clock)
         finally:
             directory.answers.set()
 
@@ -56,7 +56,7 @@ def play(story: Story) -> None:
 def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
     """The first request waits for a moment, and later ones are served at once. A new caller must wait for the answer."""
 
-    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+    async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
         with pytest.raises(CallerNotCached):
             callers.resolve_cached(ALICE)
         known = await callers.resolve(ALICE)
@@ -72,13 +72,13 @@ def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
         directory.answers.set()
         assert (await new).name == "user:user2"
 
-    play(story)
+    run_scenario(scenario)
 
 
 def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
     """A failed lookup changes nothing for known callers. New callers are refused in the meantime."""
 
-    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+    async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
         known = await callers.resolve(ALICE)
         directory.down = True
         clock.seconds += CACHE_SECONDS
@@ -86,13 +86,13 @@ def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
         with pytest.raises(UnknownCaller):
             await callers.resolve(BOB)
 
-    play(story)
+    run_scenario(scenario)
 
 
 def test_group_changes_take_effect_within_seconds() -> None:
     """This holds when a user is added to a group, and when the user is removed from it."""
 
-    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+    async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
         assert "group:admins" not in (await callers.resolve(ALICE)).principals
         directory.groups[9] = "admins"
         clock.seconds += CACHE_SECONDS
@@ -101,7 +101,7 @@ def test_group_changes_take_effect_within_seconds() -> None:
         clock.seconds += CACHE_SECONDS
         assert "group:admins" not in (await callers.resolve(ALICE)).principals
 
-    play(story)
+    run_scenario(scenario)
 
 
 def test_group_that_only_the_process_has_is_accepted() -> None:
@@ -109,7 +109,7 @@ def test_group_that_only_the_process_has_is_accepted() -> None:
     no longer counts. It counts again for a process that started later.
     """
 
-    async def story(callers: CallerResolver, directory: Directory, clock: FakeClock) -> None:
+    async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
         session = UnixPeer(1, 1, frozenset({9}), started_at=clock.seconds - 1)
         assert "group:held9" in (await callers.resolve(session)).principals
         directory.groups[9] = "admins"
@@ -121,7 +121,7 @@ def test_group_that_only_the_process_has_is_accepted() -> None:
         unit = session._replace(started_at=clock.seconds + 1)
         assert "group:held9" in (await callers.resolve(unit)).principals
 
-    play(story)
+    run_scenario(scenario)
 
 
 def test_local_users_and_their_groups_are_found() -> None:
@@ -145,7 +145,7 @@ def test_start_time_is_known_only_for_existing_processes() -> None:
 
 
 # Replaces an NSS module whose directory does not answer. The lookup ends when the test writes to the pipe.
-HANGING = """
+HANGING_LOOKUP_SOURCE = """
 #include <stdlib.h>
 #include <unistd.h>
 static void hang(void) { char byte; if (read(atoi(getenv("PIPE")), &byte, 1) != 1) abort(); }
@@ -153,7 +153,7 @@ int getgrouplist(const char *user, unsigned gid, unsigned *groups, int *count) {
 int getpwuid_r(unsigned uid, void *entry, char *buffer, size_t size, void **found) { hang(); *found = 0; return 0; }
 int getgrgid_r(unsigned gid, void *entry, char *buffer, size_t size, void **found) { hang(); *found = 0; return 0; }
 """
-ASK = """
+LOOKUP_SCRIPT = """
 import os, sys, threading
 from ssod.system import nss
 for ask in (lambda: nss.get_group_ids("root", 0), lambda: nss.get_user(0), lambda: nss.get_group_name(0)):
@@ -167,13 +167,13 @@ for ask in (lambda: nss.get_group_ids("root", 0), lambda: nss.get_user(0), lambd
 @pytest.mark.needs("cc")
 def test_other_threads_continue_while_the_directory_hangs(tmp_path: Path) -> None:
     """One of them is the event loop. Python's own os.getgrouplist would stop all threads."""
-    (tmp_path / "hanging.c").write_text(HANGING)
+    (tmp_path / "hanging.c").write_text(HANGING_LOOKUP_SOURCE)
     command = ["cc", "-shared", "-fPIC", "-o", "hanging.so", "hanging.c"]
     subprocess.run(command, cwd=tmp_path, check=True)
     ours, theirs = os.pipe()
     try:
         environment = os.environ | {"LD_PRELOAD": str(tmp_path / "hanging.so"), "PIPE": str(ours)}
-        command = [sys.executable, "-c", ASK, str(theirs)]
+        command = [sys.executable, "-c", LOOKUP_SCRIPT, str(theirs)]
         subprocess.run(command, env=environment, pass_fds=(ours, theirs), timeout=LIMIT, check=True)
     finally:
         os.close(ours)

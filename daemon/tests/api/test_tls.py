@@ -44,7 +44,7 @@ def install(tmp_path: Path) -> Install:
     return install
 
 
-def shake_hands(client_files: TlsConfig, server_files: TlsConfig, name: str) -> None:
+def handshake(client_files: TlsConfig, server_files: TlsConfig, name: str) -> None:
     """Raises ssl.SSLError if one side refuses the other."""
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
     client = client_context(client_files).wrap_bio(to_client, to_server, server_hostname=name)
@@ -80,7 +80,7 @@ def test_certificate_from_an_intermediate_ca_is_accepted(install: Install, layou
 @pytest.mark.parametrize("other", LAYOUTS)
 def test_servers_with_different_file_layouts_accept_each_other(install: Install, one: str, other: str) -> None:
     first, second = install(named("m1", ISSUING), *LAYOUTS[one]), install(named("m2", ISSUING), *LAYOUTS[other])
-    shake_hands(first, second, "m2")
+    handshake(first, second, "m2")
 
 
 def test_expiry_of_a_cross_signed_ca_depends_on_the_trusted_root(install: Install) -> None:
@@ -91,7 +91,7 @@ def test_expiry_of_a_cross_signed_ca_depends_on_the_trusted_root(install: Instal
     for sent, trusted, authority in (([crossed], [old], "New Root"), ([crossed], [new], None), ([crossed], [old, new], None)):
         files = install(own, sent, trusted)
         assert certificate_problem(files, "m1") is None
-        shake_hands(files, files, "m1")
+        handshake(files, files, "m1")
         assert read_identity(files).expiry.ca_name == authority
 
 
@@ -120,7 +120,7 @@ def test_ca_is_reported_if_its_certificates_expire_at_the_same_time(install: Ins
     assert read_identity(files).expiry.ca_name == "Production CA"
 
 
-def late(**what: float) -> Callable[[], tuple[Issued, Issued]]:
+def with_validity(**what: float) -> Callable[[], tuple[Issued, Issued]]:
     def make() -> tuple[Issued, Issued]:
         root = issue("Corp Root", ca=True, days=what.get("root", 100), begins=what.get("root_begins", -10))
         return named("m1", root, days=what.get("own", 100), begins=what.get("own_begins", -10)), root
@@ -128,7 +128,7 @@ def late(**what: float) -> Callable[[], tuple[Issued, Issued]]:
     return make
 
 
-def shaped(*names: x509.GeneralName, **more: Any) -> Callable[[], tuple[Issued, Issued]]:
+def with_extensions(*names: x509.GeneralName, **more: Any) -> Callable[[], tuple[Issued, Issued]]:
     return lambda: (issue("m1", ROOT, names=names, **more), ROOT)
 
 
@@ -138,16 +138,18 @@ M1 = x509.DNSName("m1")
 @pytest.mark.parametrize(
     ("make", "says"),
     [
-        pytest.param(shaped(), "has no DNS name as subject alternative name: issue one with DNS:m1", id="no name"),
-        pytest.param(shaped(x509.IPAddress(ip_address("192.0.2.1"))), "has no DNS name", id="IP address"),
-        pytest.param(shaped(x509.RFC822Name("m1@example.com")), "has no DNS name", id="e-mail"),
-        pytest.param(shaped(x509.UniformResourceIdentifier("https://m1")), "has no DNS name", id="URI"),
-        pytest.param(shaped(x509.DNSName("m2"), x509.DNSName("m3")), "is for m2, m3, not for m1", id="others"),
-        pytest.param(shaped(x509.DNSName("*.example.com")), r"is for \*\.example\.com, not for m1", id="wildcard"),
-        pytest.param(shaped(M1, usages=[CLIENT]), "others refuse its certificate: .* allow serverAuth", id="only clientAuth"),
-        pytest.param(late(own=-1), "its certificate expired at ", id="expired"),
-        pytest.param(late(root=-1), "the CA Corp Root of its certificate expired at ", id="CA expired"),
-        pytest.param(late(own_begins=1), "its certificate is not valid before .*: check the clock", id="not yet valid"),
+        pytest.param(with_extensions(), "has no DNS name as subject alternative name: issue one with DNS:m1", id="no name"),
+        pytest.param(with_extensions(x509.IPAddress(ip_address("192.0.2.1"))), "has no DNS name", id="IP address"),
+        pytest.param(with_extensions(x509.RFC822Name("m1@example.com")), "has no DNS name", id="e-mail"),
+        pytest.param(with_extensions(x509.UniformResourceIdentifier("https://m1")), "has no DNS name", id="URI"),
+        pytest.param(with_extensions(x509.DNSName("m2"), x509.DNSName("m3")), "is for m2, m3, not for m1", id="others"),
+        pytest.param(with_extensions(x509.DNSName("*.example.com")), r"is for \*\.example\.com, not for m1", id="wildcard"),
+        pytest.param(
+            with_extensions(M1, usages=[CLIENT]), "others refuse its certificate: .* allow serverAuth", id="only clientAuth"
+        ),
+        pytest.param(with_validity(own=-1), "its certificate expired at ", id="expired"),
+        pytest.param(with_validity(root=-1), "the CA Corp Root of its certificate expired at ", id="CA expired"),
+        pytest.param(with_validity(own_begins=1), "its certificate is not valid before .*: check the clock", id="not yet valid"),
         pytest.param(lambda: (named("m1", ISSUING), ROOT), "was not issued by the CA of this environment", id="no chain"),
     ],
 )
@@ -169,12 +171,12 @@ def test_certificate_issued_by_another_server_is_refused(install: Install) -> No
 @pytest.mark.parametrize(
     "make",
     [
-        pytest.param(shaped(x509.DNSName("alias"), M1), id="second name"),
-        pytest.param(shaped(x509.DNSName("M1")), id="upper case"),
-        pytest.param(shaped(M1, usages=[SERVER, CLIENT]), id="both usages"),
-        pytest.param(shaped(M1, usages=[SERVER]), id="only serverAuth"),
-        pytest.param(shaped(M1, key=rsa.generate_private_key(65537, 2048)), id="RSA"),
-        pytest.param(shaped(M1, key=ed25519.Ed25519PrivateKey.generate()), id="Ed25519"),
+        pytest.param(with_extensions(x509.DNSName("alias"), M1), id="second name"),
+        pytest.param(with_extensions(x509.DNSName("M1")), id="upper case"),
+        pytest.param(with_extensions(M1, usages=[SERVER, CLIENT]), id="both usages"),
+        pytest.param(with_extensions(M1, usages=[SERVER]), id="only serverAuth"),
+        pytest.param(with_extensions(M1, key=rsa.generate_private_key(65537, 2048)), id="RSA"),
+        pytest.param(with_extensions(M1, key=ed25519.Ed25519PrivateKey.generate()), id="Ed25519"),
         pytest.param(lambda: (issue("", ROOT, names=[M1]), ROOT), id="no subject"),
         pytest.param(lambda: (issue("Zürich ☃", ROOT, names=[M1]), ROOT), id="non-ASCII subject"),
     ],
@@ -189,7 +191,7 @@ def test_ca_without_key_usage_is_accepted(install: Install) -> None:
     root = issue("Old-fashioned CA", ca=True, bare=True)
     files = install(issue("m1", root, names=[M1], bare=True), [], [root])
     assert certificate_problem(files, "m1") is None
-    shake_hands(files, files, "m1")
+    handshake(files, files, "m1")
 
 
 @pytest.mark.parametrize(
@@ -206,7 +208,7 @@ def test_server_reports_why_others_refuse_its_certificate(install: Install, make
     """The other servers only close the connection, so the server must find the reason itself."""
     mine, master = install(make(), [], [ROOT]), install(named("m1", ROOT), [], [ROOT])
 
-    async def story() -> None:
+    async def scenario() -> None:
         async def answer(_reader: asyncio.StreamReader, _writer: asyncio.StreamWriter) -> None:
             raise AssertionError("it was let in")
 
@@ -224,7 +226,7 @@ def test_server_reports_why_others_refuse_its_certificate(install: Install, make
             await peers.close()
             server.close()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_renewed_certificate_is_checked_again(install: Install) -> None:
@@ -242,7 +244,7 @@ def test_byte_order_mark_in_tls_files_is_ignored(install: Install) -> None:
     assert certificate_problem(files, "m1") is None
 
 
-def encrypted(own: Issued) -> bytes:
+def encrypted_key(own: Issued) -> bytes:
     return own.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"secret"))
 
 
@@ -257,10 +259,10 @@ def encrypted(own: Issued) -> bytes:
         ("certificate", lambda own: own.pem.rstrip() + own.pem, "has lost line breaks"),
         ("certificate", lambda own: b"$ANSIBLE_VAULT;1.1;AES256\n3132\n", "is encrypted with ansible-vault"),
         ("certificate", lambda _: b"", "is not PEM"),
-        ("certificate", encrypted, "has no line -----BEGIN CERTIFICATE-----"),
+        ("certificate", encrypted_key, "has no line -----BEGIN CERTIFICATE-----"),
         ("certificate", lambda _: ROOT.pem, "own.key is not the key of the first certificate in "),
         ("ca", lambda _: ROOT.certificate.public_bytes(Encoding.DER), "is DER or PKCS#12, and not PEM"),
-        ("key", encrypted, "is protected by a passphrase"),
+        ("key", encrypted_key, "is protected by a passphrase"),
         ("key", lambda own: own.pem, "has no line -----BEGIN PRIVATE KEY-----"),
         ("key", None, "No such file or directory"),
     ],

@@ -24,21 +24,21 @@ from servers import Fleet, Server
 from waiting import LIMIT
 
 PROPERTIES = {"host": "h", "password": "s3cret"}
-READ = "/v1/secret/data/sftp/in"
-MARK = {"X-Vault-Request": "true"}
+SECRET_PATH = "/v1/secret/data/sftp/in"
+CLIENT_HEADER = {"X-Vault-Request": "true"}
 USER, ADMINISTRATOR, STRANGER = "games", "sys", "man"
 VALUE = base64.b64encode(b"value").decode()
 # Only root can connect as one of these users.
-FACES = ["tls", *(pytest.param(face, marks=pytest.mark.needs("root")) for face in ("unix", "local"))]
+LISTENERS = ["tls", *(pytest.param(listener, marks=pytest.mark.needs("root")) for listener in ("unix", "local"))]
 
 
 class Client:
     """Sends requests as programs do: at a unix socket, with a certificate, or over loopback."""
 
-    def __init__(self, server: Server, port: int, face: str, files: Files, user: str = USER) -> None:
-        self.server, self.port, self.face, self.files, self.user = server, port, face, files, user
+    def __init__(self, server: Server, port: int, listener: str, files: Files, user: str = USER) -> None:
+        self.server, self.port, self.face, self.files, self.user = server, port, listener, files, user
 
-    def ask(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> tuple[int, Any]:
+    def request(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> tuple[int, Any]:
         """Returns (status, document)."""
         if self.face == "tls":
             connection = self.server.connection(self.files)
@@ -48,7 +48,9 @@ class Client:
                 connection.connect()
         try:
             # No content type, like clients in Go.
-            connection.request(method, path, None if body is None else json.dumps(body), MARK if headers is None else headers)
+            connection.request(
+                method, path, None if body is None else json.dumps(body), CLIENT_HEADER if headers is None else headers
+            )
             response = connection.getresponse()
             content = response.read()
             return response.status, json.loads(content) if content else None
@@ -57,7 +59,7 @@ class Client:
 
 
 @pytest.fixture(scope="module")
-def place(
+def server_and_port(
     tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
 ) -> Iterator[tuple[Server, int]]:
     root = tmp_path_factory.mktemp("openbao")
@@ -82,30 +84,30 @@ def place(
 
 
 @pytest.fixture(scope="module")
-def job(place: tuple[Server, int]) -> Files:
-    return place[0].authority.issue(place[0].root, "job")
+def job(server_and_port: tuple[Server, int]) -> Files:
+    return server_and_port[0].authority.issue(server_and_port[0].root, "job")
 
 
-@pytest.fixture(params=FACES)
-def client(request: pytest.FixtureRequest, place: tuple[Server, int], job: Files) -> Client:
-    return Client(*place, request.param, job)
+@pytest.fixture(params=LISTENERS)
+def client(request: pytest.FixtureRequest, server_and_port: tuple[Server, int], job: Files) -> Client:
+    return Client(*server_and_port, request.param, job)
 
 
 @pytest.fixture
-def local(place: tuple[Server, int], job: Files) -> Client:
+def local(server_and_port: tuple[Server, int], job: Files) -> Client:
     """The user that runs the tests, at the local port."""
-    return Client(*place, "local", job, pwd.getpwuid(os.getuid()).pw_name)
+    return Client(*server_and_port, "local", job, pwd.getpwuid(os.getuid()).pw_name)
 
 
-@pytest.fixture(params=FACES)
-def writer(request: pytest.FixtureRequest, place: tuple[Server, int]) -> Client:
+@pytest.fixture(params=LISTENERS)
+def writer(request: pytest.FixtureRequest, server_and_port: tuple[Server, int]) -> Client:
     """An administrator of the application."""
-    directory = place[0].root / request.node.name.replace("/", "-")
+    directory = server_and_port[0].root / request.node.name.replace("/", "-")
     directory.mkdir()
-    return Client(*place, request.param, place[0].authority.issue(directory, "boss"), ADMINISTRATOR)
+    return Client(*server_and_port, request.param, server_and_port[0].authority.issue(directory, "boss"), ADMINISTRATOR)
 
 
-def acts(server: Server, after: int = 0) -> list[tuple[str, ...]]:
+def audit_entries(server: Server, after: int = 0) -> list[tuple[str, ...]]:
     """Caller, action, object, key ids and result of each line of the audit log."""
     lines = [json.loads(line) for line in server.audit.read_text().splitlines()[after:]]
     return [tuple(str(line.get(name)) for name in ("caller", "act", "subject", "key_id", "outcome")) for line in lines]
@@ -113,14 +115,14 @@ def acts(server: Server, after: int = 0) -> list[tuple[str, ...]]:
 
 def test_secret_read_is_audited_like_a_read_in_the_native_api(client: Client) -> None:
     """The answer contains all values, and the line in the audit log is the same as for ssod's own API."""
-    for path in (READ, "/v1/kv/sftp/data/in"):
-        before = len(acts(client.server))
-        status, answer = client.ask("GET", path)
+    for path in (SECRET_PATH, "/v1/kv/sftp/data/in"):
+        before = len(audit_entries(client.server))
+        status, answer = client.request("GET", path)
         assert (status, answer["data"]["data"], answer["data"]["metadata"]["version"]) == (200, PROPERTIES, 2)
-        assert client.ask("GET", "/v1/secret/data/sftp/in?version=0")[1]["data"] == answer["data"]
+        assert client.request("GET", "/v1/secret/data/sftp/in?version=0")[1]["data"] == answer["data"]
         if client.face != "local":
-            assert client.ask("GET", "/v1/applications/sftp/config/in?reveal=true")[1]["properties"] == PROPERTIES
-        lines = acts(client.server, before)
+            assert client.request("GET", "/v1/applications/sftp/config/in?reveal=true")[1]["properties"] == PROPERTIES
+        lines = audit_entries(client.server, before)
         assert len(lines) == (2 if client.face == "local" else 3)
         assert len(set(lines)) == 1
         assert lines[0][1] == "reveal configuration"
@@ -128,13 +130,13 @@ def test_secret_read_is_audited_like_a_read_in_the_native_api(client: Client) ->
 
 def test_path_may_begin_with_two_slashes(client: Client) -> None:
     """Some clients append the path to an address that ends in a slash. Answers from the cache work in the same way."""
-    assert [client.ask("GET", "/" + READ)[0] for _ in range(3)] == [200] * 3
-    assert client.ask("LIST", "//v1/secret/metadata/sftp")[1]["data"] == {"keys": ["in"]}
+    assert [client.request("GET", "/" + SECRET_PATH)[0] for _ in range(3)] == [200] * 3
+    assert client.request("LIST", "//v1/secret/metadata/sftp")[1]["data"] == {"keys": ["in"]}
 
 
 def test_secrets_are_listed_one_level_at_a_time(client: Client) -> None:
     """The list can be requested with the method LIST, which is not a standard method, or with a parameter."""
-    for ask in (("LIST", ""), ("GET", "?list=true"), ("GET", "?list=True")):
+    for request in (("LIST", ""), ("GET", "?list=true"), ("GET", "?list=True")):
         for path, keys in (
             ("/v1/secret/metadata", ["sftp/"]),
             ("/v1/secret/metadata/", ["sftp/"]),
@@ -142,25 +144,31 @@ def test_secrets_are_listed_one_level_at_a_time(client: Client) -> None:
             ("/v1/secret/metadata/sftp/", ["in"]),
             ("/v1/kv/sftp/metadata", ["in"]),
         ):
-            assert client.ask(ask[0], path + ask[1])[1]["data"] == {"keys": keys}
+            assert client.request(request[0], path + request[1])[1]["data"] == {"keys": keys}
 
 
 @pytest.mark.parametrize(
     "path",
-    ["/v1/secret/data/sftp/none", "/v1/secret/data/none", "/v1/secret/data/none/in", READ + "?version=3", "/v1/kv/sftp/data/a/b"],
+    [
+        "/v1/secret/data/sftp/none",
+        "/v1/secret/data/none",
+        "/v1/secret/data/none/in",
+        SECRET_PATH + "?version=3",
+        "/v1/kv/sftp/data/a/b",
+    ],
 )
 def test_missing_secret_returns_404_without_a_message(client: Client, path: str) -> None:
     """Clients then treat the secret as absent, and continue."""
-    status, answer = client.ask("GET", path)
+    status, answer = client.request("GET", path)
     assert (status, answer["errors"]) == (404, [])
 
 
 @pytest.mark.parametrize(
     ("path", "headers"),
     [
-        (READ, {"X-Vault-Namespace": "team1/"}),
-        (READ, {"X-Vault-Wrap-TTL": "60"}),
-        (READ + "?version=1", {}),
+        (SECRET_PATH, {"X-Vault-Namespace": "team1/"}),
+        (SECRET_PATH, {"X-Vault-Wrap-TTL": "60"}),
+        (SECRET_PATH + "?version=1", {}),
         ("/v1/secret/sftp/in", {}),
         ("/v1/kv/sftp/in", {}),
         ("/v1/auth/token/lookup", {}),
@@ -170,7 +178,7 @@ def test_missing_secret_returns_404_without_a_message(client: Client, path: str)
 )
 def test_unsupported_request_is_refused_with_a_message(client: Client, path: str, headers: dict[str, str]) -> None:
     """The answer contains a message for the client's user, but no value."""
-    status, answer = client.ask("GET", path, headers=MARK | headers)
+    status, answer = client.request("GET", path, headers=CLIENT_HEADER | headers)
     assert (status, answer["type"]) == (400, "urn:holdfast:problem:not-supported")
     assert answer["errors"][0].startswith(answer["detail"])
     assert "s3cret" not in json.dumps(answer)
@@ -178,38 +186,40 @@ def test_unsupported_request_is_refused_with_a_message(client: Client, path: str
 
 def test_undelete_reports_that_old_versions_are_gone(local: Client) -> None:
     """The advice to use version 2 of the KV engine is not enough here, because this client already uses version 2."""
-    status, answer = local.ask("PUT", "/v1/secret/undelete/sftp/in", {"versions": [1]})
+    status, answer = local.request("PUT", "/v1/secret/undelete/sftp/in", {"versions": [1]})
     assert (status, "only the newest version of a secret" in answer["errors"][0]) == (400, True)
 
 
 def test_each_api_decrypts_the_ciphertexts_of_the_other(client: Client) -> None:
     """In both APIs, a ciphertext is bound to its application and context."""
-    status, answer = client.ask("PUT", "/v1/transit/sftp/encrypt/c", {"plaintext": VALUE})
+    status, answer = client.request("PUT", "/v1/transit/sftp/encrypt/c", {"plaintext": VALUE})
     ciphertext = answer["data"]["ciphertext"]
     assert (status, ciphertext.count(":")) == (200, 2)
     for path in ("/v1/transit/sftp/decrypt/c", "/v1/transit/decrypt/sftp:c"):
-        assert client.ask("POST", path, {"ciphertext": ciphertext})[1]["data"] == {"plaintext": VALUE}
-    assert client.ask("POST", "/v1/transit/sftp/decrypt/other", {"ciphertext": ciphertext})[0] == 400
+        assert client.request("POST", path, {"ciphertext": ciphertext})[1]["data"] == {"plaintext": VALUE}
+    assert client.request("POST", "/v1/transit/sftp/decrypt/other", {"ciphertext": ciphertext})[0] == 400
     body = {"application": "sftp", "context": "c", "ciphertext": ciphertext.removeprefix("vault:v1:")}
     assert client.server.ok("POST", "/v1/decrypt", body) == {"plaintext": VALUE}
     # The tests' own user may use the application `app` too.
     assert client.server.refused("POST", "/v1/decrypt", body | {"application": "app"})["type"] == "ciphertext-rejected"
     assert client.server.refused("POST", "/v1/transit/app/decrypt/c", {"ciphertext": ciphertext})["type"] == "ciphertext-rejected"
     native = client.server.ok("POST", "/v1/encrypt", {"application": "sftp", "context": "c", "plaintext": VALUE})["ciphertext"]
-    assert client.ask("POST", "/v1/transit/sftp/decrypt/c", {"ciphertext": f"vault:v1:{native}"})[1]["data"] == {"plaintext": VALUE}
+    assert client.request("POST", "/v1/transit/sftp/decrypt/c", {"ciphertext": f"vault:v1:{native}"})[1]["data"] == {
+        "plaintext": VALUE
+    }
 
 
 def test_batch_reports_which_values_failed(client: Client) -> None:
     """The status is an error, but the answer contains the results of the other values, in order."""
     items = [{"plaintext": VALUE, "reference": "a"}, {"plaintext": "?"}, {"plaintext": VALUE, "context": VALUE}, {"plaintext": ""}]
-    status, answer = client.ask("POST", "/v1/transit/sftp/encrypt/c", {"batch_input": items})
+    status, answer = client.request("POST", "/v1/transit/sftp/encrypt/c", {"batch_input": items})
     sealed = answer["data"]["batch_results"]
     assert (status, ["error" in each for each in sealed]) == (400, [False, True, True, False])
     assert sealed[0]["reference"] == "a"
     ciphertexts = [{"ciphertext": sealed[number]["ciphertext"]} for number in (0, 3)]
-    status, answer = client.ask("POST", "/v1/transit/sftp/decrypt/c", {"batch_input": ciphertexts})
+    status, answer = client.request("POST", "/v1/transit/sftp/decrypt/c", {"batch_input": ciphertexts})
     assert (status, [each["plaintext"] for each in answer["data"]["batch_results"]]) == (200, [VALUE, ""])
-    status, answer = client.ask("POST", "/v1/transit/sftp/decrypt/c", {"batch_input": [{"ciphertext": "x"}, *ciphertexts]})
+    status, answer = client.request("POST", "/v1/transit/sftp/decrypt/c", {"batch_input": [{"ciphertext": "x"}, *ciphertexts]})
     assert (status, ["error" in each for each in answer["data"]["batch_results"]]) == (400, [True, False, False])
 
 
@@ -227,7 +237,7 @@ def test_batch_reports_which_values_failed(client: Client) -> None:
 )
 def test_encryption_with_invalid_or_unsupported_options_is_refused(client: Client, body: Any) -> None:
     """A caller that requests a derived key or bound data relies on getting it."""
-    status, answer = client.ask("POST", "/v1/transit/sftp/encrypt/c", body)
+    status, answer = client.request("POST", "/v1/transit/sftp/encrypt/c", body)
     assert (status, len(answer["errors"])) == (400, 1)
 
 
@@ -240,48 +250,48 @@ def test_a_value_may_be_sent_as_the_command_line_sends_it(local: Client, options
     """
     value = base64.encodebytes(bytes(100)).decode()
     for body in ({"plaintext": value} | options, {"batch_input": [{"plaintext": value} | options]}):
-        status, answer = local.ask("PUT", "/v1/transit/sftp/encrypt/c", body)
+        status, answer = local.request("PUT", "/v1/transit/sftp/encrypt/c", body)
         assert status == 200, answer
         sealed = answer["data"].get("batch_results", [answer["data"]])[0]["ciphertext"]
-        opened = local.ask("PUT", "/v1/transit/sftp/decrypt/c", {"ciphertext": sealed})[1]["data"]["plaintext"]
+        opened = local.request("PUT", "/v1/transit/sftp/decrypt/c", {"ciphertext": sealed})[1]["data"]["plaintext"]
         assert base64.b64decode(opened) == bytes(100)
 
 
 def test_token_lookup_names_the_caller_whatever_the_token(client: Client) -> None:
     """ssod identifies the caller by the connection, and ignores the token."""
     name = "certificate:job" if client.face == "tls" else f"user:{USER}"
-    assert client.ask("GET", "/v1/auth/token/lookup-self", headers={"X-Vault-Token": "any"})[1]["data"]["display_name"] == name
-    login = client.ask("PUT", "/v1/auth/cert/login", {"name": ""})[1]["auth"]
+    assert client.request("GET", "/v1/auth/token/lookup-self", headers={"X-Vault-Token": "any"})[1]["data"]["display_name"] == name
+    login = client.request("PUT", "/v1/auth/cert/login", {"name": ""})[1]["auth"]
     assert login["client_token"]
-    assert client.ask("POST", "/v1/auth/token/renew-self", {"increment": 0})[1]["auth"] == login
-    assert client.ask("POST", "/v1/auth/token/revoke-self") == (204, None)
+    assert client.request("POST", "/v1/auth/token/renew-self", {"increment": 0})[1]["auth"] == login
+    assert client.request("POST", "/v1/auth/token/revoke-self") == (204, None)
 
 
 def test_clients_can_start_without_a_token(client: Client) -> None:
     """Before it has a token, a client may ask whether the server is ready, and then log in. Quarkus and VaultSharp do both."""
     for path in ("/v1/sys/health", "/v1/sys/init", "/v1/sys/seal-status", "/v1/sys/leader", "//v1/sys/init"):
-        assert client.ask("GET", path, headers={})[0] == 200
-    assert client.ask("GET", "/v1/sys/init", headers={})[1] == {"initialized": True}
+        assert client.request("GET", path, headers={})[0] == 200
+    assert client.request("GET", "/v1/sys/init", headers={})[1] == {"initialized": True}
     # The Rust library vaultrs requires `performance_standby`. VaultSharp cannot read an empty `build_date`.
-    assert client.ask("GET", "/v1/sys/health", headers={})[1]["performance_standby"] is False
-    assert "build_date" not in client.ask("GET", "/v1/sys/seal-status", headers={})[1]
+    assert client.request("GET", "/v1/sys/health", headers={})[1]["performance_standby"] is False
+    assert "build_date" not in client.request("GET", "/v1/sys/seal-status", headers={})[1]
     for method, body in (("approle", {"role_id": "r", "secret_id": "s"}), ("cert", None)):
-        token = client.ask("POST", f"/v1/auth/{method}/login", body, headers={})[1]["auth"]["client_token"]
-        assert client.ask("GET", READ, headers={"X-Vault-Token": token})[0] == 200
+        token = client.request("POST", f"/v1/auth/{method}/login", body, headers={})[1]["auth"]["client_token"]
+        assert client.request("GET", SECRET_PATH, headers={"X-Vault-Token": token})[0] == 200
 
 
 def test_unknown_secrets_engine_returns_403_instead_of_404(client: Client) -> None:
     """After a 404, a client would continue with version 1 of the KV engine."""
     mounts = "/v1/sys/internal/ui/mounts/"
-    assert client.ask("GET", mounts + "kv/sftp/a/b")[1]["data"]["path"] == "kv/sftp/"
-    assert client.ask("GET", mounts + "secret/x")[1]["data"]["options"] == {"version": "2"}
+    assert client.request("GET", mounts + "kv/sftp/a/b")[1]["data"]["path"] == "kv/sftp/"
+    assert client.request("GET", mounts + "secret/x")[1]["data"]["options"] == {"version": "2"}
     for path in ("kv/none/a", "kv", "cubbyhole"):
-        assert client.ask("GET", mounts + path)[0] == 403
+        assert client.request("GET", mounts + path)[0] == 403
 
 
 def test_requests_from_web_sites_are_refused(client: Client) -> None:
     """A web site could not read the answer, but could make a browser send a change with a person's certificate."""
-    assert client.ask("GET", READ, headers=MARK | {"Origin": "http://localhost"})[0] == 403
+    assert client.request("GET", SECRET_PATH, headers=CLIENT_HEADER | {"Origin": "http://localhost"})[0] == 403
 
 
 @pytest.mark.parametrize(
@@ -289,61 +299,61 @@ def test_requests_from_web_sites_are_refused(client: Client) -> None:
     [
         ({}, 403),
         ({"X-Vault-Token": "none"}, 200),
-        (MARK | {"Host": "evil.example"}, 400),
-        (MARK | {"Host": "127.0.0.1.evil.example"}, 400),
-        (MARK | {"Host": "[::1]:1"}, 200),
-        (MARK | {"X-Forwarded-For": "192.0.2.1"}, 403),
-        (MARK | {"X-Forwarded-Proto": "http"}, 403),
-        (MARK | {"Via": "1.1 proxy"}, 403),
+        (CLIENT_HEADER | {"Host": "evil.example"}, 400),
+        (CLIENT_HEADER | {"Host": "127.0.0.1.evil.example"}, 400),
+        (CLIENT_HEADER | {"Host": "[::1]:1"}, 200),
+        (CLIENT_HEADER | {"X-Forwarded-For": "192.0.2.1"}, 403),
+        (CLIENT_HEADER | {"X-Forwarded-Proto": "http"}, 403),
+        (CLIENT_HEADER | {"Via": "1.1 proxy"}, 403),
     ],
 )
 def test_local_port_refuses_requests_from_browsers_and_proxies(local: Client, headers: dict[str, str], status: int) -> None:
     """SECURITY.md explains the reasons."""
-    assert local.ask("GET", READ, headers=headers)[0] == status
+    assert local.request("GET", SECRET_PATH, headers=headers)[0] == status
 
 
 @pytest.mark.needs("root")
 def test_local_port_identifies_its_user(local: Client) -> None:
     """The user has the same rights as at the unix socket."""
     local.user = STRANGER
-    assert local.ask("GET", READ)[0] == 403
-    assert acts(local.server)[-1][0] == f"user:{STRANGER}"
+    assert local.request("GET", SECRET_PATH)[0] == 403
+    assert audit_entries(local.server)[-1][0] == f"user:{STRANGER}"
 
 
 def test_local_port_serves_only_the_openbao_api(local: Client) -> None:
     """ssod's own API is not available there."""
     for path in ("/v1/status", "/v1/applications", "/v1/secret", "/", "/metrics"):
-        assert local.ask("GET", path)[0] == 400
-    assert local.ask("GET", "/v1/sys/health", headers={})[0] == 200
+        assert local.request("GET", path)[0] == 400
+    assert local.request("GET", "/v1/sys/health", headers={})[0] == 200
 
 
 @pytest.mark.parametrize("path", ["/v1/secret/data/sftp/new", "/v1/kv/sftp/data/new"])
 def test_write_with_an_outdated_version_is_refused(writer: Client, path: str) -> None:
     """`cas` is the version that the client wants to replace. 0 means that the secret must not exist yet."""
     first, second = {"host": "one"}, {"password": "two"}
-    assert writer.ask("PUT", path, {"data": first, "options": {"cas": 0}})[1]["data"]["version"] == 1
-    assert writer.ask("POST", path, {"data": second, "options": {"cas": 0}})[0] == 400
-    assert writer.ask("GET", path)[1]["data"]["data"] == first
-    written = writer.ask("POST", path, {"data": second, "options": {"cas": 1}})[1]["data"]
-    read = writer.ask("GET", path)[1]["data"]
+    assert writer.request("PUT", path, {"data": first, "options": {"cas": 0}})[1]["data"]["version"] == 1
+    assert writer.request("POST", path, {"data": second, "options": {"cas": 0}})[0] == 400
+    assert writer.request("GET", path)[1]["data"]["data"] == first
+    written = writer.request("POST", path, {"data": second, "options": {"cas": 1}})[1]["data"]
+    read = writer.request("GET", path)[1]["data"]
     assert (read["data"], read["metadata"]) == (second, written)
-    assert writer.ask("PATCH", path, {"data": first, "options": {"cas": 1}})[0] == 400
-    assert writer.ask("PATCH", path, {"data": first | {"password": None}, "options": {"cas": 2}})[1]["data"]["version"] == 3
-    assert writer.ask("PATCH", path, {"data": second})[1]["data"]["version"] == 4
-    assert writer.ask("GET", path)[1]["data"]["data"] == first | second
+    assert writer.request("PATCH", path, {"data": first, "options": {"cas": 1}})[0] == 400
+    assert writer.request("PATCH", path, {"data": first | {"password": None}, "options": {"cas": 2}})[1]["data"]["version"] == 3
+    assert writer.request("PATCH", path, {"data": second})[1]["data"]["version"] == 4
+    assert writer.request("GET", path)[1]["data"]["data"] == first | second
     for where in (path, path.replace("data", "metadata")):
-        assert writer.ask("DELETE", where) == (204, None)
-    assert writer.ask("PATCH", path, {"data": first})[0] == 404
-    assert writer.ask("GET", path)[0] == 404
+        assert writer.request("DELETE", where) == (204, None)
+    assert writer.request("PATCH", path, {"data": first})[0] == 404
+    assert writer.request("GET", path)[0] == 404
 
 
 def test_an_expected_version_may_be_text(writer: Client) -> None:
     """Terraform sends the values in its map `options` as text."""
     path = "/v1/secret/data/sftp/text"
     for cas, status in (("0", 200), ("0", 400), ("1", 200), ("x", 400), ("-1", 400)):
-        assert writer.ask("POST", path, {"data": {"host": f"after {cas}"}, "options": {"cas": cas}})[0] == status
-    assert writer.ask("GET", path + "?version=")[1]["data"]["metadata"]["version"] == 2
-    assert writer.ask("DELETE", path)[0] == 204
+        assert writer.request("POST", path, {"data": {"host": f"after {cas}"}, "options": {"cas": cas}})[0] == status
+    assert writer.request("GET", path + "?version=")[1]["data"]["metadata"]["version"] == 2
+    assert writer.request("DELETE", path)[0] == 204
 
 
 @pytest.mark.parametrize(
@@ -363,33 +373,33 @@ def test_an_expected_version_may_be_text(writer: Client) -> None:
 )
 def test_unsupported_settings_of_a_secret_are_refused(writer: Client, settings: dict[str, Any], status: int) -> None:
     """The default settings are accepted, because Terraform sends them back with each change."""
-    assert writer.ask("PUT", READ.replace("data", "metadata"), settings)[0] == status
-    assert writer.ask("PUT", READ.replace("data/sftp/in", "metadata/sftp/none"), {})[0] == 404
+    assert writer.request("PUT", SECRET_PATH.replace("data", "metadata"), settings)[0] == status
+    assert writer.request("PUT", SECRET_PATH.replace("data/sftp/in", "metadata/sftp/none"), {})[0] == 404
 
 
 def test_unknown_field_or_non_text_value_is_refused_with_a_next_step(writer: Client) -> None:
     """The message says how to add the field. For a value that is not text, it says how to write it."""
-    status, answer = writer.ask("POST", READ, {"data": {"port": "22"}})
+    status, answer = writer.request("POST", SECRET_PATH, {"data": {"port": "22"}})
     assert (status, "ssoctl application put sftp" in answer["errors"][0]) == (400, True)
-    status, answer = writer.ask("POST", READ, {"data": {"host": 22}})
+    status, answer = writer.request("POST", SECRET_PATH, {"data": {"host": 22}})
     assert (status, "put it in quotes" in answer["errors"][0]) == (400, True)
 
 
 @pytest.mark.parametrize(
     ("path", "body"), [("/v1/secret/data/none/in", {"data": PROPERTIES}), ("/v1/transit/none/encrypt/c", {"plaintext": VALUE})]
 )
-def test_a_write_says_that_the_application_is_absent(writer: Client, path: str, body: Any) -> None:
+def test_write_reports_a_missing_application(writer: Client, path: str, body: Any) -> None:
     """Clients show this text. Without it, they show an error without a reason."""
-    status, answer = writer.ask("PUT", path, body)
+    status, answer = writer.request("PUT", path, body)
     assert (status, "no application 'none'" in answer["errors"][0]) == (404, True)
 
 
 def test_a_user_of_the_application_cannot_write(client: Client) -> None:
     for method in ("POST", "PATCH", "DELETE"):
-        assert client.ask(method, READ, {"data": PROPERTIES})[0] == 403
+        assert client.request(method, SECRET_PATH, {"data": PROPERTIES})[0] == 403
 
 
-def connected(port: int, user: str, source: int = 0) -> socket.socket:
+def connect_as(port: int, user: str, source: int = 0) -> socket.socket:
     """A user's connection to the local port, from the given source port."""
     with acting_as(pwd.getpwnam(user).pw_uid):
         made = socket.socket()
@@ -401,20 +411,20 @@ def connected(port: int, user: str, source: int = 0) -> socket.socket:
 
 @pytest.mark.needs("root")
 @pytest.mark.parametrize("user", [ADMINISTRATOR, STRANGER])
-def test_request_of_a_disconnected_client_is_not_executed(place: tuple[Server, int], user: str) -> None:
+def test_request_of_a_disconnected_client_is_not_executed(server_and_port: tuple[Server, int], user: str) -> None:
     """This also holds for another user's request if an administrator has connected from the same source port since then."""
-    server, port = place
+    server, port = server_and_port
     server.send(signal.SIGSTOP)
     try:
-        gone = connected(port, user)
+        gone = connect_as(port, user)
         gone.sendall(b"DELETE /v1/secret/data/sftp/in HTTP/1.1\r\nHost: localhost\r\nX-Vault-Request: true\r\n\r\n")
         source = gone.getsockname()[1]
         gone.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         gone.close()
-        following = connected(port, ADMINISTRATOR, source)
+        following = connect_as(port, ADMINISTRATOR, source)
     finally:
         server.send(signal.SIGCONT)
     with following:
         following.sendall(b"GET /v1/secret/data/sftp/in HTTP/1.1\r\nHost: localhost\r\nX-Vault-Request: true\r\n\r\n")
         assert following.recv(4096).startswith(b"HTTP/1.1 200 ")
-    assert not [line for line in acts(server) if line[1:3] == ("delete configuration", "sftp/in")]
+    assert not [line for line in audit_entries(server) if line[1:3] == ("delete configuration", "sftp/in")]

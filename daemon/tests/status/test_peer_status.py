@@ -12,7 +12,7 @@ Run = Callable[[Callable[[World], Awaitable[None]]], None]
 def test_report_contains_every_server(run: Run) -> None:
     """One server works, one does not answer, one cannot encrypt, and one has an earlier version."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _, _, s3 = await world.servers("m1", "s1", "s2", "s3")
         world.network.disconnected.add("s1")
         world.network.old_versions.add("s2")
@@ -25,14 +25,14 @@ def test_report_contains_every_server(run: Run) -> None:
         assert "earlier version" in old.problem
         assert (full.answers, full.proved, full.problem) == (True, False, "no space left")
 
-    run(story)
+    run(scenario)
 
 
 def test_report_without_a_self_test_encrypts_nothing(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         lines = [len(host.audit.lines) for host in (m1, s1)]
         assert [each.proved for each in await m1.peer_status.collect(ADMIN, selftest=False)] == [None, None]
         assert [len(host.audit.lines) for host in (m1, s1)] == lines
 
-    run(story)
+    run(scenario)

@@ -33,14 +33,12 @@ def get_endpoints(connection: socket.socket) -> Endpoints | None:
 
 def find_peer(endpoints: Endpoints | None) -> LoopbackPeer:
     """The user at the other end. None if the kernel names no user, or several. Blocks for 0.1 s if there are 20,000 sockets."""
-    found: set[int] = set()
+    uids: set[int] = set()
     with suppress(OSError):  # on an error, no user is named
-        found = (
-            {uid for table in SOCKET_TABLES for uid in find_uids(table.read_bytes(), *endpoints)}
-            if endpoints is not None
-            else found
+        uids = (
+            {uid for table in SOCKET_TABLES for uid in find_uids(table.read_bytes(), *endpoints)} if endpoints is not None else uids
         )
-    return LoopbackPeer(found.pop() if len(found) == 1 else None)
+    return LoopbackPeer(uids.pop() if len(uids) == 1 else None)
 
 
 def find_uids(table: bytes, local: tuple[str, int], remote: tuple[str, int]) -> list[int]:
@@ -59,8 +57,8 @@ def find_uids(table: bytes, local: tuple[str, int], remote: tuple[str, int]) -> 
 def _table_addresses(host: str, port: int) -> list[str]:
     """The address and port as in the tables. An IPv4 address has two forms, because IPv6 sockets can have IPv4 connections too."""
     address = ip_address(host)
-    both = [address.packed, IPv6Address(f"::ffff:{address}").packed] if isinstance(address, IPv4Address) else [address.packed]
-    return [f"{_hex_words(packed)}:{port:04X}" for packed in both]
+    addresses = [address.packed, IPv6Address(f"::ffff:{address}").packed] if isinstance(address, IPv4Address) else [address.packed]
+    return [f"{_hex_words(packed)}:{port:04X}" for packed in addresses]
 
 
 def _hex_words(packed: bytes) -> str:

@@ -123,11 +123,11 @@ class BodyReader:
 
 
 class BodyBudget:
-    """The large bodies that a server holds at the same time: at most `room` bytes."""
+    """The large bodies that a server holds at the same time: at most `capacity` bytes."""
 
-    def __init__(self, admit: Admit, room: int = LARGE_BODIES_BYTES) -> None:
+    def __init__(self, admit: Admit, capacity: int = LARGE_BODIES_BYTES) -> None:
         self._admit = admit
-        self._free_bytes = room
+        self._free_bytes = capacity
         self._freed = asyncio.Event()
 
     async def read(self, reader: BodyReader, caller: Caller, spec: RouteSpec) -> int:
@@ -154,8 +154,8 @@ class BodyBudget:
             raise
         return size
 
-    def release(self, room: int) -> None:
-        self._free_bytes += room
+    def release(self, size: int) -> None:
+        self._free_bytes += size
         self._freed.set()
 
     async def _wait_for_memory(self, size: int) -> None:

@@ -51,8 +51,8 @@ class WatchRoutes(Component, RouteGroup):
         application = request.query.get("application")
         after, wait = request.query.get("after"), request.seconds("wait", WAIT_SECONDS)
         if application is not None:
-            found = await self._authorizer.get_application(application)
-            self._authorizer.authorize(request.call, "list configuration", found, audit="never")
+            watched = await self._authorizer.get_application(application)
+            self._authorizer.authorize(request.call, "list configuration", watched, audit="never")
         if after is None:
             return schemas.Watched(self._feed.cursor, [], lost=False)
         loop = asyncio.get_running_loop()

@@ -33,14 +33,14 @@ class MasterRoutes(Component, RouteGroup):
         problems=(ActivationRefused, StaleEpoch, MastershipUnconfirmed, InvalidValue, NoKeyring),
     )
     async def activate(self, request: Request, body: ActivateBody) -> Activated:
-        changed, noticed = await self._repair.activate(
+        changed, notices = await self._repair.activate(
             request.call, body.expected_epoch, dry_run=body.dry_run, after_restore=body.after_restore
         )
         return Activated(
             changed=changed,
             master=self._node.state.master,
             epoch=self._node.state.epoch,
-            servers=[notice_answer(each) for each in noticed],
+            servers=[notice_answer(each) for each in notices],
         )
 
     @route("POST", "/v1/master/deactivate", "End the mastership of this server", "manage master", problems=(StaleEpoch,))

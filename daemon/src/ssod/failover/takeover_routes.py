@@ -40,14 +40,14 @@ class TakeoverRoutes(RouteGroup):
 
 def takeovers_answer(node: Node) -> status.Takeovers | None:
     """The part of a status about takeovers. None if servers do not take over automatically, or if it is not known."""
-    situation: TakeoverState | None = node.takeover.state
-    if situation is None or not node.settings.promotion.is_automatic:
+    state: TakeoverState | None = node.takeover.state
+    if state is None or not node.settings.promotion.is_automatic:
         return None
     return status.Takeovers(
         after=node.settings.promotion.after,
-        prevented=global_blockers(situation),
-        pauses=[_pause_answer(each) for each in situation.pauses],
-        last=_takeover_answer(situation.takeovers[0]) if situation.takeovers else None,
+        prevented=global_blockers(state),
+        pauses=[_pause_answer(each) for each in state.pauses],
+        last=_takeover_answer(state.takeovers[0]) if state.takeovers else None,
     )
 
 

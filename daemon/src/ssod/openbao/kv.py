@@ -45,9 +45,9 @@ _native_decoder = msgspec.json.Decoder(_NativeConfig)
 class OpenBaoKvRoutes(OpenBaoRoutes):
     """A read returns the data of `GET /v1/applications/A/config/C?reveal=true` in another form."""
 
-    def __init__(self, applications: ApplicationService, configurations: ConfigService) -> None:
+    def __init__(self, applications: ApplicationService, configs: ConfigService) -> None:
         self._applications = applications
-        self._configurations = configurations
+        self._configs = configs
 
     def routes(self) -> list[Route]:
         """Each route of the engine `kv/APPLICATION` also exists in the engine `secret`."""
@@ -70,14 +70,14 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
     def read(self, request: Request) -> schemas.Answer[schemas.KvSecret] | Awaitable[schemas.Answer[schemas.KvSecret]]:
         application, name = request.path
         version = _requested_version(request)
-        config = self._configurations.cached_response(request.call, application, name, (), reveal=True)
+        config = self._configs.cached_response(request.call, application, name, (), reveal=True)
         if config is None or config.body is None:
             return self._read_uncached(request, version)
         return _secret_answer(request, config.body, version)
 
     async def _read_uncached(self, request: Request, version: int) -> schemas.Answer[schemas.KvSecret]:
         application, name = request.path
-        config = await self._configurations.get_response(request.call, application, name, (), encode_config, reveal=True)
+        config = await self._configs.get_response(request.call, application, name, (), encode_config, reveal=True)
         return _secret_answer(request, cast("bytes", config.body), version)
 
     @route(
@@ -100,7 +100,7 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
     async def patch(self, request: Request, body: schemas.PatchBody) -> schemas.Answer[schemas.Metadata]:
         """Change some fields, by reading the configuration and writing all fields back. The audit log records both."""
         application, name = request.path
-        config = await self._configurations.get(request.call, application, name, reveal=True)
+        config = await self._configs.get(request.call, application, name, reveal=True)
         expected = _expected_version(body.options)
         if expected not in {None, config.record.version}:
             raise VersionConflict(
@@ -112,7 +112,7 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
 
     async def _put(self, request: Request, fields: dict[str, str], expected: int | None) -> schemas.Answer[schemas.Metadata]:
         application, name = request.path
-        await self._configurations.put(request.call, application, name, fields, expected, dry_run=False)
+        await self._configs.put(request.call, application, name, fields, expected, dry_run=False)
         entry = await self._find_entry(request)
         return schemas.Answer(
             request_id=request.call.tracking_id,
@@ -136,7 +136,7 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
     async def delete(self, request: Request) -> None:
         application, name = request.path
         with suppress(ConfigNotFound):  # clients expect success, even if there is nothing to delete
-            await self._configurations.delete(request.call, application, name, dry_run=False)
+            await self._configs.delete(request.call, application, name, dry_run=False)
 
     @route(
         "GET",
@@ -147,7 +147,7 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
         problems=(ApplicationNotFound, ConfigNotFound),
     )
     async def list_configurations(self, request: Request) -> schemas.Answer[schemas.Keys]:
-        return _keys_answer(request, [each.name for each in await self._configurations.list_configs(request.call, request.path[0])])
+        return _keys_answer(request, [each.name for each in await self._configs.list_configs(request.call, request.path[0])])
 
     @route(
         "GET",
@@ -205,7 +205,7 @@ class OpenBaoKvRoutes(OpenBaoRoutes):
 
     async def _find_entry(self, request: Request) -> ConfigEntry:
         application, name = request.path
-        for each in await self._configurations.list_configs(request.call, application):
+        for each in await self._configs.list_configs(request.call, application):
             if each.name == name:
                 return each
         raise ConfigNotFound(f"application {application} has no configuration {name!r}", next_step="list them")

@@ -145,13 +145,13 @@ class SecretRoutes(Component, RouteGroup):
         problems=(NotMaster, MastershipUnconfirmed, ServerNotFound),
     )
     async def distribute(self, request: Request, body: DistributeBody) -> schemas.Distributed:
-        noticed = await self._secret.distribute(request.call, body.servers, body.timeout)
+        notices = await self._secret.distribute(request.call, body.servers, body.timeout)
         environment = self._node.view.environment
         next_key = environment.next_key if environment else None
         return schemas.Distributed(
             key_id=self._node.key_id,
             next_key_id=next_key.key_id.hex() if next_key else None,
-            servers=[notice_answer(each) for each in noticed],
+            servers=[notice_answer(each) for each in notices],
         )
 
 

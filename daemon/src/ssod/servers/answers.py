@@ -11,9 +11,9 @@ from ssod.schemas.base import format_timestamp
 from ssod.servers.states import ServerStates
 
 
-def server_answer(server: ServerRecord, standings: ServerStates, read_at: datetime) -> schemas.Server:
+def server_answer(server: ServerRecord, states: ServerStates, read_at: datetime) -> schemas.Server:
     """`read_at` is when `server` was read from the database."""
-    state = standings.status_of(server, read_at).state
+    state = states.status_of(server, read_at).state
     return schemas.Server(
         name=server.name,
         address=server.address,

@@ -108,9 +108,9 @@ class _NodeCollector(Collector):
 def _takeover_metrics(node: Node) -> Iterator[GaugeMetricFamily]:
     # Data about takeovers is read regularly only on servers that can become the master. On other servers, it may be days old, so do
     # not show it.
-    situation = node.takeover.state if node.settings.may_become_master else None
-    takeovers = summarize_takeovers(situation)
-    last = situation.takeovers[0] if situation is not None and situation.takeovers else None
+    takeover_state = node.takeover.state if node.settings.may_become_master else None
+    takeovers = summarize_takeovers(takeover_state)
+    last = takeover_state.takeovers[0] if takeover_state is not None and takeover_state.takeovers else None
     took_over = last is not None and last.server == node.state.server
     for name, text, value in (
         ("ssod_takeover_automatic", "Whether standbys replace a lost master by themselves.", node.settings.promotion.is_automatic),
@@ -135,31 +135,31 @@ class _ValuesCollector(Collector):
 
 
 class _RotationCollector(Collector):
-    def __init__(self, tally: ReEncryptionCounter) -> None:
-        self._tally = tally
+    def __init__(self, counter: ReEncryptionCounter) -> None:
+        self._counter = counter
 
     def collect(self) -> Iterator[GaugeMetricFamily | CounterMetricFamily]:
-        tally = self._tally
+        counter = self._counter
         re_encrypted = "Values that this server has re-encrypted under another master secret."
-        yield CounterMetricFamily("ssod_rotation_values_renewed", re_encrypted, value=tally.re_encrypted)
-        if tally.phase is not None:
+        yield CounterMetricFamily("ssod_rotation_values_renewed", re_encrypted, value=counter.re_encrypted)
+        if counter.phase is not None:
             phase = GaugeMetricFamily("ssod_rotation_phase", "Which step a rotation is in: 1 for that one.", labels=["phase"])
             for each in PHASES:
-                phase.add_metric([each], float(each == tally.phase))
+                phase.add_metric([each], float(each == counter.phase))
             yield phase
-        if tally.remaining is not None:
+        if counter.remaining is not None:
             yield GaugeMetricFamily(
-                "ssod_rotation_values_remaining", "Values under a retired master secret.", value=tally.remaining
+                "ssod_rotation_values_remaining", "Values under a retired master secret.", value=counter.remaining
             )
             damaged = "Values that did not open when this server last went through them, and were left as they were."
-            yield GaugeMetricFamily("ssod_rotation_values_damaged", damaged, value=tally.damaged)
+            yield GaugeMetricFamily("ssod_rotation_values_damaged", damaged, value=counter.damaged)
 
 
 class Metrics:
-    def __init__(self, node: Node, certificate_expires: Callable[[], float], tally: ReEncryptionCounter) -> None:
+    def __init__(self, node: Node, certificate_expires: Callable[[], float], counter: ReEncryptionCounter) -> None:
         self._registry = CollectorRegistry()
         self._registry.register(_NodeCollector(node, certificate_expires))
-        self._registry.register(_RotationCollector(tally))
+        self._registry.register(_RotationCollector(counter))
         # Use plain numbers, because only one thread counts. A Counter has a lock, and takes ten times as long.
         self._values = {"encrypt": 0, "decrypt": 0}
         self._registry.register(_ValuesCollector(self._values))

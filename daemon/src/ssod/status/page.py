@@ -35,10 +35,10 @@ class StatusPage(Component):
 
     def last_known(self) -> LastKnown | None:
         """What this server last read from the database. None if the database can be reached, or if it was never read."""
-        known = self._node.view.last_known
-        if self._node.view.environment is not None or known is None:
+        last_known = self._node.view.last_known
+        if self._node.view.environment is not None or last_known is None:
             return None
-        return LastKnown(self._read_at(), known)
+        return LastKnown(self._read_at(), last_known)
 
     def _read_at(self) -> datetime:
         now = self._node.clock.now()
@@ -47,9 +47,9 @@ class StatusPage(Component):
     def server_states(self) -> list[ServerStatus]:
         return ServerStates(self._node, self._followers).all()
 
-    def candidates(self, fit: Collection[str] = ()) -> list[str]:
-        """If the next step is a promotion, return the standbys in `fit`. If `fit` has none, return all standbys that send reports,
-        because promote_master.yml can restore a backup on them. Standbys with the current secret come first.
+    def candidates(self, eligible: Collection[str] = ()) -> list[str]:
+        """If the next step is a promotion, return the standbys in `eligible`. If `eligible` has none, return all standbys that send
+        reports, because promote_master.yml can restore a backup on them. Standbys with the current secret come first.
         """
         environment = self._node.view.last_known
         if self._node.health.next_step not in PROMOTION_HINTS or environment is None:
@@ -58,29 +58,29 @@ class StatusPage(Component):
         enrolled, current = self._node.view.enrolled, environment.current_key_id
         names = [each.name for each in reported]
         return sorted(
-            [name for name in names if name in fit] or names,
+            [name for name in names if name in eligible] or names,
             key=lambda name: current is not None and enrolled[name].sealed_key_id != current.hex(),
         )
 
     def concerns(self) -> list[str]:
         """All problems that the status sentence of this server does not mention."""
-        node, known = self._node, self._node.view.last_known
-        found = [
+        node, last_known = self._node, self._node.view.last_known
+        concerns = [
             f"{each.name} is {each.state}: {each.reason}"
             for each in self.server_states()
             if each.state != "attached" and (each.state != "lost" or node.is_attached) and each.name != node.state.server
         ]
         if node.state.database_error is not None:
-            found.append(f"the SSO database cannot be reached: {node.state.database_error}")
-        if known is not None and known.current_key_id is not None and known.backup is None:
-            found.append("the current master secret has no verified backup: run backup_secret.yml")
+            concerns.append(f"the SSO database cannot be reached: {node.state.database_error}")
+        if last_known is not None and last_known.current_key_id is not None and last_known.backup is None:
+            concerns.append("the current master secret has no verified backup: run backup_secret.yml")
         if node.takeover.state is not None and node.settings.promotion.is_automatic:
-            found.extend(describe_pause(each) for each in active_pauses(node.takeover.state.pauses, node.takeover.state.now))
+            concerns.extend(describe_pause(each) for each in active_pauses(node.takeover.state.pauses, node.takeover.state.now))
         if self._authorizer.disabled_at is not None:
-            found.append(
+            concerns.append(
                 f"SSO is disabled everywhere since {self._authorizer.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
             )
-        return found
+        return concerns
 
     def level(self, unfit: list[str]) -> Level:
         """How serious the worst problem is. `unfit` are the reasons why this server or a standby could not become the master."""

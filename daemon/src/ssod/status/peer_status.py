@@ -56,14 +56,13 @@ class PeerStatusCollector(Component):
 
     async def _query_peer(self, server: ServerRecord, *, selftest: bool) -> Looked:
         try:
-            return Looked(
-                server.name, True, **msgspec.structs.asdict(await self._peers.get_status(server, PEER_TIMEOUT, selftest=selftest))
-            )
+            status = await self._peers.get_status(server, PEER_TIMEOUT, selftest=selftest)
+            return Looked(server.name, True, **msgspec.structs.asdict(status))
         except PeerTooOld:
             state = self._node.state
-            noticed = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_TIMEOUT)
-            attached = Attachment.ATTACHED if noticed.attached else Attachment.DETACHED
-            reason = noticed.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
-            return Looked(server.name, noticed.reachable, attached, epoch=noticed.epoch, key_id=noticed.key_id, problem=reason)
+            notice = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_TIMEOUT)
+            attached = Attachment.ATTACHED if notice.attached else Attachment.DETACHED
+            reason = notice.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
+            return Looked(server.name, notice.reachable, attached, epoch=notice.epoch, key_id=notice.key_id, problem=reason)
         except PeerFailed as error:
             return Looked(server.name, False, problem=str(error))

@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 from playwright.sync_api import Browser, Locator, expect
 
 # In milliseconds. A page updates every two seconds, and a server notices within a few seconds that its master is dead.
-SOON = 60_000
-expect.set_options(timeout=SOON)
+TIMEOUT_MS = 60_000
+expect.set_options(timeout=TIMEOUT_MS)
 PHONE = {"viewport": {"width": 360, "height": 740}}
 
 # The contrast between an element's text and its background, as WCAG 2 defines it.
@@ -29,35 +29,35 @@ _CONTRAST = """selector => {
 }"""
 
 
-class View:
-    """`complaints` are the messages in the console, including violations of the security policy. `asked` are the origins of all
+class BrowserPage:
+    """`console_errors` are the messages in the console, including violations of the security policy. `asked` are the origins of all
     requests.
     """
 
     def __init__(self, browser: Browser, url: str, options: dict[str, Any]) -> None:
         self.url = url
-        self.complaints: list[str] = []
+        self.console_errors: list[str] = []
         self.asked: set[str] = set()
         # Whether to ignore Chromium's own messages about a server that is down or refuses.
         self.outage = False
         self._context = browser.new_context(**{"viewport": {"width": 960, "height": 900}} | options)
         self.page = self._context.new_page()
-        self.page.set_default_timeout(SOON)
-        self.page.on("console", lambda message: self.complaints.append(message.text))
-        self.page.on("pageerror", lambda error: self.complaints.append(str(error)))
-        self.page.on("request", lambda request: self._note(request.url))
+        self.page.set_default_timeout(TIMEOUT_MS)
+        self.page.on("console", lambda message: self.console_errors.append(message.text))
+        self.page.on("pageerror", lambda error: self.console_errors.append(str(error)))
+        self.page.on("request", lambda request: self._record_message(request.url))
         answer = self.page.goto(url)
         assert answer is not None
         self.headers = answer.headers
 
-    def _note(self, url: str) -> None:
+    def _record_message(self, url: str) -> None:
         if not url.startswith("data:"):
             self.asked.add("{0.scheme}://{0.netloc}".format(urlsplit(url)))
 
-    def shows(self, selector: str, text: str) -> Locator:
+    def expect_text(self, selector: str, text: str) -> Locator:
         """The element, as soon as it contains this text."""
         found = self.page.locator(selector).filter(has_text=text).first
-        expect(found).to_be_visible(timeout=SOON)
+        expect(found).to_be_visible(timeout=TIMEOUT_MS)
         return found
 
     def row(self, server: str) -> str:
@@ -65,10 +65,10 @@ class View:
         rows = self.page.locator("#servers tbody tr")
         return rows.filter(has=self.page.locator("strong", has_text=server)).inner_text()
 
-    def acts(self) -> list[str]:
+    def audit_entries(self) -> list[str]:
         return self.page.locator("#acts tbody tr").all_inner_texts()
 
-    def title_begins(self, sign: str) -> None:
+    def expect_title_prefix(self, sign: str) -> None:
         self.page.wait_for_function("sign => document.title.startsWith(sign)", arg=sign)
 
     @property
@@ -78,7 +78,7 @@ class View:
     def contrast(self, selector: str) -> float:
         return float(self.page.evaluate(_CONTRAST, selector))
 
-    def picture(self, name: str) -> None:
+    def save_screenshot(self, name: str) -> None:
         """Write a picture for the documentation, if requested."""
         directory = os.environ.get("HOLDFAST_SCREENSHOTS")
         if directory:
@@ -86,6 +86,6 @@ class View:
 
     def close(self) -> None:
         self._context.close()
-        complaints = [each for each in self.complaints if not (self.outage and each.startswith("Failed to load resource"))]
-        assert complaints == []
+        console_errors = [each for each in self.console_errors if not (self.outage and each.startswith("Failed to load resource"))]
+        assert console_errors == []
         assert self.asked == {self.url.rstrip("/")}

@@ -14,10 +14,10 @@ from typing import Any
 
 import pytest
 from api_requests import Files
-from browser_page import View
+from browser_page import BrowserPage
 from databases import create_schema
 from needs import find_program, require
-from page_servers import Make, PagedFleet, all_have_reported
+from page_servers import FleetFactory, PageFleet, all_have_reported
 from pki import Authority
 from playwright.sync_api import Browser, sync_playwright
 from postgres import Postgres, running_postgres
@@ -37,12 +37,12 @@ def browser() -> Iterator[Browser]:
 
 
 @pytest.fixture
-def look(browser: Browser) -> Iterator[Callable[..., View]]:
+def open_page(browser: Browser) -> Iterator[Callable[..., BrowserPage]]:
     """Opens a page in a separate browser. The test fails if there were errors in the console, or requests to other servers."""
-    views: list[View] = []
+    views: list[BrowserPage] = []
 
-    def opened(url: str, **options: Any) -> View:
-        views.append(View(browser, url, options))
+    def opened(url: str, **options: Any) -> BrowserPage:
+        views.append(BrowserPage(browser, url, options))
         return views[-1]
 
     yield opened
@@ -51,11 +51,11 @@ def look(browser: Browser) -> Iterator[Callable[..., View]]:
 
 
 @contextmanager
-def _fleets(directory: Callable[[], Path], authority: Authority, postgres: Postgres) -> Iterator[Make]:
+def _fleets(directory: Callable[[], Path], authority: Authority, postgres: Postgres) -> Iterator[FleetFactory]:
     def ready(*names: str, on: Postgres = postgres, **options: Any) -> Fleet:
         url = on.url()
         create_schema(url)
-        fleet = PagedFleet(directory(), authority, url)
+        fleet = PageFleet(directory(), authority, url)
         stack.callback(fleet.stop)
         fleet.add(*names, **options)
         fleet.make_ready()
@@ -66,7 +66,7 @@ def _fleets(directory: Callable[[], Path], authority: Authority, postgres: Postg
 
 
 @pytest.fixture
-def fleet(tmp_path: Path, authority: Authority, postgres: Postgres) -> Iterator[Make]:
+def fleet(tmp_path: Path, authority: Authority, postgres: Postgres) -> Iterator[FleetFactory]:
     """Starts servers with the given names, and waits until they can encrypt."""
     with _fleets(lambda: tmp_path, authority, postgres) as make:
         yield make

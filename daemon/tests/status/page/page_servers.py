@@ -8,10 +8,10 @@ from typing import Any
 from postgres import free_port
 from servers import Fleet, Server
 
-Make = Callable[..., Fleet]
+FleetFactory = Callable[..., Fleet]
 
 
-class Paged(Server):
+class PageServer(Server):
     """A server with the status page on a port of localhost."""
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
@@ -22,12 +22,12 @@ class Paged(Server):
         self.config.write_text(f'{self.config.read_text()}[page]\nlisten = "127.0.0.1:{self.page_port}"\n')
 
 
-class PagedFleet(Fleet):
-    kind = Paged
+class PageFleet(Fleet):
+    kind = PageServer
 
 
 def page_port(server: Server) -> int:
-    assert isinstance(server, Paged)
+    assert isinstance(server, PageServer)
     return server.page_port
 
 
