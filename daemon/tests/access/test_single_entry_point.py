@@ -11,8 +11,8 @@ import pytest
 import ssod
 
 SOURCE = Path(ssod.__file__).parent
-# The parts that implement the call, and those that only pass a request on or are not the server.
-EXEMPT = ("access/authorizer.py", "core/", "common/", "audit/", "api/", "cli/", "client/")
+# The parts that implement the call, that only connect objects or pass a request on, or that are not the server.
+EXEMPT = ("access/authorizer.py", "core/", "common/", "audit/", "api/", "daemon/endpoints.py", "cli/", "client/")
 FILES = [path for path in sorted(SOURCE.rglob("*.py")) if not str(path.relative_to(SOURCE)).startswith(EXEMPT)]
 
 
