@@ -163,10 +163,10 @@ def assert_problem(status: int, kind: str | None, answer: bytes, expected_status
 
 
 @pytest.mark.parametrize("bad", BAD_REQUESTS, ids=lambda bad: bad.label)
-def test_invalid_request_gets_its_status_and_problem_type(m1: Server, face: Files | None, bad: BadRequest) -> None:
+def test_invalid_request_gets_its_status_and_problem_type(m1: Server, admin_files: Files | None, bad: BadRequest) -> None:
     """Status and type are the same on both interfaces."""
     headers = bad.headers if bad.headers is not None else JSON
-    response, answer = m1.exchange(bad.method, bad.path, bad.content, headers, files=face)
+    response, answer = m1.exchange(bad.method, bad.path, bad.content, headers, files=admin_files)
     if bad.method == "HEAD":
         assert (response.status, answer) == (bad.status, b"")
         return
@@ -175,9 +175,9 @@ def test_invalid_request_gets_its_status_and_problem_type(m1: Server, face: File
 
 
 @pytest.mark.parametrize("chunked", [False, True], ids=["announced", "not announced"])
-def test_oversized_body_is_refused_before_it_is_complete(m1: Server, face: Files | None, chunked: bool) -> None:
+def test_oversized_body_is_refused_before_it_is_complete(m1: Server, admin_files: Files | None, chunked: bool) -> None:
     """A body of more than 16 MiB gets status 413, whether or not its size was announced. The connection is then closed."""
-    connection = m1.connection(face)
+    connection = m1.connection(admin_files)
     connection.putrequest("POST", "/v1/encrypt")
     connection.putheader("Content-Type", "application/json")
     if chunked:
@@ -195,11 +195,11 @@ def test_oversized_body_is_refused_before_it_is_complete(m1: Server, face: Files
     connection.close()
 
 
-def test_content_type_may_include_a_charset(m1: Server, face: Files | None) -> None:
+def test_content_type_may_include_a_charset(m1: Server, admin_files: Files | None) -> None:
     """JSON is always UTF-8, so the charset may be given or omitted."""
     headers = {"Content-Type": "Application/JSON; charset=utf-8"}
     body = json.dumps({"application": "app", "context": "c", "plaintext": ""}).encode()
-    assert m1.exchange("POST", "/v1/encrypt", body, headers, files=face)[0].status == 200
+    assert m1.exchange("POST", "/v1/encrypt", body, headers, files=admin_files)[0].status == 200
 
 
 def altered_ciphertexts(ciphertext: str) -> dict[str, tuple[str, str, str]]:
@@ -217,7 +217,7 @@ def altered_ciphertexts(ciphertext: str) -> dict[str, tuple[str, str, str]]:
 
 
 @pytest.mark.parametrize("how", altered_ciphertexts("hf1." + "A" * 100))
-def test_wrong_ciphertext_is_refused_without_revealing_a_plaintext(m1: Server, face: Files | None, how: str) -> None:
+def test_wrong_ciphertext_is_refused_without_revealing_a_plaintext(m1: Server, admin_files: Files | None, how: str) -> None:
     """The error is the same for a single ciphertext and for a batch that also has valid ones. It contains no plaintext."""
     good = m1.encrypt(CANARY.encode(), "right")
     context, wrong, problem = altered_ciphertexts(good)[how]
@@ -226,7 +226,7 @@ def test_wrong_ciphertext_is_refused_without_revealing_a_plaintext(m1: Server, f
         ("/v1/decrypt-batch", {"ciphertexts": [*([good] * 3 if context == "right" else []), wrong]}),
     ):
         content = json.dumps({"application": "app", "context": context, **body}).encode()
-        response, answer = m1.exchange("POST", path, content, JSON, files=face)
+        response, answer = m1.exchange("POST", path, content, JSON, files=admin_files)
         assert_problem(response.status, response.getheader("Content-Type"), answer, 422, problem)
         assert SECRET.encode() not in answer
         assert good.encode() not in answer
@@ -236,25 +236,25 @@ def test_wrong_ciphertext_is_refused_without_revealing_a_plaintext(m1: Server, f
     ("application", "status", "problem"), [("App", 422, "ciphertext-rejected"), ("APP", 404, "application-not-found")]
 )
 def test_ciphertext_is_bound_to_its_application(
-    m1: Server, face: Files | None, application: str, status: int, problem: str
+    m1: Server, admin_files: Files | None, application: str, status: int, problem: str
 ) -> None:
     """Names are case-sensitive: `app` and `App` are two applications. The caller may use both. There is no application `APP`."""
     body: dict[str, Any] = {"application": application, "context": "context"}
     if status == 422:
-        assert m1.call("POST", "/v1/encrypt", body | {"plaintext": SECRET}, files=face)[0] == 200
+        assert m1.call("POST", "/v1/encrypt", body | {"plaintext": SECRET}, files=admin_files)[0] == 200
     content = json.dumps(body | {"ciphertext": m1.encrypt(CANARY.encode())}).encode()
-    response, answer = m1.exchange("POST", "/v1/decrypt", content, JSON, files=face)
+    response, answer = m1.exchange("POST", "/v1/decrypt", content, JSON, files=admin_files)
     assert_problem(response.status, response.getheader("Content-Type"), answer, status, problem)
     assert SECRET not in answer.decode()
 
 
-def test_largest_batch_returns_its_results_in_order(m1: Server, face: Files | None) -> None:
+def test_largest_batch_returns_its_results_in_order(m1: Server, admin_files: Files | None) -> None:
     """The largest batch has 1,000 values."""
     values = [base64.b64encode(b"%d" % number).decode() for number in range(BATCH)]
     common = {"application": "app", "context": "c"}
-    status, answer = m1.call("POST", "/v1/encrypt-batch", common | {"plaintexts": values}, files=face)
+    status, answer = m1.call("POST", "/v1/encrypt-batch", common | {"plaintexts": values}, files=admin_files)
     assert status == 200
-    status, answer = m1.call("POST", "/v1/decrypt-batch", common | {"ciphertexts": answer["ciphertexts"]}, files=face)
+    status, answer = m1.call("POST", "/v1/decrypt-batch", common | {"ciphertexts": answer["ciphertexts"]}, files=admin_files)
     assert (status, answer["plaintexts"]) == (200, values)
 
 

@@ -48,9 +48,9 @@ def test_head_has_no_body_if_the_client_sends_a_length(m1: Server) -> None:
 
 
 @pytest.mark.parametrize("path", ["/", "/metrics", "/v1/status", "/v1/applications", CONFIG, CONFIG + "?reveal=true"])
-def test_head_returns_the_headers_of_get_without_a_body(m1: Server, face: Files | None, path: str) -> None:
-    got, body = m1.exchange("GET", path, files=face)
-    head, nothing = m1.exchange("HEAD", path, files=face)
+def test_head_returns_the_headers_of_get_without_a_body(m1: Server, admin_files: Files | None, path: str) -> None:
+    got, body = m1.exchange("GET", path, files=admin_files)
+    head, nothing = m1.exchange("HEAD", path, files=admin_files)
     assert (head.status, nothing) == (got.status, b"") == (200, b"")
     assert head.headers.keys() == got.headers.keys()
     assert body
@@ -162,9 +162,9 @@ def test_oversized_body_is_refused_without_100_continue(m1: Server, tmp_path: Pa
     assert json.loads(document)["type"] == "urn:holdfast:problem:body-too-large"
 
 
-def test_client_can_read_the_error_after_sending_an_oversized_body(m1: Server, face: Files | None) -> None:
+def test_client_can_read_the_error_after_sending_an_oversized_body(m1: Server, admin_files: Files | None) -> None:
     """http.client reads an answer only after it has sent everything. So do urllib and requests."""
-    response, answer = m1.exchange("POST", "/v1/encrypt", bytes(40 << 20), {"Content-Type": "application/json"}, files=face)
+    response, answer = m1.exchange("POST", "/v1/encrypt", bytes(40 << 20), {"Content-Type": "application/json"}, files=admin_files)
     assert (response.status, json.loads(answer)["detail"]) == (413, "the body is larger than the limit of 16 MiB")
 
 

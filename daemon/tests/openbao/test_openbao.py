@@ -36,14 +36,16 @@ class Client:
     """Sends requests as programs do: at a unix socket, with a certificate, or over loopback."""
 
     def __init__(self, server: Server, port: int, listener: str, files: Files, user: str = USER) -> None:
-        self.server, self.port, self.face, self.files, self.user = server, port, listener, files, user
+        self.server, self.port, self.listener, self.files, self.user = server, port, listener, files, user
 
     def request(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> tuple[int, Any]:
         """Returns (status, document)."""
-        if self.face == "tls":
+        if self.listener == "tls":
             connection = self.server.connection(self.files)
         else:
-            connection = HTTPConnection("127.0.0.1", self.port, timeout=LIMIT) if self.face == "local" else self.server.connection()
+            connection = (
+                HTTPConnection("127.0.0.1", self.port, timeout=LIMIT) if self.listener == "local" else self.server.connection()
+            )
             with acting_as(pwd.getpwnam(self.user).pw_uid):
                 connection.connect()
         try:
@@ -120,10 +122,10 @@ def test_secret_read_is_audited_like_a_read_in_the_native_api(client: Client) ->
         status, answer = client.request("GET", path)
         assert (status, answer["data"]["data"], answer["data"]["metadata"]["version"]) == (200, PROPERTIES, 2)
         assert client.request("GET", "/v1/secret/data/sftp/in?version=0")[1]["data"] == answer["data"]
-        if client.face != "local":
+        if client.listener != "local":
             assert client.request("GET", "/v1/applications/sftp/config/in?reveal=true")[1]["properties"] == PROPERTIES
         lines = audit_entries(client.server, before)
-        assert len(lines) == (2 if client.face == "local" else 3)
+        assert len(lines) == (2 if client.listener == "local" else 3)
         assert len(set(lines)) == 1
         assert lines[0][1] == "reveal configuration"
 
@@ -259,7 +261,7 @@ def test_a_value_may_be_sent_as_the_command_line_sends_it(local: Client, options
 
 def test_token_lookup_names_the_caller_whatever_the_token(client: Client) -> None:
     """ssod identifies the caller by the connection, and ignores the token."""
-    name = "certificate:job" if client.face == "tls" else f"user:{USER}"
+    name = "certificate:job" if client.listener == "tls" else f"user:{USER}"
     assert client.request("GET", "/v1/auth/token/lookup-self", headers={"X-Vault-Token": "any"})[1]["data"]["display_name"] == name
     login = client.request("PUT", "/v1/auth/cert/login", {"name": ""})[1]["auth"]
     assert login["client_token"]

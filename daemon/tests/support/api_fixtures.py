@@ -58,7 +58,7 @@ def issued(edge_fleet: Fleet) -> Callable[..., Files]:
 
 
 @pytest.fixture(params=["unix", "tls"])
-def face(request: pytest.FixtureRequest, issued: Callable[..., Files]) -> Files | None:
+def admin_files(request: pytest.FixtureRequest, issued: Callable[..., Files]) -> Files | None:
     """The certificate of an SSO administrator on each interface. The unix socket needs none, so it is None there."""
     return issued("admin") if request.param == "tls" else None
 
