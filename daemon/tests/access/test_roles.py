@@ -7,10 +7,10 @@ from collections.abc import Awaitable, Callable, Sequence
 import pytest
 from simulation import ADMIN, APP, NOBODY, Host, World
 
-from ssod.access.roles import MemberChanges, RoleMembers
 from ssod.common.ports import Call
 from ssod.core.access import Caller, Grants
 from ssod.errors import DatabaseUnavailable, Forbidden, InvalidValue, RoleNotFound, SsoDisabled, WouldLockOut
+from ssod.schemas.access import MemberChanges, Role
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -18,7 +18,7 @@ ALICE = Call(Caller("user:alice", frozenset({"user:alice"})), "t-3")
 
 
 async def put(host: Host, role: str, *members: str, call: Call = ADMIN, dry_run: bool = False) -> MemberChanges:
-    return (await host.roles.put(call, role, members, dry_run=dry_run))[1]
+    return (await host.roles.put(call, role, members, dry_run=dry_run)).changes
 
 
 def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None:
@@ -28,13 +28,13 @@ def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None
         m1, s1 = await world.servers("m1", "s1")
         with pytest.raises(Forbidden):
             s1.authorizer.authorize(ALICE, "read roles", audit="never")
-        assert await put(m1, "sso_auditor", "user:alice") == MemberChanges(["user:alice"], [])
+        assert await put(m1, "sso_auditor", "user:alice") == MemberChanges(added=["user:alice"], removed=[])
         assert m1.audit.lines[-1][:3] == ("user:admin", "manage roles", "sso_auditor")
         await s1.authorizer.reload()
         s1.authorizer.authorize(ALICE, "read roles", audit="never")
         with pytest.raises(Forbidden):
             s1.authorizer.authorize(ALICE, "manage roles", audit="never")
-        assert await put(m1, "sso_auditor") == MemberChanges([], ["user:alice"])
+        assert await put(m1, "sso_auditor") == MemberChanges(added=[], removed=["user:alice"])
         await s1.authorizer.reload()
         with pytest.raises(Forbidden):
             s1.authorizer.authorize(ALICE, "read roles", audit="never")
@@ -47,9 +47,9 @@ def test_role_list_shows_members_from_the_file_and_the_database(run: Run) -> Non
         (m1,) = await world.servers("m1")
         await put(m1, "sso_administrator", "user:alice")
         assert await m1.roles.list_roles(ALICE) == [
-            RoleMembers("sso_administrator", ["user:alice"], ["group:admins"]),
-            RoleMembers("sso_affiliate_administrator", [], []),
-            RoleMembers("sso_auditor", [], []),
+            Role(role="sso_administrator", members=["user:alice"], configured=["group:admins"]),
+            Role(role="sso_affiliate_administrator", members=[], configured=[]),
+            Role(role="sso_auditor", members=[], configured=[]),
         ]
         with pytest.raises(Forbidden):
             await m1.roles.list_roles(NOBODY)
@@ -69,7 +69,9 @@ def test_administrators_cannot_remove_their_own_role(run: Run, members: Sequence
         for dry_run in (True, False):
             with pytest.raises(WouldLockOut, match="user:alice would not be"):
                 await put(m1, "sso_administrator", *members, call=ALICE, dry_run=dry_run)
-        assert await put(m1, "sso_administrator", "user:alice", "user:bob", call=ALICE) == MemberChanges(["user:bob"], [])
+        assert await put(m1, "sso_administrator", "user:alice", "user:bob", call=ALICE) == MemberChanges(
+            added=["user:bob"], removed=[]
+        )
         await put(m1, "sso_administrator", *members)
         m1.authorizer.authorize(ADMIN, "manage roles", audit="never")
 
@@ -99,7 +101,7 @@ def test_administrators_from_the_file_can_manage_a_foreign_database(run: Run) ->
         m1, m2 = await world.servers("m1", "m2")
         m1.access_repository.put_members("sso_administrator", ["group:administrators-of-the-lost-site"])
         changed = await put(m2, "sso_administrator", "group:administrators-here")
-        assert changed == MemberChanges(["group:administrators-here"], ["group:administrators-of-the-lost-site"])
+        assert changed == MemberChanges(added=["group:administrators-here"], removed=["group:administrators-of-the-lost-site"])
 
     run(scenario)
 
@@ -128,7 +130,7 @@ def test_several_members_in_one_text_are_refused_unless_they_are_stored(run: Run
         with pytest.raises(InvalidValue):
             await put(m1, "sso_auditor", "user:a,user:b")
         m1.access_repository.put_members("sso_auditor", ["user:a,user:b"])
-        assert await put(m1, "sso_auditor", "user:a,user:b", "user:c") == MemberChanges(["user:c"], [])
+        assert await put(m1, "sso_auditor", "user:a,user:b", "user:c") == MemberChanges(added=["user:c"], removed=[])
 
     run(scenario)
 
@@ -138,8 +140,8 @@ def test_repeated_request_and_dry_run_change_no_role_members(run: Run) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
         lines = len(m1.audit.lines)
-        assert await put(m1, "sso_auditor", "user:alice", "user:alice") == MemberChanges([], [])
-        assert await put(m1, "sso_auditor", "user:bob", dry_run=True) == MemberChanges(["user:bob"], ["user:alice"])
+        assert await put(m1, "sso_auditor", "user:alice", "user:alice") == MemberChanges(added=[], removed=[])
+        assert await put(m1, "sso_auditor", "user:bob", dry_run=True) == MemberChanges(added=["user:bob"], removed=["user:alice"])
         assert m1.access_repository.read().members == {"sso_auditor": {"user:alice"}}
         assert len(m1.audit.lines) == lines
 

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from ssod.applications.plan import ApplicationSpec, Plan, incomplete_reasons, plan_change
+from ssod.applications.plan import ApplicationSpec, incomplete_reasons, plan_change
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
-from ssod.schemas.applications import ApplicationType, Field, Flags
+from ssod.schemas.applications import ApplicationType, Field, Flags, Plan
 
 FIELDS = (Field("host"), Field("password", masked=True))
 APP = Application("app", "d", "c", True, ("group:owners",), ("group:users",), FIELDS, 3)
@@ -18,7 +18,9 @@ NO_USAGE = ApplicationUsage(UsageCounts(0, 0, 0), {})
 def test_new_application_is_disabled_by_default() -> None:
     desired = ApplicationSpec("new", "", "", (), (), (), None, None, {}).apply_to(None)
     assert desired == Application("new", "", "", False, (), (), (), 0)
-    assert plan_change(None, desired, NO_USAGE) == Plan(["application new of the type config_store is created, disabled"], [])
+    assert plan_change(None, desired, NO_USAGE) == Plan(
+        changes=["application new of the type config_store is created, disabled"], destroys=[]
+    )
 
 
 def test_omitted_settings_stay_unchanged() -> None:
@@ -34,7 +36,7 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
     before = APP._replace(users=("user:a", "user:b"))
     desired = ApplicationSpec("app", "d", "c", APP.administrators, ("user:b", "user:a", "user:b"), FIELDS, None, None, {})
     assert desired.apply_to(before) == before
-    assert plan_change(before, before, NO_USAGE) == Plan([], [])
+    assert plan_change(before, before, NO_USAGE) == Plan(changes=[], destroys=[])
 
 
 @pytest.mark.parametrize(
@@ -62,7 +64,7 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
 )
 def test_plan_describes_each_change(changed: dict[str, Any], expected: str) -> None:
     """Each change has one sentence. Without stored data, no loss is reported."""
-    assert plan_change(APP, APP._replace(**changed), NO_USAGE) == Plan([expected], [])
+    assert plan_change(APP, APP._replace(**changed), NO_USAGE) == Plan(changes=[expected], destroys=[])
 
 
 def test_plan_counts_the_data_lost_with_a_removed_field() -> None:

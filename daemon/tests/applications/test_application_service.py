@@ -9,7 +9,7 @@ from typing import TypeVar
 import pytest
 from simulation import ADMIN, NOBODY, Host, World
 
-from ssod.applications.plan import ApplicationSpec, Plan
+from ssod.applications.plan import ApplicationSpec
 from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
@@ -28,7 +28,7 @@ from ssod.errors import (
     InvalidValue,
     VersionConflict,
 )
-from ssod.schemas.applications import ApplicationType, Field
+from ssod.schemas.applications import ApplicationType, Field, Plan
 
 T = TypeVar("T")
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -68,7 +68,7 @@ def test_application_administrator_may_change_only_its_users(run: Run) -> None:
         application, plan = await put(m1, more, OWNER)
         assert (application.users, plan.changes) == (("user:alice", "user:bob"), ["user:bob is added to the users"])
         assert m1.audit.lines[-1][:3] == ("user:owner", "change application users", "payroll")
-        assert await put(m1, more, OWNER) == (application, Plan([], []))
+        assert await put(m1, more, OWNER) == (application, Plan(changes=[], destroys=[]))
         for other in (
             more._replace(description="x"),
             more._replace(administrators=("user:owner",), users=()),

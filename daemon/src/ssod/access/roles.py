@@ -5,7 +5,6 @@ this server.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from ssod.access.authorizer import Authorizer
 from ssod.access.repository import AccessRepository
@@ -13,21 +12,7 @@ from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import ENVIRONMENT_ROLES, Caller, Grants, Role, check_principal, effective_roles, reject_joined_principals
 from ssod.errors import RoleNotFound, WouldLockOut
-
-
-class RoleMembers(NamedTuple):
-    """`members` have the role on every server. `configured` are the members from this server's configuration file, and have the
-    role only here.
-    """
-
-    role: str
-    members: list[str]
-    configured: list[str]
-
-
-class MemberChanges(NamedTuple):
-    added: list[str]
-    removed: list[str]
+from ssod.schemas import access as schemas
 
 
 class RoleService:
@@ -36,13 +21,16 @@ class RoleService:
         self._authorizer = authorizer
         self._executor = executor
 
-    async def list_roles(self, call: Call) -> list[RoleMembers]:
+    async def list_roles(self, call: Call) -> list[schemas.Role]:
         self._authorizer.authorize(call, "read roles", audit="never")
         await self._authorizer.reload([])
         stored = self._authorizer.stored_grants.members()
-        return [self._role_members(role, stored[role]) for role in ENVIRONMENT_ROLES]
+        return [
+            schemas.Role(role=role, members=sorted(stored[role]), configured=self._configured_members(role))
+            for role in ENVIRONMENT_ROLES
+        ]
 
-    async def put(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> tuple[RoleMembers, MemberChanges]:
+    async def put(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> schemas.RoleWritten:
         """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOut if the caller would lose the right to
         undo the change.
         """
@@ -59,7 +47,8 @@ class RoleService:
             permit.audit("manage roles", role)
             before = await self._executor(self._repository.put_members, role, desired)
             await self._authorizer.reload([])
-        return self._role_members(role, desired), MemberChanges(sorted(desired - before), sorted(before - desired))
+        changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired))
+        return schemas.RoleWritten(role=role, members=sorted(desired), configured=self._configured_members(role), changes=changes)
 
     def _prevent_lockout(self, caller: Caller, stored: Grants) -> None:
         if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authorizer.configured_grants):
@@ -68,5 +57,5 @@ class RoleService:
                 next_step="keep one of your own principals among the members, or let another SSO administrator do it",
             )
 
-    def _role_members(self, role: str, members: frozenset[str]) -> RoleMembers:
-        return RoleMembers(role, sorted(members), sorted(self._authorizer.configured_grants.members()[role]))
+    def _configured_members(self, role: str) -> list[str]:
+        return sorted(self._authorizer.configured_grants.members()[role])

@@ -22,10 +22,7 @@ class RoleRoutes(RouteGroup):
 
     @route("GET", "/v1/roles", "List the environment-wide roles and who has them", "read roles")
     async def list_roles(self, request: Request) -> schemas.Roles:
-        roles = await self._roles.list_roles(request.call)
-        return schemas.Roles(
-            roles=[schemas.Role(role=each.role, members=each.members, configured=each.configured) for each in roles]
-        )
+        return schemas.Roles(roles=await self._roles.list_roles(request.call))
 
     @route(
         "PUT",
@@ -36,9 +33,7 @@ class RoleRoutes(RouteGroup):
         problems=(RoleNotFound, WouldLockOut, VersionConflict, InvalidValue),
     )
     async def put_role(self, request: Request, body: RoleBody) -> schemas.RoleWritten:
-        role, changes = await self._roles.put(request.call, request.path[0], body.members, dry_run=request.flag("dry_run"))
-        member_changes = schemas.MemberChanges(added=changes.added, removed=changes.removed)
-        return schemas.RoleWritten(role=role.role, members=role.members, configured=role.configured, changes=member_changes)
+        return await self._roles.put(request.call, request.path[0], body.members, dry_run=request.flag("dry_run"))
 
     @route("GET", "/v1/sso", "Whether SSO is enabled in the environment", ANYBODY, problems=(DatabaseUnavailable,))
     async def show_sso(self, _request: Request) -> schemas.Sso:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
-from ssod.schemas.applications import ApplicationType, Field, Flags
+from ssod.schemas.applications import ApplicationType, Field, Flags, Plan
 
 _NOUNS = ("configuration", "mapping", "unit credential")
 
@@ -51,13 +51,6 @@ def _keep_order(before: tuple[str, ...], desired: tuple[str, ...]) -> tuple[str,
     return before if set(before) == set(desired) else tuple(dict.fromkeys(desired))
 
 
-class Plan(NamedTuple):
-    """Each item is a sentence. The data that `destroys` lists cannot be brought back."""
-
-    changes: list[str]
-    destroys: list[str]
-
-
 def incomplete_reasons(application: Application) -> list[str]:
     """Every reason why nobody could use this application, for example that it has no users."""
     if application.type is not ApplicationType.CONFIG_STORE and not application.users:
@@ -68,10 +61,11 @@ def incomplete_reasons(application: Application) -> list[str]:
 
 
 def plan_change(before: Application | None, desired: Application, usage: ApplicationUsage) -> Plan:
+    """Each item of the plan is a sentence. The data that `destroys` lists cannot be brought back."""
     if before is None:
         state = "enabled" if desired.enabled else "disabled"
-        return Plan([f"application {desired.name} of the type {desired.type} is created, {state}"], [])
-    return Plan(_changes(before, desired), _data_losses(before, desired, usage))
+        return Plan(changes=[f"application {desired.name} of the type {desired.type} is created, {state}"], destroys=[])
+    return Plan(changes=_changes(before, desired), destroys=_data_losses(before, desired, usage))
 
 
 def _changes(before: Application, desired: Application) -> list[str]:

@@ -69,8 +69,7 @@ class ApplicationRoutes(RouteGroup):
             accept_loss=body.data_loss == "accept",
             dry_run=request.flag("dry_run"),
         )
-        plan_answer = schemas.Plan(changes=plan.changes, destroys=plan.destroys)
-        return schemas.ApplicationWritten(**msgspec.structs.asdict(_application_answer(application)), plan=plan_answer)
+        return schemas.ApplicationWritten(**msgspec.structs.asdict(_application_answer(application)), plan=plan)
 
     @route(
         "DELETE",

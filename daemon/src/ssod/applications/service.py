@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ssod.applications.batch_delete import START, Cursor
-from ssod.applications.plan import ApplicationSpec, Plan, describe_deletions, incomplete_reasons, plan_change
+from ssod.applications.plan import ApplicationSpec, describe_deletions, incomplete_reasons, plan_change
 from ssod.applications.repository import ApplicationRepository, check_version, removed_fields, require_unused
 from ssod.common.ports import Call
 from ssod.core.access import Caller, check_principal, reject_joined_principals
@@ -11,6 +11,7 @@ from ssod.core.names import check_name
 from ssod.db.records import Application, ApplicationUsage, UsageCounts
 from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue
 from ssod.node.context import Component, Context
+from ssod.schemas.applications import Plan
 
 
 class ApplicationService(Component):

@@ -109,8 +109,7 @@ class MappingRoutes(RouteGroup):
         specs = [
             MappingSpec(each.principal, each.external_id, each.position, credentials=each.credentials) for each in body.mappings
         ]
-        result = await self._mappings.put_many(request.call, request.path[0], specs, dry_run=request.flag("dry_run"))
-        return schemas.Loaded(created=result.created, changed=result.changed, unchanged=result.unchanged)
+        return await self._mappings.put_many(request.call, request.path[0], specs, dry_run=request.flag("dry_run"))
 
     @route(
         "GET",

@@ -23,6 +23,7 @@ from ssod.db.records import Application, Mapping, MappingChange, SealedMapping
 from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound
 from ssod.mappings.repository import MappingRepository
 from ssod.node.context import Component, Context
+from ssod.schemas.mappings import Loaded
 
 _ATTRIBUTES = ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
 
@@ -48,12 +49,6 @@ class MappingResult(NamedTuple):
     @property
     def changed(self) -> bool:
         return bool(self.changes or self.attributes)
-
-
-class BulkResult(NamedTuple):
-    created: int
-    changed: int
-    unchanged: int
 
 
 def credential_place(application: str, principal: str, field: str) -> Place:
@@ -120,7 +115,7 @@ class MappingService(Component):
             desired = desired._replace(disabled_by_administrator=_disabled_by_default(before, desired))
         return await self._put(permit, application, before, desired, dry_run=dry_run)
 
-    async def put_many(self, call: Call, application_name: str, desired: Sequence[MappingSpec], *, dry_run: bool) -> BulkResult:
+    async def put_many(self, call: Call, application_name: str, desired: Sequence[MappingSpec], *, dry_run: bool) -> Loaded:
         """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
         begins with the principal of the mapping.
         """
@@ -145,7 +140,7 @@ class MappingService(Component):
         elif changed and has_unique_accounts(application.type):
             await self._executor(self._repository.check_accounts, application.name, [result.mapping for result, _ in changed])
         created = sum(1 for result, _ in changed if not result.mapping.version)
-        return BulkResult(created, len(changed) - created, len(desired) - len(changed))
+        return Loaded(created=created, changed=len(changed) - created, unchanged=len(desired) - len(changed))
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
