@@ -40,10 +40,10 @@ from ssod.audit import files
 from ssod.audit.writer import AuditWriter
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.json_input import read_json_object
-from ssod.cli.formats.csv_reader import read_rows
+from ssod.cli.formats.csv_reader import LineError, read_rows
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.import_batches import split_batches
-from ssod.cli.formats.mapping_reader import Format, LineError, read_mappings
+from ssod.cli.formats.mapping_reader import Format, read_mappings
 from ssod.cli.server import audit as cli_audit
 from ssod.client.exchange import Response, decrypt, get_config, get_credentials, issue_ticket
 from ssod.common.change_feed import ChangeFeed
