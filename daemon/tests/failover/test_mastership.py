@@ -34,11 +34,11 @@ Run = Callable[[Callable[[World], Awaitable[None]]], None]
 def test_promoted_server_replaces_the_old_master_on_every_server(run: Run) -> None:
     """When the call returns, the notified servers have the new epoch. Activating the master again changes nothing."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
-        changed, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
+        changed, replies = await m2.mastership.activate(ADMIN, 1, dry_run=False)
         assert changed
-        assert {each.name: (each.attached, each.epoch) for each in noticed} == dict.fromkeys(("m2", "s1"), (True, 2))
+        assert {each.name: (each.attached, each.epoch) for each in replies} == dict.fromkeys(("m2", "s1"), (True, 2))
         await m1.ha.fetcher.refresh()
         for host in (m1, m2, s1):
             assert host.node.state.master == "m2"
@@ -46,13 +46,13 @@ def test_promoted_server_replaces_the_old_master_on_every_server(run: Run) -> No
         assert [host.node.mastership for host in (m1, m2, s1)] == [Mastership.PASSIVE, Mastership.ACTIVE, Mastership.PASSIVE]
         assert await m2.mastership.activate(ADMIN, None, dry_run=False) == (False, [])
 
-    run(story)
+    run(scenario)
 
 
 def test_server_that_asks_a_new_master_early_waits_for_the_keyring(run: Run) -> None:
     """The database announces the new master before it acts."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2, _ = await world.servers("m1", "m2", "s1")
         activation = asyncio.create_task(m2.mastership.activate(ADMIN, 1, dry_run=False))
         while m2.environment.read().master != "m2":  # noqa: ASYNC110  nothing reports this here
@@ -61,22 +61,22 @@ def test_server_that_asks_a_new_master_early_waits_for_the_keyring(run: Run) -> 
         assert (epoch, document is not None) == (2, True)
         await activation
 
-    run(story)
+    run(scenario)
 
 
 def test_server_that_has_attached_to_a_new_master_gets_no_notice(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2, _, _ = await world.servers("m1", "m2", "s1", "s2")
         world.network.disconnected |= {"s1", "s2"}
         with m2.ha.followers.track_attached("s1"):
-            _, noticed = await m2.mastership.activate(ADMIN, 1, dry_run=False)
-        assert {each.name: each.attached for each in noticed} == {"m2": True, "s1": True, "s2": False}
+            _, replies = await m2.mastership.activate(ADMIN, 1, dry_run=False)
+        assert {each.name: each.attached for each in replies} == {"m2": True, "s1": True, "s2": False}
 
-    run(story)
+    run(scenario)
 
 
 def test_server_is_attached_only_with_the_current_keyring(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         attaching = asyncio.create_task(m1.ha.followers.wait_attached("s1", 10))
         _, etag, document = await m1.mastership.serve_keyring(ADMIN, "s1", '"an old one"', 60)
@@ -87,46 +87,46 @@ def test_server_is_attached_only_with_the_current_keyring(run: Run) -> None:
         assert await attaching
         waiting.cancel()
 
-    run(story)
+    run(scenario)
 
 
 def test_a_refused_activation_names_every_failed_condition_and_changes_nothing(run: Run) -> None:
     """So an operator can solve all problems at once."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "m2")
         stranger = world.host("s9")
         stranger.certificate_problem = "its certificate expired"
         with pytest.raises(ActivationRefused) as refusal:
             await stranger.mastership.activate(ADMIN, 7, dry_run=False)
-        said = refusal.value.conditions
+        conditions = refusal.value.conditions
         for part in ("may_become_master is false", "certificate expired", "s9 is not enrolled", "holds no keyring", "epoch 7 was"):
-            assert sum(part in each for each in said) == 1
-        assert len(said) == 5
-        found = m1.environment.read()
-        assert (found.master, found.epoch) == ("m1", 1)
+            assert sum(part in each for each in conditions) == 1
+        assert len(conditions) == 5
+        stored = m1.environment.read()
+        assert (stored.master, stored.epoch) == ("m1", 1)
         assert stranger.audit.lines == []
 
-    run(story)
+    run(scenario)
 
 
 def test_dry_run_changes_neither_the_master_nor_the_audit_log(run: Run) -> None:
     """This holds for an activation and for a deactivation."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         lines = list(m1.audit.lines)
         assert await m2.mastership.activate(ADMIN, None, dry_run=True) == (True, [])
         assert (await m1.mastership.deactivate(ADMIN, dry_run=True))[:2] == (True, True)
         assert (m1.environment.read().master, m1.audit.lines, m2.audit.lines) == ("m1", lines, [])
 
-    run(story)
+    run(scenario)
 
 
 def test_requests_are_refused_while_the_audit_log_is_full(run: Run) -> None:
     """Encryption, decryption, promotion and requests for the keyring are refused before anything happens."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         for host in (m1, m2):
@@ -142,13 +142,13 @@ def test_requests_are_refused_while_the_audit_log_is_full(run: Run) -> None:
             await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
         assert m1.environment.read().master == "m1"
 
-    run(story)
+    run(scenario)
 
 
 def test_two_activations_at_once_leave_one_master(run: Run) -> None:
     """Both callers learn the result, and the database names only one master."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, m3 = await world.servers("m1", "m2", "m3")
         outcomes = await asyncio.gather(
             *(host.mastership.activate(ADMIN, 1, dry_run=False) for host in (m2, m3)), return_exceptions=True
@@ -157,7 +157,7 @@ def test_two_activations_at_once_leave_one_master(run: Run) -> None:
         assert acting == [m1.environment.read().master]
         assert sum(isinstance(each, tuple) for each in outcomes) == 1
 
-    run(story)
+    run(scenario)
 
 
 def hold_third_read(repository: EnvironmentRepository) -> BlockedCall:
@@ -176,31 +176,31 @@ def test_activation_waits_while_a_restarted_master_resumes(run: Run, hold: Calla
     overtaken the check that the activation started.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.close()
-        again = world.host("m1")
-        await again.ha.keyring_store.load()
-        again.database.hold = first_read = BlockedCall()
-        resuming = hold(again.environment)
-        activating = asyncio.create_task(again.mastership.activate(ADMIN, None, dry_run=False))
+        restarted = world.host("m1")
+        await restarted.ha.keyring_store.load()
+        restarted.database.hold = first_read = BlockedCall()
+        resuming = hold(restarted.environment)
+        activating = asyncio.create_task(restarted.mastership.activate(ADMIN, None, dry_run=False))
         await first_read.wait_until_blocked()
-        regular = asyncio.create_task(again.ha.node_sync.sync())
+        regular = asyncio.create_task(restarted.ha.node_sync.sync())
         await resuming.wait_until_blocked()
         first_read.release()
         await asyncio.wait([activating], timeout=0.5)  # time enough to begin a new epoch by mistake
         resuming.release()
         await regular
         assert await activating == (False, [])
-        assert (again.node.mastership, again.node.state.epoch) == (Mastership.ACTIVE, 1)
+        assert (restarted.node.mastership, restarted.node.state.epoch) == (Mastership.ACTIVE, 1)
 
-    run(story)
+    run(scenario)
 
 
 def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None:
     """They encrypt only for a short time, in which the next master is expected. The next activation does not have to wait."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
@@ -221,13 +221,13 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert m2.node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
     """The master seals it before the database names it. A request for another one is refused."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1 = world.host("m1")
         m1.servers.enrol("m1", "m1:1", True, world.clock.now().utc)
         m1.application_repository.put(APP, None)
@@ -235,22 +235,22 @@ def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
             await m1.secret.generate(ADMIN)
         await m1.mastership.activate(ADMIN, None, dry_run=False)
         environment = await m1.secret.generate(ADMIN)
-        kept = m1.sealed_keyring()
-        assert kept is not None
-        assert kept.current.id == environment.current_key_id
+        sealed_keyring = m1.sealed_keyring()
+        assert sealed_keyring is not None
+        assert sealed_keyring.current.id == environment.current_key_id
         await m1.authorizer.reload()
         with pytest.raises(NotBackedUp):
             m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         with pytest.raises(SecretExists):
             await m1.secret.generate(ADMIN)
 
-    run(story)
+    run(scenario)
 
 
 def test_caller_without_a_role_is_refused(run: Run) -> None:
     """This happens before the audit log, the database or the keyring is used."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         lines = list(m1.audit.lines)
         for act in (
@@ -268,14 +268,14 @@ def test_caller_without_a_role_is_refused(run: Run) -> None:
                 use(NOBODY, APP, "c", [])  # type: ignore[operator]
         assert m1.audit.lines == lines
 
-    run(story)
+    run(scenario)
 
 
 def test_blocked_database_call_times_out() -> None:
     """If a database host is frozen, the caller still gets an answer. The thread may hang as long as necessary."""
     release = threading.Event()
 
-    async def story() -> None:
+    async def scenario() -> None:
         executor = BlockingExecutor(timeout=0.1)
         with pytest.raises(DatabaseUnavailable, match=r"has not answered for 0\.1 s"):
             await executor(release.wait)
@@ -283,7 +283,7 @@ def test_blocked_database_call_times_out() -> None:
         assert await executor(lambda: "again") == "again"
         executor.close()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
@@ -298,7 +298,7 @@ def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
         silent.append(seconds)
         return OSError()
 
-    async def story() -> None:
+    async def scenario() -> None:
         executor = BlockingExecutor(1, 0.1, late)
         answers = await asyncio.gather(executor(wait_for_lock), executor(release.wait), executor(list), return_exceptions=True)
         release.set()
@@ -306,36 +306,38 @@ def test_queued_call_reports_the_lock_that_blocks_the_threads() -> None:
         assert [getattr(each, "next_step", None) for each in answers] == ["see who holds the lock"] * 3
         assert not silent
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_slow_database_call_is_reported_while_it_runs() -> None:
     reported = threading.Event()
 
-    async def story() -> None:
+    async def scenario() -> None:
         executor = BlockingExecutor(timeout=1, on_slow=reported.set)
         assert await executor(reported.wait, 1)
         executor.close()
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
-@pytest.mark.parametrize("seen", [0, 2], ids=["older", "newer"])
-def test_standby_does_not_take_over_for_another_epoch(run: Run, seen: int) -> None:
+@pytest.mark.parametrize("expected_epoch", [0, 2], ids=["older", "newer"])
+def test_standby_does_not_take_over_for_another_epoch(run: Run, expected_epoch: int) -> None:
     """The master that the standby has watched is not the master of the present epoch."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
-        assert await m2.mastership.take_over(ADMIN, seen, "lost", lambda: pytest.fail("m2 writes to the database")) is None
+        assert (
+            await m2.mastership.take_over(ADMIN, expected_epoch, "lost", lambda: pytest.fail("m2 writes to the database")) is None
+        )
 
-    run(story)
+    run(scenario)
 
 
 def test_master_gives_its_keyring_only_to_enrolled_servers(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         assert (await m1.mastership.serve_keyring(ADMIN, "s1", None, 0))[2] is not None
         with pytest.raises(NotEnrolled):
             await m1.mastership.serve_keyring(ADMIN, "stranger", None, 0)
 
-    run(story)
+    run(scenario)

@@ -31,7 +31,7 @@ def decrypts(host: Host, ciphertext: list[str]) -> bool:
     return host.encryption.decrypt(ADMIN, APP, "c", ciphertext) == [b"value"]
 
 
-def sentence(host: Host) -> str:
+def rollback_message(host: Host) -> str:
     return host.node.view.rollback.describe(host.node.keyring) or ""
 
 
@@ -40,7 +40,7 @@ def sentence(host: Host) -> str:
 def test_restored_master_gets_the_newer_secret_back(run: Run, other: str, with_database: bool) -> None:
     """It asks before it acts, so it does not encrypt a single value with the retired secret."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, holder = await timeline.begin("m1", other)
         night = timeline.snapshot()
@@ -58,11 +58,11 @@ def test_restored_master_gets_the_newer_secret_back(run: Run, other: str, with_d
         assert new in world.sealed("m1").keys  # type: ignore[union-attr]
         assert ("user:admin", "disclose keyring", "m1", "allowed") in holder.audit.lines
 
-    run(story)
+    run(scenario)
 
 
 def test_server_that_returns_later_tells_the_restored_master(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         night = timeline.snapshot()
@@ -77,11 +77,11 @@ def test_server_that_returns_later_tells_the_restored_master(run: Run) -> None:
         assert (m1.node.key_id, m2.node.key_id) == (new.hex(), new.hex())
         assert not m1.node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, m2, _ = await timeline.begin("m1", "m2", "s1")
         night = timeline.snapshot()
@@ -107,18 +107,18 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
         assert m1.environment.read().current_key_id != new
         assert await m1.repair.repair(ADMIN, dry_run=False) == (True, lost, [], [])
         assert ("user:admin", "repair database", lost[0], "allowed") in m1.audit.lines
-        assert [(host.node.health.can_encrypt, sentence(host)) for host in (m1, m2, s1)] == [(True, "")] * 3
+        assert [(host.node.health.can_encrypt, rollback_message(host)) for host in (m1, m2, s1)] == [(True, "")] * 3
         environment = m1.environment.read()
         assert [key.key_id for key in environment.keys if key.retired_at is None] == [environment.current_key_id] == [new]
         assert not (await m1.repair.repair(ADMIN, dry_run=False)).changed
 
-    run(story)
+    run(scenario)
 
 
 def test_plain_server_remembers_a_rollback_without_storing_a_key(run: Run) -> None:
     """It has lost its keyring in a restart, and nobody else knows of the rotation. Only another rotation helps then."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
         night = timeline.snapshot()
@@ -141,13 +141,13 @@ def test_plain_server_remembers_a_rollback_without_storing_a_key(run: Run) -> No
         assert s1.node.health.can_encrypt
         assert gone in await timeline.prune(m1)
         await timeline.settle()
-        assert sentence(m1) == sentence(s1) == ""
+        assert rollback_message(m1) == rollback_message(s1) == ""
 
-    run(story)
+    run(scenario)
 
 
 def test_server_without_the_current_secret_does_not_use_its_retired_one(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
         s1.node.configure(s1.node.settings._replace(encrypt_while_detached=True))
@@ -157,11 +157,11 @@ def test_server_without_the_current_secret_does_not_use_its_retired_one(run: Run
         with pytest.raises(NoKeyring, match="is retired"):
             encrypt(s1)
 
-    run(story)
+    run(scenario)
 
 
 def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, *_ = await timeline.begin("m1", "m2", "s1")
         night = timeline.snapshot()
@@ -182,11 +182,11 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         assert [each.name for each in m1.access_repository.read().revoked] == ["s1"]
         assert [each.name for each in m1.servers.all()] == ["m1", "m2"]
 
-    run(story)
+    run(scenario)
 
 
 def test_removed_master_does_not_act_on_a_database_that_still_names_it(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         _, m2 = await timeline.begin("m1", "m2")
         night = timeline.snapshot()
@@ -198,13 +198,13 @@ def test_removed_master_does_not_act_on_a_database_that_still_names_it(run: Run)
         with pytest.raises(ActivationRefused):
             await timeline.promote(m1)
         await timeline.promote(m2)
-        assert (m2.node.state.epoch, sorted(m2.node.view.enrolled), sentence(m2)) == (3, ["m2"], "")
+        assert (m2.node.state.epoch, sorted(m2.node.view.enrolled), rollback_message(m2)) == (3, ["m2"], "")
 
-    run(story)
+    run(scenario)
 
 
 def test_removed_server_with_a_new_certificate_stays_removed(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await world.servers("m1", "s1")  # no certificate is known, so none is revoked
         night = timeline.snapshot()
@@ -217,13 +217,13 @@ def test_removed_server_with_a_new_certificate_stays_removed(run: Run) -> None:
         await timeline.settle()
         assert timeline.running["s1"].node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
     """It was switched off at its removal, and nobody tells it."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, _, m3 = await timeline.begin("m1", "m2", "m3")
         night = timeline.snapshot()
@@ -243,11 +243,11 @@ def test_removed_server_that_acts_as_the_master_is_replaced(run: Run) -> None:
         await m3.repair.repair(ADMIN, dry_run=False)
         assert (m3.node.mastership, [each.name for each in m3.servers.all()]) == ("active", ["m1", "m3"])
 
-    run(story)
+    run(scenario)
 
 
 def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline, world.cache_max_age = Timeline(world), 3600
         (m1,) = await timeline.begin("m1")
         night = timeline.snapshot()
@@ -265,13 +265,13 @@ def test_server_that_was_added_later_keeps_its_cache_and_asks_to_be_enrolled(run
         assert (await m1.repair.repair(ADMIN, dry_run=False)).changed
         assert decrypts(m1, today)
 
-    run(story)
+    run(scenario)
 
 
 def test_plain_server_that_missed_a_cancellation_learns_of_it_from_a_standby(run: Run) -> None:
     """It refuses the master, and has no keyring with which it could check the record."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, m2, _ = await timeline.begin("m1", "m2", "s1")
         await timeline.remove("m2", m1)
@@ -285,11 +285,11 @@ def test_plain_server_that_missed_a_cancellation_learns_of_it_from_a_standby(run
         await timeline.settle()
         assert s1.node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
         night = timeline.snapshot()
@@ -300,11 +300,11 @@ def test_sealed_copy_shows_a_rotation_that_the_ledger_lacks(run: Run) -> None:
         m1 = await timeline.start("m1")
         assert (m1.node.key_id, m1.node.health.can_encrypt, m1.node.view.rollback.undoes_rotation) == (new.hex(), False, True)
 
-    run(story)
+    run(scenario)
 
 
 def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "m2")
         night = timeline.snapshot()
@@ -321,11 +321,11 @@ def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None
         assert decrypts(m1, value)
         assert decrypts(m2, value)
 
-    run(story)
+    run(scenario)
 
 
 def test_cluster_does_not_repair_unseen(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         m2.mandate.managed_by, night = "cluster", timeline.snapshot()
@@ -337,11 +337,11 @@ def test_cluster_does_not_repair_unseen(run: Run) -> None:
         await timeline.promote(m2)
         assert m2.node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_restarted_plain_server_decrypts_while_the_database_lacks_a_change_of_master(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         _, m2, s1 = await timeline.begin("m1", "m2", "s1")
         night, value = timeline.snapshot(), encrypt(s1)
@@ -354,11 +354,11 @@ def test_restarted_plain_server_decrypts_while_the_database_lacks_a_change_of_ma
         assert decrypts(s1, value)
         assert not s1.node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
         await m1.revocations.revoke(ADMIN, JOB)
@@ -377,13 +377,13 @@ def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) ->
         await timeline.settle()
         assert s1.authorizer.revocations == []
 
-    run(story)
+    run(scenario)
 
 
 def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) -> None:
     """An earlier version cancels a revocation without a record, which looks the same."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
         await m1.revocations.revoke(ADMIN, JOB)
@@ -392,14 +392,14 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
         assert JOB.key in s1.authorizer.revoked_keys
         await s1.revocations.restore(ADMIN, JOB.key)
         await timeline.settle()
-        assert [(host.authorizer.revocations, sentence(host)) for host in (m1, s1)] == [([], "")] * 2
+        assert [(host.authorizer.revocations, rollback_message(host)) for host in (m1, s1)] == [([], "")] * 2
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("forger", ["a stranger", "a removed server"])
 def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         old = m1.node.keyring_for_decryption()
@@ -416,11 +416,11 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
             assert JOB.key in host.authorizer.revoked_keys
             assert len(host.node.view.rollback.loss_descriptions) == 2
 
-    run(story)
+    run(scenario)
 
 
 def test_pruned_secret_does_not_come_back_with_an_old_disk(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "m2")
         night = timeline.snapshot()
@@ -432,14 +432,14 @@ def test_pruned_secret_does_not_come_back_with_an_old_disk(run: Run) -> None:
         assert m1.node.held_key_ids == m2.node.held_key_ids == [new.hex()]
         assert list(world.sealed("m2").keys) == [new]  # type: ignore[union-attr]
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("has_values", [True, False])
 def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, has_values: bool) -> None:
     """If the database has values under that secret, servers report it as missing, and keep it if they get it again."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
         old = m1.node.keyring_for_decryption()
@@ -459,13 +459,13 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         assert s1.node.health.can_encrypt
         await m1.ha.keyring_store.add_secrets(old)
         await timeline.settle()
-        assert (old.current.id.hex() in s1.node.held_key_ids, sentence(s1)) == (has_values, "")
+        assert (old.current.id.hex() in s1.node.held_key_ids, rollback_message(s1)) == (has_values, "")
 
-    run(story)
+    run(scenario)
 
 
 def test_database_from_before_the_first_secret_gets_no_second_one(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
         key_id = m1.node.key_id
@@ -476,13 +476,13 @@ def test_database_from_before_the_first_secret_gets_no_second_one(run: Run) -> N
         await m1.repair.repair(ADMIN, dry_run=False)
         assert (m1.node.key_id, m1.node.health.can_encrypt) == (key_id, True)
 
-    run(story)
+    run(scenario)
 
 
 def test_server_keeps_its_secrets_beside_a_master_of_an_earlier_version(run: Run) -> None:
     """That master cannot take the secret. So the server must not fetch the master's keyring again and again."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, m2 = await timeline.begin("m1", "m2")
         world.network.old_versions.add("m1")
@@ -493,11 +493,11 @@ def test_server_keeps_its_secrets_beside_a_master_of_an_earlier_version(run: Run
         assert secret(9).id.hex() in m2.node.held_key_ids
         assert (len(m1.audit.lines), m2.node.is_attached) == (lines, True)
 
-    run(story)
+    run(scenario)
 
 
 def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2, _ = await Timeline(world).begin("m1", "m2", "s1")
         request = LedgerRequest("", [], wants_secrets=True, call_back=False)
         permit = m2.authorizer.authorize(ADMIN, NO_ROLE, audit="later")
@@ -507,11 +507,11 @@ def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(ru
             False,
         ]
 
-    run(story)
+    run(scenario)
 
 
 def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
         night = timeline.snapshot()
@@ -525,11 +525,11 @@ def test_wrong_database_erases_neither_the_ledger_nor_the_sealed_copy(run: Run) 
         m1 = await timeline.start("m1")
         assert (m1.node.key_id, m1.node.view.rollback.undoes_rotation) == (new.hex(), True)
 
-    run(story)
+    run(scenario)
 
 
 def test_ledger_of_the_first_format_is_read(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (world.root / "s1.ledger").write_text(
             """{"format": "holdfast ledger 1", "ledgers": [{"environment": "e", "epoch": 7, "master": "m2",
             "secrets": [{"key_id": "KEY", "created_at": "2026-01-01T00:00:00Z", "retired_at": "2026-01-02T00:00:00Z",
@@ -541,12 +541,12 @@ def test_ledger_of_the_first_format_is_read(run: Run) -> None:
         s1 = world.host("s1")
         assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authorizer.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("content", [b"", b"{", b'{"format": "holdfast ledger 1", "ledgers": []}', b"\xff"])
 def test_damaged_ledger_is_rebuilt(run: Run, content: bytes) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, _ = await timeline.begin("m1", "s1")
         (world.root / "s1.ledger").write_bytes(content)
@@ -556,11 +556,11 @@ def test_damaged_ledger_is_rebuilt(run: Run, content: bytes) -> None:
         assert (await timeline.start("s1")).warnings == []
         assert timeline.running["s1"].node.ledger == m1.node.ledger
 
-    run(story)
+    run(scenario)
 
 
 def test_ledger_that_cannot_be_written_is_reported_and_written_later(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         m1, s1 = await timeline.begin("m1", "s1")
         path = world.root / "s1.ledger"
@@ -576,4 +576,4 @@ def test_ledger_that_cannot_be_written_is_reported_and_written_later(run: Run) -
         assert JOB.key in path.read_text()
         assert "cannot be written" not in s1.node.health.summary()
 
-    run(story)
+    run(scenario)

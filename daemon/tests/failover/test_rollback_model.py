@@ -39,14 +39,14 @@ class Model:
     def __init__(self, world: World, seed: int) -> None:
         self.timeline = Timeline(world)
         self.running = self.timeline.running
-        self.chance = random.Random(seed)  # noqa: S311  a story that can be repeated
+        self.random = random.Random(seed)  # noqa: S311  a run that can be repeated
         self.ciphertexts: dict[bytes, str] = {}
         self.pruned: set[bytes] = set()
         self.cancelled: set[tuple[object, ...]] = set()
         self.knows = dict.fromkeys(NAMES, Knowledge())
         self.moments: list[tuple[Snapshot, dict[str, Knowledge]]] = []
         self.backups: list[Keyring] = []
-        self.story: list[str] = []
+        self.history: list[str] = []
 
     def secrets(self, name: str) -> set[bytes]:
         """What a server holds, in memory or sealed."""
@@ -54,12 +54,12 @@ class Model:
         keyrings = [host.node.keyring if host else None, self.timeline.world.sealed(name)]
         return {key for keyring in keyrings if keyring is not None for key in keyring.keys}
 
-    def anybody(self) -> Host | None:
-        return self.chance.choice(list(self.running.values())) if self.running else None
+    def random_host(self) -> Host | None:
+        return self.random.choice(list(self.running.values())) if self.running else None
 
-    def earlier(self) -> int:
+    def earlier_moment(self) -> int:
         """Any earlier moment, but mostly a recent one: then the epoch is often the same, and servers follow the old master."""
-        return self.chance.choice(range(len(self.moments))[-self.chance.choice([4, 4, STEPS]) :])
+        return self.random.choice(range(len(self.moments))[-self.random.choice([4, 4, STEPS]) :])
 
     def master(self) -> Host | None:
         return next((each for each in self.running.values() if each.node.mastership is Mastership.ACTIVE), None)
@@ -83,28 +83,28 @@ class Model:
             self.pruned.update(await self.timeline.prune(master))
 
     async def promote(self) -> None:
-        if host := self.running.get(self.chance.choice(NAMES[:3])):
+        if host := self.running.get(self.random.choice(NAMES[:3])):
             await self.timeline.promote(host)
 
     async def remove(self) -> None:
-        if host := self.anybody():
-            await self.timeline.remove(self.chance.choice(REMOVABLE), host)
+        if host := self.random_host():
+            await self.timeline.remove(self.random.choice(REMOVABLE), host)
 
     async def readmit(self) -> None:
-        name = self.chance.choice(REMOVABLE)
-        if (host := self.anybody()) and name in host.authorizer.revoked_keys:
+        name = self.random.choice(REMOVABLE)
+        if (host := self.random_host()) and name in host.authorizer.revoked_keys:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
             await host.revocations.restore(ADMIN, name)
             host.servers.enrol(name, f"{name}:7443", name.startswith("m"), self.timeline.world.clock.now().utc)
 
     async def stop(self) -> str:
-        self.timeline.stop(name := self.chance.choice(NAMES))
+        self.timeline.stop(name := self.random.choice(NAMES))
         return name
 
     async def isolate(self) -> None:
         """Most servers accept no connection until the next `start`. They can still ask the others."""
-        self.timeline.world.network.disconnected |= {name for name in NAMES if self.chance.random() < 0.9}
+        self.timeline.world.network.disconnected |= {name for name in NAMES if self.random.random() < 0.9}
 
     async def start(self) -> None:
         self.timeline.world.network.disconnected -= self.running.keys()
@@ -113,11 +113,11 @@ class Model:
                 await self.timeline.start(name)
 
     async def restore_database(self) -> None:
-        self.timeline.restore_database(self.moments[self.earlier()][0])
+        self.timeline.restore_database(self.moments[self.earlier_moment()][0])
 
     async def restore_disk(self, moment: int | None = None, name: str | None = None) -> str:
-        name = name or self.chance.choice(NAMES)
-        files, knows = self.moments[self.earlier() if moment is None else moment]
+        name = name or self.random.choice(NAMES)
+        files, knows = self.moments[self.earlier_moment() if moment is None else moment]
         self.timeline.restore_disk(name, files)
         self.knows[name] = knows[name]
         await self.timeline.start(name)
@@ -125,27 +125,27 @@ class Model:
 
     async def restore_machine(self) -> str:
         """The database and its master go back together."""
-        moment = self.earlier()
+        moment = self.earlier_moment()
         self.timeline.restore_database(self.moments[moment][0])
-        if self.chance.random() < 0.7:
+        if self.random.random() < 0.7:
             await self.isolate()
         ((master,),) = self.timeline.sql("SELECT master FROM environment")
         return await self.restore_disk(moment, str(master))
 
     async def step(self) -> None:
         operations = [self.prune, self.promote, self.remove, self.readmit, self.stop, self.restore_database, self.restore_disk]
-        operation = self.chance.choice([*operations, self.isolate, *[self.rotate, self.start, self.restore_machine] * 3])
+        operation = self.random.choice([*operations, self.isolate, *[self.rotate, self.start, self.restore_machine] * 3])
         self.moments.append((self.timeline.snapshot(), dict(self.knows)))
         before, victim = {name: self.secrets(name) for name in NAMES}, None
         await self.timeline.wait(1)
         try:
             victim = await operation()
-            self.story.append(f"{operation.__name__} {victim or ''}")
+            self.history.append(f"{operation.__name__} {victim or ''}")
         except SsodError as refusal:
-            self.story.append(f"{operation.__name__}: {refusal.detail}")
+            self.history.append(f"{operation.__name__}: {refusal.detail}")
         await drain()
         for host in list(self.running.values()):
-            if self.chance.random() < 0.7:  # the others hear of it later
+            if self.random.random() < 0.7:  # the others hear of it later
                 await self.poll(host)
         for name in set(NAMES) - {victim}:
             assert before[name] - self.secrets(name) <= self.pruned, f"{name} has dropped a secret"
@@ -192,7 +192,7 @@ class Model:
 
 @pytest.mark.parametrize("seed", range(SEEDS))
 def test_ciphertext_stays_readable_until_its_secret_is_pruned(run: Run, seed: int) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         model = Model(world, seed)
         master, *_ = await model.timeline.begin(*NAMES)
         model.backups.append(master.node.keyring_for_decryption())
@@ -202,6 +202,6 @@ def test_ciphertext_stays_readable_until_its_secret_is_pruned(run: Run, seed: in
                 if number % 20 == 0:
                     await model.recover()
         finally:
-            print("\n".join(model.story))
+            print("\n".join(model.history))
 
-    run(story)
+    run(scenario)

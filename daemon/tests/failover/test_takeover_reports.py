@@ -19,7 +19,7 @@ Run = Callable[[Callable[[World], Awaitable[None]]], None]
 def test_plain_server_does_not_report_a_pause_that_has_ended(run: Run) -> None:
     """It reads pauses only when somebody asks for its status."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         s1.node.configure(s1.node.settings._replace(promotion=PromotionPolicy(is_automatic=True)))
         m1.takeover_repository.pause("upgrade", "user:ann", None)
@@ -30,7 +30,7 @@ def test_plain_server_does_not_report_a_pause_that_has_ended(run: Run) -> None:
         metrics, _ = s1.metrics.render("")
         assert b"\nssod_takeover_paused 0.0" in metrics
 
-    run(story)
+    run(scenario)
 
 
 def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
@@ -38,7 +38,7 @@ def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
     wait for this standby.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         await m2.auto_takeover.check_master()
         with m2.database.transaction() as connection:
@@ -50,11 +50,11 @@ def test_standby_reports_again_after_the_database_was_lost(run: Run) -> None:
         await m2.auto_takeover.check_master()
         assert [each.server for each in m2.takeover_repository.read_reports()] == ["m2"]
 
-    run(story)
+    run(scenario)
 
 
 def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         timeline = Timeline(world)
         _, *others = await timeline.begin("m1", "m2", "s1")
         timeline.stop("m1")
@@ -68,4 +68,4 @@ def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
         await timeline.wait(ATTACH_SECONDS)
         assert await serving.problems(is_new_master=False) == [UNREACHABLE]
 
-    run(story)
+    run(scenario)

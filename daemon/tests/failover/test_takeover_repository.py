@@ -30,8 +30,8 @@ class Server:
         self.environment = EnvironmentRepository(database)
         self.takeovers = TakeoverRepository(database)
 
-    def take_over(self, seen: TakeoverState) -> int | None:
-        return self.takeovers.take_over(self.name, seen, "m1 was silent", seen.now - 10)
+    def take_over(self, state: TakeoverState) -> int | None:
+        return self.takeovers.take_over(self.name, state, "m1 was silent", state.now - 10)
 
 
 Start = Callable[[str], Server]
@@ -77,17 +77,17 @@ def test_a_standby_takes_over(m1: Server, start: Start) -> None:
 
 def test_only_one_of_many_standbys_takes_over(m1: Server, start: Start) -> None:
     others = [start(f"m{number}") for number in range(2, 6)]
-    seen = m1.takeovers.read_state()
-    outcomes = at_once([partial(each.take_over, seen) for each in others])
+    state = m1.takeovers.read_state()
+    outcomes = at_once([partial(each.take_over, state) for each in others])
     assert sorted(map(str, outcomes)) == ["2", "None", "None", "None"]
 
 
 def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, start: Start) -> None:
     """This includes a master that had stopped normally and is back."""
     m2 = start("m2")
-    seen = m2.takeovers.read_state()
+    state = m2.takeovers.read_state()
     confirmation = m1.environment.confirm("m1", 1)
-    assert m2.take_over(seen) is None
+    assert m2.take_over(state) is None
     m1.environment.record_step_down(1, confirmation)
     left = m2.takeovers.read_state()
     assert left.holder.confirmed_at is None
@@ -99,27 +99,27 @@ def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, star
 def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start: Start) -> None:
     """A standby that read the state before the deactivation comes too late."""
     m2 = start("m2")
-    seen = m2.takeovers.read_state()
+    state = m2.takeovers.read_state()
     m1.environment.deactivate("m1", 1, acts=False)
-    assert m2.take_over(seen) is None
+    assert m2.take_over(state) is None
 
 
 def test_a_pause_prevents_a_takeover_that_was_decided_before(m1: Server, start: Start) -> None:
     """This holds until the last reason for a pause is gone, or until the pause has ended."""
     m2 = start("m2")
-    seen = m2.takeovers.read_state()
+    state = m2.takeovers.read_state()
     m1.takeovers.pause("", "user:ann", None)
     m1.takeovers.pause("upgrade", "user:bob", 3600)
     assert [(each.reason, each.by, each.until is None) for each in m2.takeovers.read_state().pauses] == [
         ("", "user:ann", True),
         ("upgrade", "user:bob", False),
     ]
-    assert m2.take_over(seen) is None
+    assert m2.take_over(state) is None
     assert [each.reason for each in m1.takeovers.resume("")] == [""]
-    assert m2.take_over(seen) is None
+    assert m2.take_over(state) is None
     m1.takeovers.pause("upgrade", "user:bob", 0)
     assert m2.takeovers.read_state().pauses == ()
-    assert m2.take_over(seen) == 2
+    assert m2.take_over(state) == 2
 
 
 def test_resuming_without_a_reason_ends_every_pause(m1: Server) -> None:
@@ -158,8 +158,8 @@ def test_takeovers_are_in_order_after_the_database_clock_was_set_back(m1: Server
     with m1.database.transaction() as connection:
         connection.execute(update(t.takeover).values(at=t.takeover.c.at + 3600))
     assert take_turns(m1, 1) == [4]
-    found = m1.takeovers.read_state()
-    assert ([each.epoch for each in found.takeovers], found.pauses) == ([4, 3, 2], ())
+    stored = m1.takeovers.read_state()
+    assert ([each.epoch for each in stored.takeovers], stored.pauses) == ([4, 3, 2], ())
 
 
 def test_report_of_a_standby_is_kept_until_it_is_removed(m1: Server) -> None:
@@ -168,8 +168,8 @@ def test_report_of_a_standby_is_kept_until_it_is_removed(m1: Server) -> None:
         servers.enrol(name, f"{name}:1", True, NOW)
     m1.takeovers.put_report("m2", 1, 10.0, [])
     m1.takeovers.put_report("m2", 2, 12.0, ["its disk is full"])
-    (said,) = m1.takeovers.read_reports()
-    assert said[:4] == ("m2", 2, 12.0, ("its disk is full",))
+    (report,) = m1.takeovers.read_reports()
+    assert report[:4] == ("m2", 2, 12.0, ("its disk is full",))
     servers.remove("m2", NOW)
     m1.takeovers.put_report("m3", 1, 10.0, [])
     assert [each.server for each in m1.takeovers.read_reports()] == ["m3"]

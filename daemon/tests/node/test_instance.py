@@ -12,7 +12,7 @@ import pytest
 from ssod.core.ha.lease import Instance
 from ssod.node.instance import register_instance
 
-BEGIN = """
+REGISTER_SCRIPT = """
 import sys
 from pathlib import Path
 from ssod.node.instance import register_instance
@@ -28,13 +28,13 @@ def boot(tmp_path: Path) -> Path:
     return file
 
 
-def run(path: Path, name: str, boot: Path) -> subprocess.Popen[str]:
+def start_process(path: Path, name: str, boot: Path) -> subprocess.Popen[str]:
     """A running process that has registered itself."""
-    command = [sys.executable, "-c", BEGIN, str(path), name, str(boot)]
+    command = [sys.executable, "-c", REGISTER_SCRIPT, str(path), name, str(boot)]
     return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
-def before(process: subprocess.Popen[str]) -> str:
+def read_previous_id(process: subprocess.Popen[str]) -> str:
     assert process.stdout is not None
     return process.stdout.readline().strip()
 
@@ -44,14 +44,14 @@ def test_start_recognizes_that_the_previous_process_has_ended(tmp_path: Path, bo
     may also have booted.
     """
     path = tmp_path / "instance"
-    with run(path, "first", boot) as first:
-        assert before(first) == "None"
+    with start_process(path, "first", boot) as first:
+        assert read_previous_id(first) == "None"
         shutil.copy(path, tmp_path / "copy")
         assert register_instance(path, "second", boot) == Instance("second")
         assert register_instance(tmp_path / "copy", "clone", boot) == Instance("clone")
         first.kill()
-    with run(path, "third", boot) as third:
-        assert before(third) == "first"
+    with start_process(path, "third", boot) as third:
+        assert read_previous_id(third) == "first"
         third.kill()
     boot.write_text("two\n")
     assert register_instance(path, "fourth", boot) == Instance("fourth")
@@ -59,8 +59,8 @@ def test_start_recognizes_that_the_previous_process_has_ended(tmp_path: Path, bo
 
 def test_unit_can_give_the_boot_id_that_its_sandbox_hides(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SSOD_BOOT_ID", "one")
-    with run(tmp_path / "instance", "first", tmp_path / "hidden") as first:
-        assert before(first) == "None"
+    with start_process(tmp_path / "instance", "first", tmp_path / "hidden") as first:
+        assert read_previous_id(first) == "None"
         first.kill()
     assert register_instance(tmp_path / "instance", "second", tmp_path / "hidden") == Instance("second", "first")
 
@@ -69,8 +69,8 @@ def test_unreadable_instance_file_is_replaced(tmp_path: Path, boot: Path) -> Non
     """Nothing is known about the previous process, but the next start can read the new entry."""
     path = tmp_path / "instance"
     path.write_text("torn{")
-    with run(path, "first", boot) as first:
-        assert before(first) == "None"
+    with start_process(path, "first", boot) as first:
+        assert read_previous_id(first) == "None"
         first.kill()
     assert register_instance(path, "second", boot) == Instance("second", "first")
 

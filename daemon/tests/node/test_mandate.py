@@ -19,18 +19,18 @@ def encrypt(host: Host) -> object:
     return host.encryption.encrypt(ADMIN, APP, "c", [b"value"])
 
 
-async def waits(world: World, host: Host) -> bool:
+async def must_wait_for_old_master(world: World, host: Host) -> bool:
     """Whether a server that is activated now must wait for the earlier master."""
     environment = host.environment.read()
     host.environment.activate(host.node.state.server, environment.epoch, environment.current_key_id)
     return host.environment.read().earlier_master_confirmed is not None
 
 
-@pytest.mark.parametrize("how", ["an encryption", "an act as master", "a look at the mandate", "a look at the database"])
+@pytest.mark.parametrize("how", ["an encryption", "an act as master", "a check of the mandate", "a read of the database"])
 def test_master_steps_down_as_soon_as_its_mandate_is_gone(run: Run, how: str) -> None:
     """It stops acting before it handles the next request. Afterwards this is in the database, and no server has to wait for it."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         m1.mandate.gone = True
@@ -40,22 +40,22 @@ def test_master_steps_down_as_soon_as_its_mandate_is_gone(run: Run, how: str) ->
             case "an act as master":
                 with pytest.raises(NotMaster, match="does not act as one"):
                     await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
-            case "a look at the mandate":
+            case "a check of the mandate":
                 await m1.ha.node_sync.handle_mandate_change()
             case _:
                 await m1.ha.node_sync.sync()
         assert m1.node.state.mastership is Mastership.PASSIVE
         assert m1.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
         await m1.ha.node_sync.handle_mandate_change()
-        assert not await waits(world, m2)
+        assert not await must_wait_for_old_master(world, m2)
 
-    run(story)
+    run(scenario)
 
 
 def test_reading_the_mastership_changes_nothing(run: Run) -> None:
     """Without its mandate, a master reads as passive at once. Only an explicit check makes it step down."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         node, before = m1.node, m1.node.state
         m1.mandate.gone = True
@@ -67,20 +67,20 @@ def test_reading_the_mastership_changes_nothing(run: Run) -> None:
         assert node.mastership is Mastership.PASSIVE
         assert node.lease.pending_step_down is not None
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("how", ["stop", "status", "score"])
 def test_master_without_its_mandate_steps_down_before_it_reports_or_stops(run: Run, how: str) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.mandate.gone = True
         await {"stop": m1.ha.lease.release, "status": m1.ha.node_sync.sync_if_stale, "score": m1.eligibility.cluster_score}[how]()
         assert m1.node.state.mastership is Mastership.PASSIVE
         if how == "stop":
-            assert not await waits(world, m2)
+            assert not await must_wait_for_old_master(world, m2)
 
-    run(story)
+    run(scenario)
 
 
 def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
@@ -88,7 +88,7 @@ def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
     it.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         m1.mandate.gone = True
         await m1.ha.node_sync.handle_mandate_change()
@@ -104,31 +104,31 @@ def test_master_resumes_when_it_gets_its_mandate_back(run: Run) -> None:
         for notification in m1.ha.notifier.last_broadcast.values():
             await notification
         assert s1.node.is_attached
-        assert await waits(world, m2)
+        assert await must_wait_for_old_master(world, m2)
 
-    run(story)
+    run(scenario)
 
 
 def test_restarted_master_without_a_mandate_withdraws_its_confirmation(run: Run) -> None:
     """The new process does not resume as master. Another server that is activated need not wait for the old process."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.close()
-        again = world.host("m1")
-        again.mandate.gone = True
-        await again.ha.keyring_store.load()
-        await again.ha.node_sync.sync()
-        assert again.node.mastership is Mastership.PASSIVE
-        assert not await waits(world, m2)
+        restarted = world.host("m1")
+        restarted.mandate.gone = True
+        await restarted.ha.keyring_store.load()
+        await restarted.ha.node_sync.sync()
+        assert restarted.node.mastership is Mastership.PASSIVE
+        assert not await must_wait_for_old_master(world, m2)
 
-    run(story)
+    run(scenario)
 
 
 def test_an_activation_needs_the_mandate(run: Run) -> None:
     """This also holds for a dry run. All other failed conditions are reported too."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m2.mandate.gone = True
         m2.certificate_problem = "its certificate expired"
@@ -139,13 +139,13 @@ def test_an_activation_needs_the_mandate(run: Run) -> None:
             assert "promote_master.yml" in str(refusal.value.next_step)
         assert m1.environment.read().master == "m1"
 
-    run(story)
+    run(scenario)
 
 
 def test_activation_fails_if_the_mandate_is_lost_meanwhile(run: Run) -> None:
     """The database may already name this server as the master. It still does not act as master, neither now nor later."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.database.lost = True  # it cannot record its step-down, so m2 has to wait
         world.network.disconnected.add("m1")
@@ -163,27 +163,27 @@ def test_activation_fails_if_the_mandate_is_lost_meanwhile(run: Run) -> None:
         await m2.ha.node_sync.sync()
         assert m2.node.mastership is Mastership.PASSIVE
 
-    run(story)
+    run(scenario)
 
 
 def test_master_can_be_deactivated_while_the_audit_log_is_full(run: Run) -> None:
     """A deactivation does not use any secret, so a line in the journal is enough."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.audit.full = True
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
         assert m1.environment.read().master is None
         assert any("not audited" in warning and "user:admin" in warning for warning in m1.warnings)
-        assert not await waits(world, m2)
+        assert not await must_wait_for_old_master(world, m2)
 
-    run(story)
+    run(scenario)
 
 
 def test_master_without_a_mandate_can_be_deactivated_without_the_database(run: Run) -> None:
     """The server stops acting, and reports that the database does not know this yet. The database learns it later."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.database.lost = True
         m1.mandate.gone = True
@@ -195,6 +195,6 @@ def test_master_without_a_mandate_can_be_deactivated_without_the_database(run: R
         await m1.ha.node_sync.sync()
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (True, True)
         assert (await m1.mastership.deactivate(ADMIN, dry_run=False))[:2] == (False, True)
-        assert not await waits(world, m2)
+        assert not await must_wait_for_old_master(world, m2)
 
-    run(story)
+    run(scenario)

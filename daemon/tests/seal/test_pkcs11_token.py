@@ -36,12 +36,12 @@ def hsm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[SoftHsm]:
     pkcs11.lib(MODULE).finalize()
 
 
-def chance(count: int) -> bytes:
+def random_bytes(count: int) -> bytes:
     return Path("/dev/urandom").open("rb").read(count)
 
 
 def token_key(description: TokenConfig = HOLDFAST, pin: str | None = PIN) -> TokenKey:
-    return TokenKey(description, SecretBytes(pin.encode()) if pin is not None else None, chance)
+    return TokenKey(description, SecretBytes(pin.encode()) if pin is not None else None, random_bytes)
 
 
 def session() -> pkcs11.Session:
@@ -52,9 +52,9 @@ def test_sealing_key_never_leaves_the_token(hsm: SoftHsm, tmp_path: Path) -> Non
     """The token creates a key of 256 bits that is sensitive and not extractable. After a restart, it opens the copy."""
     SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(keyring_of(1, 2))
     pkcs11.lib(MODULE).reinitialize()  # ends every session, as a restart does
-    found = SealedCopy(tmp_path / "keyring.sealed", [token_key()]).read()
-    assert found is not None
-    assert found.keyring.to_document() == keyring_of(1, 2).to_document()
+    content = SealedCopy(tmp_path / "keyring.sealed", [token_key()]).read()
+    assert content is not None
+    assert content.keyring.to_document() == keyring_of(1, 2).to_document()
     assert (tmp_path / "keyring.sealed").read_bytes().startswith(MAGIC_2 + b"pkcs11\n")
     (key,) = session().get_objects({Attribute.LABEL: "holdfast m1"})
     assert (key[Attribute.SENSITIVE], key[Attribute.EXTRACTABLE], key[Attribute.VALUE_LEN]) == (True, False, 32)

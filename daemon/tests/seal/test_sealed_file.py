@@ -22,18 +22,18 @@ from ssod.seal.sealed_file import MAGIC, MAGIC_2, MAGIC_CACHE, SealedCopy, Unsea
 
 KEY = SecretBytes(b"k" * 32)
 TPM = "sealing-key-tpm2"
-VOUCHED = LastConfirmed(1000.0, 1000.5)
+CONFIRMED = LastConfirmed(1000.0, 1000.5)
 
 
 def key(name: str = CREDENTIAL, content: SecretBytes = KEY) -> InMemoryKey:
     return InMemoryKey(name, content, counting())
 
 
-def copy_in(directory: Path, *keys: SealingKey) -> SealedCopy:
+def sealed_copy(directory: Path, *keys: SealingKey) -> SealedCopy:
     return SealedCopy(directory / "keyring.sealed", keys or [key()])
 
 
-class Away:
+class UnavailableKey:
     """A key whose token is missing."""
 
     name = "pkcs11"
@@ -47,7 +47,7 @@ class Away:
 
 def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> None:
     """The keyring can be read back. There is only one file, with mode 0600 and without any plain text."""
-    copy = copy_in(tmp_path)
+    copy = sealed_copy(tmp_path)
     assert copy.read() is None
     keyring = keyring_of(1, 2, epoch=7)
     copy.write(keyring)
@@ -65,20 +65,20 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
 
 def test_key_of_another_host_does_not_open_the_copy(tmp_path: Path) -> None:
     """On another host, a stolen disk reveals nothing."""
-    copy_in(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(keyring_of(1))
     with pytest.raises(UnsealError, match="does not open with this host's sealing key"):
-        copy_in(tmp_path, key(content=SecretBytes(b"o" * 32))).read()
+        sealed_copy(tmp_path, key(content=SecretBytes(b"o" * 32))).read()
 
 
 @settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
-@pytest.mark.parametrize(("name", "vouched"), [(CREDENTIAL, None), (TPM, None), (CREDENTIAL, VOUCHED), (TPM, VOUCHED)])
+@pytest.mark.parametrize(("name", "confirmed"), [(CREDENTIAL, None), (TPM, None), (CREDENTIAL, CONFIRMED), (TPM, CONFIRMED)])
 @given(st.data())
 def test_altered_or_truncated_copy_is_refused(
-    tmp_path: Path, name: str, vouched: LastConfirmed | None, data: st.DataObject
+    tmp_path: Path, name: str, confirmed: LastConfirmed | None, data: st.DataObject
 ) -> None:
     """If any part was altered, the whole file is refused. This includes the keyring, its age and the key's name."""
-    copy = copy_in(tmp_path, key(name), key("sealing-key-tpm3"))
-    copy.write(keyring_of(1), vouched)
+    copy = sealed_copy(tmp_path, key(name), key("sealing-key-tpm3"))
+    copy.write(keyring_of(1), confirmed)
     file = tmp_path / "keyring.sealed"
     content = bytearray(file.read_bytes())
     at = data.draw(st.integers(0, len(content) * 8 - 1))
@@ -92,12 +92,12 @@ def test_altered_or_truncated_copy_is_refused(
 
 def test_simultaneous_writes_leave_one_complete_copy(tmp_path: Path) -> None:
     """For example, a refresh and an activation may write at the same time. Both succeed."""
-    copy = copy_in(tmp_path)
+    copy = sealed_copy(tmp_path)
     for _ in range(5):
         assert at_once([partial(copy.write, keyring_of(1, epoch=epoch)) for epoch in range(8)]) == [(CREDENTIAL, None)] * 8
-        found = copy.read()
-        assert found is not None
-        assert found.keyring.epoch in range(8)
+        content = copy.read()
+        assert content is not None
+        assert content.keyring.epoch in range(8)
     assert [file.name for file in tmp_path.iterdir()] == ["keyring.sealed"]
 
 
@@ -110,12 +110,12 @@ def test_failed_write_keeps_the_old_copy(tmp_path: Path) -> None:
     def fails(_: int) -> bytes:
         raise NoChance
 
-    copy_in(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(keyring_of(1))
     with pytest.raises(NoChance):
-        copy_in(tmp_path, InMemoryKey(CREDENTIAL, KEY, fails)).write(keyring_of(2))
-    found = copy_in(tmp_path).read()
-    assert found is not None
-    assert found.keyring.current.id == keyring_of(1).current.id
+        sealed_copy(tmp_path, InMemoryKey(CREDENTIAL, KEY, fails)).write(keyring_of(2))
+    content = sealed_copy(tmp_path).read()
+    assert content is not None
+    assert content.keyring.current.id == keyring_of(1).current.id
     assert len(list(tmp_path.iterdir())) == 1
 
 
@@ -124,48 +124,48 @@ def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
     first line.
     """
     file = tmp_path / "keyring.sealed"
-    for name, vouched, magic in (
+    for name, confirmed, magic in (
         (CREDENTIAL, None, MAGIC),
         ("file", None, MAGIC),
         (TPM, None, MAGIC_2),
-        (CREDENTIAL, VOUCHED, MAGIC_CACHE),
+        (CREDENTIAL, CONFIRMED, MAGIC_CACHE),
     ):
-        copy_in(tmp_path, key(name)).write(keyring_of(1), vouched)
+        sealed_copy(tmp_path, key(name)).write(keyring_of(1), confirmed)
         assert file.read_bytes().startswith(magic)
-        assert is_cache(file) is (vouched is not None)
-        found = copy_in(tmp_path, key(name)).read()
+        assert is_cache(file) is (confirmed is not None)
+        found = sealed_copy(tmp_path, key(name)).read()
         assert found is not None
-        assert (found.key_name, found.confirmed) == (name, vouched)
-    copy_in(tmp_path).write(keyring_of(1))
+        assert (found.key_name, found.confirmed) == (name, confirmed)
+    sealed_copy(tmp_path).write(keyring_of(1))
     content = file.read_bytes().removeprefix(MAGIC)
     assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == keyring_of(1).to_document()
 
 
 def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Path) -> None:
     old, new = key(), key(TPM, SecretBytes(b"n" * 32))
-    copy_in(tmp_path, old).write(keyring_of(1))
-    changing = copy_in(tmp_path, new, old)
-    found = changing.read()
-    assert found is not None
-    assert found.key_name == CREDENTIAL
-    assert changing.write(found.keyring) == (TPM, None)
-    alone = copy_in(tmp_path, new).read()
+    sealed_copy(tmp_path, old).write(keyring_of(1))
+    changing = sealed_copy(tmp_path, new, old)
+    content = changing.read()
+    assert content is not None
+    assert content.key_name == CREDENTIAL
+    assert changing.write(content.keyring) == (TPM, None)
+    alone = sealed_copy(tmp_path, new).read()
     assert alone is not None
     assert alone.key_name == TPM
     with pytest.raises(UnsealError, match="was sealed with 'sealing-key-tpm2', and this host has sealing-key"):
-        copy_in(tmp_path, old).read()
+        sealed_copy(tmp_path, old).read()
 
 
 def test_copy_keeps_the_old_key_while_the_new_one_is_unavailable(tmp_path: Path) -> None:
     """The sealing is changed to a token that is missing. Meanwhile, changes are sealed with the old key, and the reason is
     reported.
     """
-    copy_in(tmp_path).write(keyring_of(1))
-    changing = copy_in(tmp_path, Away(), key())
+    sealed_copy(tmp_path).write(keyring_of(1))
+    changing = sealed_copy(tmp_path, UnavailableKey(), key())
     assert changing.write(keyring_of(2)) == (CREDENTIAL, "the token is not there")
-    found = copy_in(tmp_path).read()
-    assert found is not None
-    assert found.keyring.current.id == keyring_of(2).current.id
+    content = sealed_copy(tmp_path).read()
+    assert content is not None
+    assert content.keyring.current.id == keyring_of(2).current.id
 
 
 def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
@@ -174,17 +174,17 @@ def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
     class Token(InMemoryKey):
         pass
 
-    copy_in(tmp_path, Token("pkcs11", KEY, counting())).write(keyring_of(1))
+    sealed_copy(tmp_path, Token("pkcs11", KEY, counting())).write(keyring_of(1))
     before = (tmp_path / "keyring.sealed").read_bytes()
     with pytest.raises(SealUnavailable, match="the token is not there"):
-        copy_in(tmp_path, Away(), key()).write(keyring_of(2))
+        sealed_copy(tmp_path, UnavailableKey(), key()).write(keyring_of(2))
     assert (tmp_path / "keyring.sealed").read_bytes() == before
 
 
 def test_destroyed_file_is_overwritten_first(tmp_path: Path) -> None:
     """The test reads the overwritten content through a hard link. A missing file is not an error."""
     file, other = tmp_path / "keyring.sealed", tmp_path / "other"
-    copy_in(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(keyring_of(1))
     size = file.stat().st_size
     other.hardlink_to(file)
     destroy(file)

@@ -22,13 +22,13 @@ from ssod.status.page import StatusPage
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-def page_of(host: Host) -> StatusPage:
+def create_page(host: Host) -> StatusPage:
     return StatusPage(host.context)
 
 
-async def looked(host: Host) -> StatusPage:
+async def synced_page(host: Host) -> StatusPage:
     await host.ha.node_sync.sync(reports=True)
-    return page_of(host)
+    return create_page(host)
 
 
 def states(page: StatusPage) -> dict[str, tuple[str, str]]:
@@ -38,16 +38,16 @@ def states(page: StatusPage) -> dict[str, tuple[str, str]]:
 def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) -> None:
     """There is no next step, and no candidates for a promotion are listed while the master works."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _, s1 = await world.servers("m1", "m2", "s1")
         for host in (m1, s1):
-            page = await looked(host)
+            page = await synced_page(host)
             assert states(page) == {"m1": ("master", "attached"), "m2": ("standby", "attached"), "s1": ("server", "attached")}
             assert (page.level([]), page.concerns(), host.node.health.next_step, page.candidates()) == ("well", [], None, [])
             assert page.last_known() is None
-        assert (await looked(m1)).level(["the disk is full"]) == "warning"
+        assert (await synced_page(m1)).level(["the disk is full"]) == "warning"
 
-    run(story)
+    run(scenario)
 
 
 def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -> None:
@@ -55,13 +55,13 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
     first.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2, a2, s1 = await world.servers("m1", "m2", "a2", "s1")
         world.network.disconnected.add("m1")
         for host in (m2, s1):
             await host.ha.fetcher.refresh_now()
         a2.servers.report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
-        page = await looked(s1)
+        page = await synced_page(s1)
         assert states(page)["m1"] == ("master", "lost")
         assert states(page)["m2"] == ("standby", "detached")
         assert states(page)["s1"] == ("server", "detached")
@@ -77,40 +77,40 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         long_ago = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 60)
         for host in (m2, a2):
             host.servers.report(host.node.state.server, ServerReport(False, a2.node.key_id, None, 1, "0"), long_ago)
-        assert (await looked(s1)).candidates() == []
+        assert (await synced_page(s1)).candidates() == []
         assert states(page)["m2"] == ("standby", "silent")
 
-    run(story)
+    run(scenario)
 
 
 def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
     """A promotion by a person would conflict with the cluster."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         world.network.disconnected.add("m1")
         m2.mandate.managed_by = "cluster"
         await m2.ha.fetcher.refresh_now()
-        page = await looked(m2)
+        page = await synced_page(m2)
         assert (m2.node.health.next_step, page.candidates()) == (HINT_CLUSTER, [])
 
-    run(story)
+    run(scenario)
 
 
 def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
     """Its last report belongs to an old epoch."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, m2 = await world.servers("m1", "m2")
         world.network.disconnected.add("m1")
         await m2.ha.fetcher.refresh_now()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
-        page = await looked(m2)
+        page = await synced_page(m2)
         assert states(page) == {"m1": ("standby", "behind"), "m2": ("master", "attached")}
         assert page.level([]) == "warning"
         assert page.concerns() == ["m1 is behind: it last reported epoch 1, and this is epoch 2"]
 
-    run(story)
+    run(scenario)
 
 
 def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
@@ -118,7 +118,7 @@ def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
     works.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await m1.ha.node_sync.sync()
         for _ in range(3):
@@ -128,92 +128,92 @@ def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
         before = {each.name: each.last_seen for each in m1.servers.all()}
         world.clock.seconds += STALE_AFTER_SECONDS / 2
         await m1.ha.node_sync.sync()
-        assert states(await looked(s1))["m1"] == ("master", "attached")
+        assert states(await synced_page(s1))["m1"] == ("master", "attached")
         (reported,) = [each for each in m1.servers.all() if each.name == "m1"]
         assert reported.last_seen != before["m1"]
 
-    run(story)
+    run(scenario)
 
 
 def test_master_shows_a_server_that_has_stopped_asking_as_silent(run: Run) -> None:
     """A server whose request is open is attached, however long the request lasts."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, *_ = await world.servers("m1", "m2", "s1")
         with m1.ha.followers.track_request("s1"):
             world.clock.seconds += MAX_IDLE_SECONDS + 1
-            found = states(await looked(m1))
-        assert (found["m2"], found["s1"]) == (("standby", "silent"), ("server", "attached"))
+            by_name = states(await synced_page(m1))
+        assert (by_name["m2"], by_name["s1"]) == (("standby", "silent"), ("server", "attached"))
 
-    run(story)
+    run(scenario)
 
 
 def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
     """Later reads of the database that leave out the reports do not make them look old."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, _, s1 = await world.servers("m1", "m2", "s1")
-        page = await looked(s1)
+        page = await synced_page(s1)
         world.clock.seconds += STALE_AFTER_SECONDS + 1
         await s1.ha.node_sync.sync()
         assert states(page)["m2"] == ("standby", "attached")
 
-    run(story)
+    run(scenario)
 
 
 def test_answer_of_the_master_outdates_a_read_that_showed_it_as_lost(run: Run) -> None:
     """Otherwise, a later loss would count from the earlier pause."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         with m1.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 30))
         world.clock.seconds += 1
-        assert states(await looked(s1))["m1"] == ("master", "lost")
+        assert states(await synced_page(s1))["m1"] == ("master", "lost")
         world.clock.seconds += 1
         await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
-        assert states(page_of(s1))["m1"] == ("master", "attached")
+        assert states(create_page(s1))["m1"] == ("master", "attached")
         world.network.disconnected.add("m1")
         await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert "not seen for 0 s" in s1.node.health.summary()
 
-    run(story)
+    run(scenario)
 
 
 def test_a_server_that_never_reported_is_unknown(run: Run) -> None:
     """The server was only enrolled."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.servers.enrol("s9", "s9:1", False, world.clock.now().utc)
-        assert states(await looked(m1))["s9"] == ("server", "unknown")
+        assert states(await synced_page(m1))["s9"] == ("server", "unknown")
 
-    run(story)
+    run(scenario)
 
 
 def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -> None:
     """The page shows the time of the last successful read. A server that has never read the data shows none."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await m1.ha.node_sync.sync()
-        await looked(s1)
-        seen = world.clock.now().utc
+        await synced_page(s1)
+        last_seen = world.clock.now().utc
         s1.database.lost = True
         # If the server could still read reports, it would call the others silent after this time.
         world.clock.seconds += STALE_AFTER_SECONDS + 1
-        page = await looked(s1)
+        page = await synced_page(s1)
         remembered = page.last_known()
         assert remembered is not None
-        assert (remembered.at, remembered.environment.master) == (seen, "m1")
+        assert (remembered.at, remembered.environment.master) == (last_seen, "m1")
         assert states(page).keys() == {"m1", "s1"}
         assert page.concerns() == ["the SSO database cannot be reached: the cable is pulled"]
         new = world.host("s2")
         new.database.lost = True
-        page = await looked(new)
+        page = await synced_page(new)
         assert (page.last_known(), page.server_states(), page.candidates()) == (None, [], [])
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("principal", ["user:admin", "certificate:admin"])
@@ -222,9 +222,9 @@ def test_latest_actions_are_shown_only_to_readers_of_the_audit_log(run: Run, pri
     list of revoked certificates has been read.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
-        page = page_of(m1)
+        page = create_page(m1)
         acts, refusal = page.recent_audit_lines(Call(Caller(principal, frozenset({"group:admins"})), ""))
         assert refusal is None
         assert acts is not None
@@ -232,8 +232,8 @@ def test_latest_actions_are_shown_only_to_readers_of_the_audit_log(run: Run, pri
         acts, refusal = page.recent_audit_lines(Call(Caller(principal, frozenset()), ""))
         assert acts is None
         assert "may not read audit" in str(refusal)
-        fresh = page_of(world.host("m9"))
+        fresh = create_page(world.host("m9"))
         acts, refusal = fresh.recent_audit_lines(Call(Caller(principal, frozenset({"group:admins"})), ""))
         assert (acts is None, refusal is None) == ((True, False) if principal.startswith("certificate:") else (False, True))
 
-    run(story)
+    run(scenario)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import sqlite3
 from contextlib import closing
 from datetime import timedelta
@@ -135,5 +134,5 @@ class Timeline:
         return pruned
 
     async def remove(self, name: str, by: Host) -> None:
-        await remove_server(name, by.ha, by.servers, by.executor, os.urandom)
+        await remove_server(by.context, name)
         await self.poll(by)

@@ -25,7 +25,10 @@ class ServerRoutes(Component, RouteGroup):
     def __init__(self, context: Context, servers: ServerRepository) -> None:
         super().__init__(context)
         self._servers = servers
-        self._ha = context.ha
+        self._context = context
+        self._heartbeat = context.ha.heartbeat
+        self._fetcher = context.ha.fetcher
+        self._followers = context.ha.followers
 
     @route("GET", "/v1/servers", "List the enrolled servers", "manage servers")
     async def list_servers(self, request: Request) -> Servers:
@@ -46,8 +49,8 @@ class ServerRoutes(Component, RouteGroup):
         body, name = request.decode(ServerBody), check_name("server", request.path[0])
         permit.audit("enrol server", name)
         server = await self._executor(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
-        await self._ha.heartbeat.force_report()
-        await self._ha.fetcher.refresh()
+        await self._heartbeat.force_report()
+        await self._fetcher.refresh()
         return self._server_answer(server)
 
     @route(
@@ -61,12 +64,12 @@ class ServerRoutes(Component, RouteGroup):
         permit = self._authorizer.authorize(request.call, "manage servers", audit="later")
         name = request.path[0]
         permit.audit("remove server", name)
-        await remove_server(name, self._ha, self._servers, self._executor, self._random)
+        await remove_server(self._context, name)
         await self._authorizer.reload()
         revoked = [revocation_answer(each) for each in self._authorizer.revocations if each.name == name]
         return ServerRemoved(revoked=revoked)
 
     def _server_answer(self, server: ServerRecord) -> Server:
         return server_answer(
-            self._node.view.to_local_time(server), ServerStates(self._node, self._ha.followers), self._node.clock.now().utc
+            self._node.view.to_local_time(server), ServerStates(self._node, self._followers), self._node.clock.now().utc
         )

@@ -25,23 +25,23 @@ from ssod.core.ha.takeover import PromotionPolicy
 from ssod.core.ha.transitions import step
 from ssod.errors import MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, Unavailable
 
-BEGAN = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
+START_TIME = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 KEY_ID = secret(1).id.hex()
 
 
 def at(seconds: float) -> Instant:
-    return Instant(seconds, BEGAN + timedelta(seconds=seconds))
+    return Instant(seconds, START_TIME + timedelta(seconds=seconds))
 
 
 NOW = at(174)
 ATTACHED = State("s1", 60, Attachment.ATTACHED, master="m1", epoch=3, since=at(100), last_seen=at(170), reason="refreshed")
 DETACHED = replace(ATTACHED, attachment=Attachment.DETACHED, since=at(100), reason="no answer from m1")
 STALE = replace(ATTACHED, last_seen=at(0))
-NOBODY = replace(DETACHED, master=None, reason="no server is the master")
-LEFT = replace(DETACHED, reason="m1 answered 409", master_left_at=at(170))
+NO_MASTER_STATE = replace(DETACHED, master=None, reason="no server is the master")
+MASTER_LEFT = replace(DETACHED, reason="m1 answered 409", master_left_at=at(170))
 MASTER = replace(ATTACHED, server="m1", mastership=Mastership.ACTIVE)
 PAUSED = replace(MASTER, last_seen=at(100), database_error="no route")
-DOUBTED = replace(PAUSED, mastership=Mastership.UNCONFIRMED, attachment=Attachment.DETACHED)
+UNCONFIRMED_MASTER = replace(PAUSED, mastership=Mastership.UNCONFIRMED, attachment=Attachment.DETACHED)
 STARTING = State("s1", 60, since=at(170))
 
 GOOD, YOUNG = keyring_of(1), keyring_of(1, backed_up=False)
@@ -79,21 +79,21 @@ ROWS = [
     ),
     Row(
         "the master has left, and nobody has followed yet",
-        LEFT,
+        MASTER_LEFT,
         GOOD,
         None,
         "detached: m1 answered 409; decrypting and encrypting, while waiting for the next master",
     ),
     Row(
         "the master has left a secret that was never backed up",
-        LEFT,
+        MASTER_LEFT,
         YOUNG,
         NotBackedUp,
         f"detached: master m1, epoch 3; the master secret {KEY_ID} has never been backed up; nothing is encrypted under it",
     ),
     Row(
         "no master at all",
-        NOBODY,
+        NO_MASTER_STATE,
         GOOD,
         MasterLost,
         "detached: no server is the master; decrypting from cache, refusing to encrypt",
@@ -122,7 +122,7 @@ ROWS = [
     ),
     Row(
         "a master in doubt",
-        DOUBTED,
+        UNCONFIRMED_MASTER,
         GOOD,
         MastershipUnconfirmed,
         "detached: this server is the master and cannot confirm it: no route; decrypting from cache, refusing to encrypt",
@@ -203,8 +203,8 @@ def test_server_without_a_keyring_reports_the_matching_next_step() -> None:
 )
 def test_overdue_certificate_renewal_causes_a_warning(left: timedelta, says: str | None) -> None:
     """site.yml renews it when 30 days are left. With fewer than 21 days, site.yml has not run for a long time."""
-    said = certificate_warning(NOW.utc + left, NOW)
-    assert (said is None) if says is None else str(said).startswith(says)
+    result = certificate_warning(NOW.utc + left, NOW)
+    assert (result is None) if says is None else str(result).startswith(says)
     assert certificate_warning(None, NOW) is None
 
 
@@ -219,21 +219,21 @@ def test_server_reports_its_removal_if_its_certificate_was_revoked() -> None:
 AUTOMATIC = HintFacts(promotion=PromotionPolicy(is_automatic=True))
 CLUSTER = HintFacts(is_cluster=True)
 NO_DATABASE = replace(DETACHED, database_error="no route")
-NAMED = replace(DETACHED, server="m1")
+NAMED_MASTER = replace(DETACHED, server="m1")
 STEPS = {
     "the master is lost": (DETACHED, HintFacts(), HINT_PROMOTE),
     "a standby takes over": (DETACHED, AUTOMATIC._replace(lost_seconds=15), hints.HINT_TAKEOVER),
     "the takeover is overdue": (DETACHED, AUTOMATIC._replace(lost_seconds=31), hints.HINT_NO_TAKEOVER),
     "takeovers are paused": (DETACHED, AUTOMATIC._replace(is_paused=True), hints.HINT_PAUSED),
-    "nobody takes over from a deactivated master": (NOBODY, AUTOMATIC, hints.HINT_ACTIVATE),
+    "nobody takes over from a deactivated master": (NO_MASTER_STATE, AUTOMATIC, hints.HINT_ACTIVATE),
     "a cluster replaces the master": (DETACHED, CLUSTER, hints.HINT_CLUSTER),
-    "a cluster has withdrawn the mandate": (NAMED, CLUSTER, hints.HINT_CLUSTER),
+    "a cluster has withdrawn the mandate": (NAMED_MASTER, CLUSTER, hints.HINT_CLUSTER),
     "there is no standby": (DETACHED, AUTOMATIC._replace(has_standby=False), hints.HINT_NO_STANDBY),
     "only this server has lost the master": (DETACHED, CLUSTER._replace(is_master_running=True), hints.HINT_CHECK_NETWORK),
     "no promotion works without the database": (NO_DATABASE, HintFacts(), hints.HINT_FIX_DATABASE),
     "the database refuses the password": (replace(NO_DATABASE, database_hint="correct it"), HintFacts(), "correct it"),
     "the error of the database is over": (replace(DETACHED, database_hint="correct it"), HintFacts(), HINT_PROMOTE),
-    "a master lacks the database": (replace(DOUBTED, database_hint="correct it"), HintFacts(), "correct it"),
+    "a master lacks the database": (replace(UNCONFIRMED_MASTER, database_hint="correct it"), HintFacts(), "correct it"),
     "a master's confirmation is late": (replace(PAUSED, database_error=None), HintFacts(), hints.HINT_FIX_DATABASE),
     "its own certificate has expired": (NO_DATABASE, HintFacts(renewal_hint=hints.HINT_RENEW), hints.HINT_RENEW),
     "the master's certificate has expired": (
@@ -243,22 +243,22 @@ STEPS = {
     ),
     "it was removed": (NO_DATABASE, HintFacts(is_removed=True), hints.HINT_ADD_AGAIN),
     "it is not enrolled": (DETACHED, HintFacts(is_enrolled=False, is_master_running=True), hints.HINT_SET_UP),
-    "there has never been a master": (replace(NOBODY, epoch=0), HintFacts(), hints.HINT_SET_UP),
+    "there has never been a master": (replace(NO_MASTER_STATE, epoch=0), HintFacts(), hints.HINT_SET_UP),
     "it has not asked the database yet": (STARTING, HintFacts(), hints.HINT_STARTING),
-    "the master has lost its secret": (NAMED, HintFacts(lacks_secret=True), hints.HINT_RESTORE),
+    "the master has lost its secret": (NAMED_MASTER, HintFacts(lacks_secret=True), hints.HINT_RESTORE),
     "the master has rebooted": (
-        replace(NAMED, duplicate=DuplicateInstance(None, is_copy=False)),
+        replace(NAMED_MASTER, duplicate=DuplicateInstance(None, is_copy=False)),
         HintFacts(),
         hints.HINT_BECOMING_MASTER,
     ),
     "this machine is a clone": (
-        replace(NAMED, duplicate=DuplicateInstance(None, is_copy=True)),
+        replace(NAMED_MASTER, duplicate=DuplicateInstance(None, is_copy=True)),
         HintFacts(),
         hints.HINT_STOP_DUPLICATE,
     ),
     "an older database was restored": (replace(DETACHED, older_epoch=1), HintFacts(), hints.HINT_PROMOTE_RESTORED),
     "a master's database was restored": (
-        replace(DOUBTED, older_epoch=1, database_error=None),
+        replace(UNCONFIRMED_MASTER, older_epoch=1, database_error=None),
         HintFacts(),
         hints.HINT_PROMOTE_RESTORED,
     ),
@@ -298,9 +298,9 @@ def test_server_reports_why_the_master_is_unknown() -> None:
 def test_server_detaches_if_the_database_is_older_and_reports_it_once(state: State) -> None:
     """No server encrypts for a master that cannot confirm itself any more."""
     older = EnvironmentRead("m9", state.epoch - 1, NOW)
-    once, said = step(state, older)
+    once, result = step(state, older)
     again, nothing = step(once, older)
     assert once.attachment is again.attachment is Attachment.DETACHED
     assert (once.epoch, once.master) == (state.epoch, state.master)
-    assert said
+    assert result
     assert nothing == ()

@@ -52,8 +52,10 @@ def test_order_of_merges_does_not_matter(one: Ledger, two: Ledger, three: Ledger
 
 
 def test_cancellation_does_not_apply_to_a_later_decision() -> None:
-    again = LedgerRevocation("s1", REVOKED.key, "1f", REVOKED.expires_at, NOW + timedelta(microseconds=1))
-    assert Ledger(revocations=(REVOKED, again), records=(cancellation_record(REVOKED),)).active_revocations(NOW) == [again]
+    revoked_again = LedgerRevocation("s1", REVOKED.key, "1f", REVOKED.expires_at, NOW + timedelta(microseconds=1))
+    assert Ledger(revocations=(REVOKED, revoked_again), records=(cancellation_record(REVOKED),)).active_revocations(NOW) == [
+        revoked_again
+    ]
     cancelled = (RECORD, LedgerRecord(CANCEL_PRUNE, RECORD.subject, RECORD.at))
     assert Ledger(records=cancelled).pruned == set()
     assert Ledger(records=(*cancelled, LedgerRecord(PRUNE, RECORD.subject, "later"))).pruned == {KEY}

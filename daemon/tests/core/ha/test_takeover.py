@@ -35,82 +35,87 @@ from ssod.core.ha.takeover import (
 NOW = datetime(2026, 7, 1, 12, tzinfo=UTC).timestamp()
 M2 = Standby("m2", PromotionPolicy(is_automatic=True))
 LOST = TakeoverState(NOW, "m1", 3, LeaseHolder("x", NOW - 10, 10.0), "k")
-LEFT = LOST._replace(holder=LeaseHolder("x", None, 0.0))
+STOPPED = LOST._replace(holder=LeaseHolder("x", None, 0.0))
 PAUSE = Pause("", "user:ann", NOW - 60, None)
-TAKEN = Takeover(3, "m1", "m0", "m0 was silent", NOW - 100, NOW - 90)
+TAKEOVER = Takeover(3, "m1", "m0", "m0 was silent", NOW - 100, NOW - 90)
 # The standby has watched the master for long enough.
-WATCHED = 9.0
+WATCHED_SECONDS = 9.0
 
 
 def test_standby_takes_over_from_a_silent_master() -> None:
-    assert takeover_blockers(M2, LOST, WATCHED) == []
+    assert takeover_blockers(M2, LOST, WATCHED_SECONDS) == []
 
 
 @pytest.mark.parametrize(
-    ("standby", "situation", "watched", "reason"),
+    ("standby", "state", "watched", "reason"),
     [
         (
             {},
             {"holder": LeaseHolder("x", NOW - 9.9, 9.9)},
-            WATCHED,
+            WATCHED_SECONDS,
             "m1 confirmed its mastership 9.9 s ago; m2 takes over after 10 s",
         ),
-        ({"position": 1}, {}, WATCHED, "m2 takes over after 12 s"),
-        ({"promotion": PromotionPolicy(True, 30)}, {}, WATCHED, "m2 takes over after 30 s"),
+        ({"position": 1}, {}, WATCHED_SECONDS, "m2 takes over after 12 s"),
+        ({"promotion": PromotionPolicy(True, 30)}, {}, WATCHED_SECONDS, "m2 takes over after 30 s"),
         ({}, {"holder": LeaseHolder("x", NOW - 3600, 3600.0)}, 5.9, "m2 has watched m1 for 5.9 s, and gives it 6 s to confirm"),
         (
             {"promotion": PromotionPolicy()},
             {},
-            WATCHED,
+            WATCHED_SECONDS,
             'm2 does not take over by itself: master.promotion is "manual" in its ssod.toml',
         ),
-        ({}, {"master": None}, WATCHED, "no server is the master"),
-        ({}, {"master": "m2"}, WATCHED, "m2 is the master itself"),
-        ({}, {"newest_epoch": 4, "newest_master": None}, WATCHED, "somebody deactivated it"),
-        ({"problems": ("its disk is full",)}, {}, WATCHED, "its disk is full"),
-        ({}, {"pauses": (PAUSE,)}, WATCHED, "until somebody runs `ssoctl master resume`, by user:ann since 2026-07-01T11:59:00Z"),
-        ({}, {"pauses": (PAUSE._replace(reason="upgrade", until=NOW + 1),)}, WATCHED, "paused until 2026-07-01T12:00:01Z"),
+        ({}, {"master": None}, WATCHED_SECONDS, "no server is the master"),
+        ({}, {"master": "m2"}, WATCHED_SECONDS, "m2 is the master itself"),
+        ({}, {"newest_epoch": 4, "newest_master": None}, WATCHED_SECONDS, "somebody deactivated it"),
+        ({"problems": ("its disk is full",)}, {}, WATCHED_SECONDS, "its disk is full"),
+        (
+            {},
+            {"pauses": (PAUSE,)},
+            WATCHED_SECONDS,
+            "until somebody runs `ssoctl master resume`, by user:ann since 2026-07-01T11:59:00Z",
+        ),
+        ({}, {"pauses": (PAUSE._replace(reason="upgrade", until=NOW + 1),)}, WATCHED_SECONDS, "paused until 2026-07-01T12:00:01Z"),
     ],
 )
-def test_prevented_takeover_reports_why(standby: dict[str, Any], situation: dict[str, Any], watched: float, reason: str) -> None:
+def test_prevented_takeover_reports_why(standby: dict[str, Any], state: dict[str, Any], watched: float, reason: str) -> None:
     """Each case has exactly one reason. The message says what to wait for or what to do."""
-    (said,) = takeover_blockers(M2._replace(**standby), LOST._replace(**situation), watched)
-    assert reason in said
+    (blocker,) = takeover_blockers(M2._replace(**standby), LOST._replace(**state), watched)
+    assert reason in blocker
 
 
 def test_standby_reports_all_reasons_together() -> None:
-    found = takeover_blockers(M2._replace(problems=("a", "b")), LOST._replace(pauses=(PAUSE, PAUSE), newest_epoch=9), 0.0)
-    assert len(found) == 6
+    blockers = takeover_blockers(M2._replace(problems=("a", "b")), LOST._replace(pauses=(PAUSE, PAUSE), newest_epoch=9), 0.0)
+    assert len(blockers) == 6
 
 
 @pytest.mark.parametrize("named", ["m1", "m2", None])
 def test_lost_change_of_master_is_repaired_whoever_the_database_names(named: str | None) -> None:
     """The standby first gives the master of the lost epoch the time to stop acting."""
-    situation = LOST._replace(master=named, newest_epoch=4, newest_master="m3")
-    assert takeover_blockers(M2, situation, WATCHED) == []
-    assert takeover_blockers(M2, situation, CONFIRMATION_WINDOW - 0.1) != []
+    state = LOST._replace(master=named, newest_epoch=4, newest_master="m3")
+    assert takeover_blockers(M2, state, WATCHED_SECONDS) == []
+    assert takeover_blockers(M2, state, CONFIRMATION_WINDOW - 0.1) != []
 
 
 @pytest.mark.parametrize("unfit", [{"master_problems": ("its certificate has expired",)}, {"newest_epoch": 4}])
 def test_confirmations_of_an_unfit_master_do_not_restart_the_wait(unfit: dict[str, Any]) -> None:
-    watch, situation = SilenceTimer(), LOST._replace(**unfit)
+    watch, state = SilenceTimer(), LOST._replace(**unfit)
     watched = [
-        watch.measure(situation._replace(holder=LOST.holder._replace(confirmed_at=NOW + second)), second) for second in (0, 2, 4)
+        watch.measure(state._replace(holder=LOST.holder._replace(confirmed_at=NOW + second)), second) for second in (0, 2, 4)
     ]
     assert watched == [0, 2, 4]
     assert watch.measure(LOST, 5) == 0, "the master is fit again"
 
 
 def test_expired_pause_does_not_prevent_a_takeover() -> None:
-    assert takeover_blockers(M2, LOST._replace(pauses=(PAUSE._replace(until=NOW),)), WATCHED) == []
+    assert takeover_blockers(M2, LOST._replace(pauses=(PAUSE._replace(until=NOW),)), WATCHED_SECONDS) == []
 
 
 def test_cleanly_stopped_master_may_return_before_it_is_replaced() -> None:
     """The wait is short: three standbys can try, one after the other, while the servers can still encrypt without a master."""
-    assert takeover_blockers(M2, LEFT, RESTART_GRACE_SECONDS) == []
-    (said,) = takeover_blockers(M2, LEFT, 5.0)
-    assert said == "m1 stopped in good order 5.0 s ago; m2 takes over after 6 s"
-    assert takeover_delay(10, 1, LEFT.holder) + STAGGER_SECONDS <= HANDOVER_LIMIT
+    assert takeover_blockers(M2, STOPPED, RESTART_GRACE_SECONDS) == []
+    (blocker,) = takeover_blockers(M2, STOPPED, 5.0)
+    assert blocker == "m1 stopped in good order 5.0 s ago; m2 takes over after 6 s"
+    assert takeover_delay(10, 1, STOPPED.holder) + STAGGER_SECONDS <= HANDOVER_LIMIT
     assert takeover_delay(10, 0, LeaseHolder(None, None, 0.0)) == 10, "an earlier version does not say that it has left"
 
 
@@ -139,7 +144,7 @@ def test_silence_is_measured_anew_after_an_interruption() -> None:
 
 
 @pytest.mark.parametrize(
-    ("situation", "expected"),
+    ("state", "expected"),
     [
         (None, TakeoverSummary()),
         (LOST, TakeoverSummary()),
@@ -147,17 +152,17 @@ def test_silence_is_measured_anew_after_an_interruption() -> None:
         (LOST._replace(pauses=(PAUSE._replace(by=SYSTEM_CALLER),)), TakeoverSummary(stopped=True)),
         (LOST._replace(pauses=(PAUSE, PAUSE._replace(by=SYSTEM_CALLER))), TakeoverSummary(stopped=True, paused=True)),
         (LOST._replace(pauses=(PAUSE._replace(until=NOW),)), TakeoverSummary()),
-        (LOST._replace(takeovers=(TAKEN,)), TakeoverSummary(replaced=TAKEN)),
-        (LOST._replace(takeovers=(TAKEN._replace(at=NOW - TAKEOVER_WINDOW),)), TakeoverSummary()),
-        (LOST._replace(takeovers=(TAKEN._replace(at=NOW + 3600),)), TakeoverSummary()),
+        (LOST._replace(takeovers=(TAKEOVER,)), TakeoverSummary(replaced=TAKEOVER)),
+        (LOST._replace(takeovers=(TAKEOVER._replace(at=NOW - TAKEOVER_WINDOW),)), TakeoverSummary()),
+        (LOST._replace(takeovers=(TAKEOVER._replace(at=NOW + 3600),)), TakeoverSummary()),
     ],
 )
-def test_news_reports_pauses_and_recent_takeovers(situation: TakeoverState | None, expected: TakeoverSummary) -> None:
+def test_news_reports_pauses_and_recent_takeovers(state: TakeoverState | None, expected: TakeoverSummary) -> None:
     """A pause by a person is different from a pause after too many takeovers. A takeover is reported for ten minutes."""
-    assert summarize_takeovers(situation) == expected
+    assert summarize_takeovers(state) == expected
 
 
-def said(name: str, rank: int, **changed: Any) -> StandbyReport:
+def standby_report(name: str, rank: int, **changed: Any) -> StandbyReport:
     return StandbyReport(name, rank, 10.0, (), NOW)._replace(**changed)
 
 
@@ -165,33 +170,33 @@ def said(name: str, rank: int, **changed: Any) -> StandbyReport:
     ("others", "expected"),
     [
         ([], 0),
-        ([said("m3", 3)], 0),
-        ([said("m3", 1)], 1),
-        ([said("m1", 0)], 0),
-        ([said("m3", 1, problems=("its disk is full",))], 0),
-        ([said("m3", 1, at=NOW - STALE_AFTER_SECONDS - 1)], 0),
-        ([said("a", 2), said("z", 2)], 1),
-        ([said("m3", 1)._replace(after=None)], 0),
+        ([standby_report("m3", 3)], 0),
+        ([standby_report("m3", 1)], 1),
+        ([standby_report("m1", 0)], 0),
+        ([standby_report("m3", 1, problems=("its disk is full",))], 0),
+        ([standby_report("m3", 1, at=NOW - STALE_AFTER_SECONDS - 1)], 0),
+        ([standby_report("a", 2), standby_report("z", 2)], 1),
+        ([standby_report("m3", 1)._replace(after=None)], 0),
     ],
     ids=["alone", "later", "earlier", "the lost master", "unfit", "gone", "of the same rank, by name", "manual"],
 )
 def test_standby_waits_only_for_fit_standbys_before_it(others: list[StandbyReport], expected: int) -> None:
-    assert takeover_position("m2", 2, [*others, said("m2", 2)], LOST) == expected
+    assert takeover_position("m2", 2, [*others, standby_report("m2", 2)], LOST) == expected
 
 
 def test_takeover_is_described_in_one_sentence() -> None:
     """The sentence names both servers, the time, the reason and the duration."""
-    takeover = Takeover(4, "m2", "m1", takeover_reason(LOST, WATCHED), NOW - 10, NOW, NOW + 0.52)
+    takeover = Takeover(4, "m2", "m1", takeover_reason(LOST, WATCHED_SECONDS), NOW - 10, NOW, NOW + 0.52)
     assert takeover.describe() == (
         "m2 took over from m1 at 2026-07-01T12:00:00Z, as m1 had not confirmed its mastership for 10.0 s; it acted 10.5 s after m1 "
         "was last heard of"
     )
-    assert takeover_reason(LEFT, 6.0) == "m1 stopped in good order and was not back after 6.0 s"
+    assert takeover_reason(STOPPED, 6.0) == "m1 stopped in good order and was not back after 6.0 s"
     assert takeover._replace(acted_at=None).seconds is None
 
 
-SEEN = datetime.fromtimestamp(NOW, UTC)
-SERVERS = [ServerView(name, name != "s1", "k", "k", SEEN) for name in ("m1", "m2", "m3", "m4", "m5", "m6", "s1")]
+LAST_SEEN = datetime.fromtimestamp(NOW, UTC)
+SERVERS = [ServerView(name, name != "s1", "k", "k", LAST_SEEN) for name in ("m1", "m2", "m3", "m4", "m5", "m6", "s1")]
 
 
 def test_candidates_are_listed_in_takeover_order() -> None:
@@ -199,8 +204,13 @@ def test_candidates_are_listed_in_takeover_order() -> None:
     servers = [each._replace(sealed_key_id=None) if each.name == "m5" else each for each in SERVERS]
     servers = [each._replace(last_seen=None) if each.name == "m6" else each for each in servers]
     servers.append(servers[0]._replace(name="m7"))
-    standbys = [said("m1", 0), said("m2", 2, problems=("a", "b")), said("m3", 1), said("m6", 0)]
-    standbys += [said("m7", 0)._replace(after=None), said("m8", 0)._replace(after=None)]
+    standbys = [
+        standby_report("m1", 0),
+        standby_report("m2", 2, problems=("a", "b")),
+        standby_report("m3", 1),
+        standby_report("m6", 0),
+    ]
+    standbys += [standby_report("m7", 0)._replace(after=None), standby_report("m8", 0)._replace(after=None)]
     assert list_candidates(LOST, servers, standbys) == [
         ("m3", True, 10.0, ()),
         ("m4", True, None, (REASON_NOT_REPORTED,)),
@@ -213,13 +223,13 @@ def test_candidates_are_listed_in_takeover_order() -> None:
 
 def test_unfit_standby_is_no_candidate_if_promotion_is_manual() -> None:
     """Otherwise people would try to promote it, and be refused."""
-    standby = said("m2", 0, problems=("its disk is full",))._replace(after=None)
+    standby = standby_report("m2", 0, problems=("its disk is full",))._replace(after=None)
     assert list_candidates(LOST, SERVERS[:2], [standby]) == [("m2", False, None, ("its disk is full",))]
 
 
 def test_no_candidate_takes_over_automatically_during_a_pause() -> None:
     """The candidates are still fit."""
-    (m2,) = list_candidates(LOST._replace(pauses=(PAUSE,)), SERVERS[:2], [said("m2", 1)])
+    (m2,) = list_candidates(LOST._replace(pauses=(PAUSE,)), SERVERS[:2], [standby_report("m2", 1)])
     assert m2 == ("m2", True, None, ())
 
 
@@ -227,5 +237,7 @@ def test_replaced_master_is_no_candidate_until_it_reports_again() -> None:
     """Its last report is from before it was lost, and still recent."""
     replaced = LOST._replace(master="m2", epoch=4)
     m1 = SERVERS[0]._replace(epoch=3)
-    assert list_candidates(replaced, [m1], [said("m1", 0)]) == [("m1", False, None, ("it has said nothing since epoch 4 began",))]
-    assert list_candidates(replaced, [m1._replace(epoch=4)], [said("m1", 0)]) == [("m1", True, 10.0, ())]
+    assert list_candidates(replaced, [m1], [standby_report("m1", 0)]) == [
+        ("m1", False, None, ("it has said nothing since epoch 4 began",))
+    ]
+    assert list_candidates(replaced, [m1._replace(epoch=4)], [standby_report("m1", 0)]) == [("m1", True, 10.0, ())]

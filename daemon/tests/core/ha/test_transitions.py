@@ -60,8 +60,8 @@ START = State("me", 60, since=at(0))
 FOLLOWER = replace(START, attachment=ATTACHED, master="m1", epoch=3, since=at(10), last_seen=NOW, reason="refreshed from m1")
 LOST = replace(FOLLOWER, attachment=DETACHED, since=NOW, reason="silence")
 MASTER = replace(FOLLOWER, mastership=ACTIVE, master="me", reason="this server is the master")
-LEFT = replace(LOST, master=None, master_left_at=NOW)
-DOUBTED = replace(MASTER, mastership=UNCONFIRMED, attachment=DETACHED, since=NOW, database_error="no route")
+MASTER_LEFT = replace(LOST, master=None, master_left_at=NOW)
+UNCONFIRMED_MASTER = replace(MASTER, mastership=UNCONFIRMED, attachment=DETACHED, since=NOW, database_error="no route")
 
 
 @dataclass(frozen=True)
@@ -86,7 +86,7 @@ ROWS = [
         EnvironmentRead(None, 4, LATER),
         {"attachment": DETACHED, "epoch": 4, "since": LATER, "master_left_at": LATER},
     ),
-    Row("goes on without a master", LEFT, EnvironmentRead(None, 4, LATER), {"attachment": DETACHED, "master_left_at": NOW}),
+    Row("goes on without a master", MASTER_LEFT, EnvironmentRead(None, 4, LATER), {"attachment": DETACHED, "master_left_at": NOW}),
     Row(
         "waits for nobody whose master was lost",
         LOST,
@@ -143,7 +143,7 @@ ROWS = [
             {"mastership": PASSIVE, "master": "m2", "epoch": 4},
             (SteppedDown, WakeWaiters),
         )
-        for master in (MASTER, DOUBTED)
+        for master in (MASTER, UNCONFIRMED_MASTER)
     ),
     # passive, all other events
     Row(
@@ -172,7 +172,7 @@ ROWS = [
     Row("attaches again", LOST, MasterAnswered("m1", 3, LATER), {"attachment": ATTACHED, "since": LATER}, (LogMessage,), False),
     Row(
         "finds the successor",
-        LEFT,
+        MASTER_LEFT,
         MasterAnswered("m2", 5, LATER),
         {"attachment": ATTACHED, "master_left_at": None},
         (LogMessage,),
@@ -203,7 +203,12 @@ ROWS = [
         (LogMessage,),
         True,
     ),
-    Row("awaits a successor that is lost", LEFT, MasterLost("silence", LATER), {"attachment": DETACHED, "master_left_at": NOW}),
+    Row(
+        "awaits a successor that is lost",
+        MASTER_LEFT,
+        MasterLost("silence", LATER),
+        {"attachment": DETACHED, "master_left_at": NOW},
+    ),
     Row("is told late that its master has stepped down", LOST, MasterLeft("m1 answered 409", LATER), {"master_left_at": None}),
     Row("goes on being lost", LOST, MasterLost("refused", LATER), {"attachment": DETACHED, "since": NOW, "reason": "refused"}),
     Row("never saw a master", START, MasterLost("silence", NOW), {"attachment": DETACHED, "since": NOW}, (LogMessage,), True),
@@ -304,7 +309,7 @@ ROWS = [
     # unconfirmed
     Row(
         "loses its mandate in doubt",
-        DOUBTED,
+        UNCONFIRMED_MASTER,
         MandateWithdrawn(LATER),
         {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": NOW, "master_left_at": None},
         (LogMessage, SteppedDown, WakeWaiters),
@@ -312,7 +317,7 @@ ROWS = [
     ),
     Row(
         "is confirmed again",
-        DOUBTED,
+        UNCONFIRMED_MASTER,
         EnvironmentRead("me", 3, LATER),
         {"mastership": ACTIVE, "attachment": ATTACHED, "database_error": None, "last_seen": LATER},
         (LogMessage, WakeWaiters, NotifyPeers),
@@ -320,19 +325,29 @@ ROWS = [
     ),
     Row(
         "finds that it was replaced",
-        DOUBTED,
+        UNCONFIRMED_MASTER,
         EnvironmentRead("m2", 4, LATER),
         {"mastership": PASSIVE, "master": "m2", "epoch": 4},
         (LogMessage, SteppedDown, WakeWaiters),
         True,
     ),
-    Row("stays in doubt", DOUBTED, DatabaseLost("refused", LATER), {"mastership": UNCONFIRMED, "database_error": "refused"}),
-    Row("ignores a late answer in doubt", DOUBTED, MasterAnswered("m1", 2, LATER), {"mastership": UNCONFIRMED, "master": "me"}),
-    Row("ignores a late loss in doubt", DOUBTED, MasterLost("silence", LATER), {"mastership": UNCONFIRMED}),
-    Row("ignores a late farewell in doubt", DOUBTED, MasterLeft("m1 answered 409", LATER), {"mastership": UNCONFIRMED}),
+    Row(
+        "stays in doubt",
+        UNCONFIRMED_MASTER,
+        DatabaseLost("refused", LATER),
+        {"mastership": UNCONFIRMED, "database_error": "refused"},
+    ),
+    Row(
+        "ignores a late answer in doubt",
+        UNCONFIRMED_MASTER,
+        MasterAnswered("m1", 2, LATER),
+        {"mastership": UNCONFIRMED, "master": "me"},
+    ),
+    Row("ignores a late loss in doubt", UNCONFIRMED_MASTER, MasterLost("silence", LATER), {"mastership": UNCONFIRMED}),
+    Row("ignores a late farewell in doubt", UNCONFIRMED_MASTER, MasterLeft("m1 answered 409", LATER), {"mastership": UNCONFIRMED}),
     Row(
         "is activated out of its doubt",
-        DOUBTED,
+        UNCONFIRMED_MASTER,
         Activated(4, LATER),
         {"mastership": ACTIVE, "epoch": 4, "database_error": None},
         (LogMessage, WakeWaiters, NotifyPeers),
@@ -340,7 +355,7 @@ ROWS = [
     ),
     Row(
         "is deactivated in doubt",
-        DOUBTED,
+        UNCONFIRMED_MASTER,
         Deactivated(4, LATER),
         {"mastership": PASSIVE, "master": None, "epoch": 4},
         (LogMessage, SteppedDown, WakeWaiters),
@@ -349,7 +364,7 @@ ROWS = [
     # in every state
     *(
         row
-        for state in (FOLLOWER, MASTER, DOUBTED)
+        for state in (FOLLOWER, MASTER, UNCONFIRMED_MASTER)
         for row in (
             Row("takes a higher epoch from its disk", state, KeyringUnsealed(4), {"epoch": 4, "mastership": state.mastership}),
             Row("ignores a lower epoch on its disk", state, KeyringUnsealed(2), {"epoch": 3}),
@@ -412,8 +427,8 @@ def test_server_awaits_a_new_master_for_a_limited_time() -> None:
     """A master that has left counts as lost if no other one has followed within the limit. For a lost master, no successor is
     expected.
     """
-    assert is_awaiting_successor(LEFT, 99.9 + HANDOVER_LIMIT)
-    assert not is_awaiting_successor(LEFT, 100 + HANDOVER_LIMIT)
+    assert is_awaiting_successor(MASTER_LEFT, 99.9 + HANDOVER_LIMIT)
+    assert not is_awaiting_successor(MASTER_LEFT, 100 + HANDOVER_LIMIT)
     assert not is_awaiting_successor(LOST, 100)
     assert not is_awaiting_successor(FOLLOWER, 100)
 
@@ -425,7 +440,7 @@ def test_master_stops_acting_when_its_confirmation_expires() -> None:
     assert not may_act_as_master(MASTER, 100 + CONFIRMATION_WINDOW)
     assert mastership_at(MASTER, 100 + CONFIRMATION_WINDOW) is UNCONFIRMED
     assert not may_act_as_master(FOLLOWER, 100)
-    assert not may_act_as_master(DOUBTED, 100)
+    assert not may_act_as_master(UNCONFIRMED_MASTER, 100)
 
 
 def test_step_down_message_names_both_epochs_and_the_new_master() -> None:
@@ -476,7 +491,7 @@ CHOICES = st.tuples(
 )
 
 
-def happen(world: World, state: State, choice: str, now: Instant, name: str | None) -> Event | None:  # noqa: PLR0911  one for each choice
+def event_for(world: World, state: State, choice: str, now: Instant, name: str | None) -> Event | None:  # noqa: PLR0911  one for each choice
     """The event for this choice. None if it cannot happen in this world."""
     match choice:
         case "read":
@@ -516,7 +531,7 @@ def test_invariants_hold_for_any_sequence_of_events(choices: list[tuple[str, flo
     for choice, pause, name in choices:
         seconds += pause
         now = at(seconds)
-        event = happen(world, state, choice, now, name)
+        event = event_for(world, state, choice, now, name)
         if event is None:
             continue
         before, (state, _) = state, step(state, event)

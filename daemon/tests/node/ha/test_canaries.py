@@ -41,7 +41,7 @@ each_fault = pytest.mark.parametrize("fault", [damage_the_canary, add_a_retired_
 
 @each_fault
 def test_server_is_not_promoted_if_a_canary_fails(run: Run, fault: Fault) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         assert (await m2.mastership.activate(ADMIN, None, dry_run=True))[0]
         fault(m1)
@@ -50,30 +50,30 @@ def test_server_is_not_promoted_if_a_canary_fails(run: Run, fault: Fault) -> Non
                 await m2.mastership.activate(ADMIN, None, dry_run=dry_run)
         assert m1.environment.read().master == "m1"
 
-    run(story)
+    run(scenario)
 
 
 @each_fault
 def test_master_does_not_resume_if_a_canary_fails(run: Run, fault: Fault) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         fault(m1)
         m1.close()
-        again = world.host("m1")
-        await again.ha.keyring_store.load()
-        await again.ha.node_sync.sync()
-        assert again.node.keyring is not None
-        assert again.node.mastership is Mastership.PASSIVE
-        assert any("cannot act as one" in warning for warning in again.warnings)
+        restarted = world.host("m1")
+        await restarted.ha.keyring_store.load()
+        await restarted.ha.node_sync.sync()
+        assert restarted.node.keyring is not None
+        assert restarted.node.mastership is Mastership.PASSIVE
+        assert any("cannot act as one" in warning for warning in restarted.warnings)
 
-    run(story)
+    run(scenario)
 
 
 @each_fault
 def test_backup_does_not_fit_if_a_canary_fails(run: Run, fault: Fault) -> None:
     """The backup has the current secret. A comparison, a restore and the proof of a dump all refuse it."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         keyring = m1.node.keyring_for_decryption()
         content, _ = await backups.encrypt_backup(keyring, None, [str(IDENTITY.to_public())])
@@ -85,4 +85,4 @@ def test_backup_does_not_fit_if_a_canary_fails(run: Run, fault: Fault) -> None:
         with pytest.raises(BackupTooOld):
             verify_pair(RecoveryRepository(m1.database), "", 1, keyring, 1)
 
-    run(story)
+    run(scenario)

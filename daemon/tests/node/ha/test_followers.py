@@ -15,7 +15,7 @@ from ssod.node.ha.followers import Followers
 def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(followers, "RECONNECT_SECONDS", 3600.0)
 
-    async def story() -> None:
+    async def scenario() -> None:
         following = Followers(asyncio.get_running_loop().time)
         with following.track_request("s1"):
             pass
@@ -27,11 +27,11 @@ def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pyt
         async with asyncio.timeout(LIMIT):
             await telling
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_server_is_attached_while_it_waits_with_the_current_keyring() -> None:
-    async def story() -> None:
+    async def scenario() -> None:
         following = Followers(asyncio.get_running_loop().time)
         attaching = asyncio.create_task(following.wait_attached("s1", 10))
         with following.track_request("s1"):
@@ -41,17 +41,17 @@ def test_server_is_attached_while_it_waits_with_the_current_keyring() -> None:
             assert await attaching
         assert not await following.wait_attached("s1", 0)
 
-    asyncio.run(story())
+    asyncio.run(scenario())
 
 
 def test_stopping_master_gives_up_on_a_server_that_does_not_ask_again(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(followers, "RECONNECT_SECONDS", 0.01)
 
-    async def story() -> None:
+    async def scenario() -> None:
         following = Followers(asyncio.get_running_loop().time)
         with following.track_request("s1"):
             pass
         async with asyncio.timeout(LIMIT):
             await following.wait_informed()
 
-    asyncio.run(story())
+    asyncio.run(scenario())

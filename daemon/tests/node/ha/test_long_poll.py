@@ -15,33 +15,33 @@ from ssod.daemon.pollers import KeyringPoller
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 # The time limit for something that must happen at once (real seconds). It is far less than the 60 s of a poll.
-PATIENCE = 10
+TIMEOUT = 10
 
 
 async def open_poll(master: Host) -> asyncio.Task[tuple[int, str | None, bytes | None]]:
     """Let s1 ask for a newer keyring with a wait of 60 s. Returns as soon as the master holds the request open."""
     assert master.node.keyring is not None
     poll = asyncio.create_task(master.mastership.serve_keyring(ADMIN, "s1", master.node.keyring.etag, 60))
-    assert await master.ha.followers.wait_attached("s1", PATIENCE)
+    assert await master.ha.followers.wait_attached("s1", TIMEOUT)
     return poll
 
 
 def test_master_answers_a_long_poll_as_soon_as_it_has_a_newer_keyring(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         poll = await open_poll(m1)
         prepared = await m1.rotation.prepare(ADMIN)
-        _, _, document = await asyncio.wait_for(poll, PATIENCE)
+        _, _, document = await asyncio.wait_for(poll, TIMEOUT)
         assert document is not None
         assert prepared.next_key_id in Keyring.from_document(document).keys
 
-    run(story)
+    run(scenario)
 
 
 def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> None:
     """It does not answer earlier, and the answer contains no keyring."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         poll = await open_poll(m1)
         world.clock.seconds += 59.99
@@ -51,19 +51,19 @@ def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> 
         done, _ = await asyncio.wait([poll], timeout=0.02)
         assert not done
         world.clock.seconds += 0.02
-        _, _, document = await asyncio.wait_for(poll, PATIENCE)
+        _, _, document = await asyncio.wait_for(poll, TIMEOUT)
         assert document is None
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize(("jitter", "wait"), [(0.9, 27), (1.1, 33)])
 def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitter(run: Run, jitter: float, wait: float) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
         s1.node.apply(RefreshIntervalChanged(30))
         world.network.waits.clear()
         await KeyringPoller(s1.ha, lambda: jitter).poll()
         assert world.network.waits == [pytest.approx(wait)]
 
-    run(story)
+    run(scenario)

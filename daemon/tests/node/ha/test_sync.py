@@ -31,24 +31,24 @@ Run = Callable[[Callable[[World], Awaitable[None]]], None]
 def test_a_server_fetches_the_keyring_of_the_master(run: Run) -> None:
     """The server is attached, has the same key, and can encrypt. A standby has sealed the keyring, and a plain server has not."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         for host in (m2, s1):
             assert host.node.is_attached
             assert host.node.key_id == m1.node.key_id
             assert host.node.health.can_encrypt
-        kept = m2.sealed_keyring()
-        assert kept is not None
-        assert kept.current.id.hex() == m1.node.key_id
+        sealed_keyring = m2.sealed_keyring()
+        assert sealed_keyring is not None
+        assert sealed_keyring.current.id.hex() == m1.node.key_id
         assert s1.sealed_keyring() is None
 
-    run(story)
+    run(scenario)
 
 
 def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
     """A server that has seen epoch 2 neither uses nor seals the keyring of an older master, and reports where it came from."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         old = m1.node.keyring
         assert old is not None
@@ -65,7 +65,7 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
         assert sealed is not None
         assert m1.sealed_keyring().epoch == sealed.epoch == 2  # type: ignore[union-attr]
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("how", ["another environment", "without the canary's key"])
@@ -73,7 +73,7 @@ def test_keyring_of_an_older_epoch_is_refused(run: Run) -> None:
 def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str, database: str) -> None:
     """Environment and canaries are checked before the keyring is used."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         held, environment = s1.node.keyring, m1.environment.read()
         stranger = keyring_of(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
@@ -84,11 +84,11 @@ def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str,
         assert "keyring" in s1.node.state.reason
         assert s1.node.keyring is held
 
-    run(story)
+    run(scenario)
 
 
 def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         assert m1.node.keyring is not None
         newer = m1.node.keyring.with_secret(secret(9))
@@ -98,13 +98,13 @@ def test_server_without_the_database_takes_a_newer_keyring_that_fits(run: Run) -
         assert s1.node.is_attached
         assert s1.node.keyring_for_decryption().etag == newer.etag
 
-    run(story)
+    run(scenario)
 
 
 def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
     """The clock alone shows that its confirmation is too old. With the first check it becomes the master again, or steps down."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         world.clock.seconds += CONFIRMATION_WINDOW + 0.1
         assert m1.node.mastership is Mastership.UNCONFIRMED
@@ -124,7 +124,7 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
         assert m1.node.mastership is Mastership.PASSIVE
         assert any("It has stepped down" in each.text for each in m1.log_messages)
 
-    run(story)
+    run(scenario)
 
 
 def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Run) -> None:
@@ -132,7 +132,7 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
     the database is back, it acts again.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         (sealed,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         m1.database.lost = True
@@ -149,13 +149,13 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
         await m1.ha.node_sync.sync()
         assert m1.node.health.can_encrypt
 
-    run(story)
+    run(scenario)
 
 
 def test_server_stops_encrypting_when_a_refresh_is_overdue(run: Run) -> None:
     """It needs no message from another server for this."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
         world.clock.seconds += 60 * 1.1 + ATTACHMENT_SLACK
         assert s1.node.health.can_encrypt
@@ -163,7 +163,7 @@ def test_server_stops_encrypting_when_a_refresh_is_overdue(run: Run) -> None:
         with pytest.raises(MasterLost, match="master m1 not seen for"):
             s1.node.keyring_for_encryption()
 
-    run(story)
+    run(scenario)
 
 
 def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Run) -> None:
@@ -171,7 +171,7 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
     answers.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
         world.network.disconnected.add("m1")
         await s1.ha.fetcher.refresh()
@@ -190,13 +190,13 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
         assert s1.node.is_attached
         assert world.network.fetches == ["m1"], "twenty that ask at once share one question"
 
-    run(story)
+    run(scenario)
 
 
 def test_server_attaches_to_the_new_master_while_the_old_one_hangs(run: Run) -> None:
     """It attaches as soon as it is notified, although it still waits for the old master's answer."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         world.network.silent.add("m1")
         hopeless = asyncio.create_task(s1.ha.fetcher.refresh())
@@ -208,13 +208,13 @@ def test_server_attaches_to_the_new_master_while_the_old_one_hangs(run: Run) -> 
         assert not hopeless.done()
         hopeless.cancel()
 
-    run(story)
+    run(scenario)
 
 
 def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
     """Otherwise the load on the database would grow with the square of the number of servers."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         reads: list[str] = []
         for host in (m1, s1):
@@ -255,7 +255,7 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
         await s1.ha.node_sync.sync()
         assert of_servers() == 1, "it may have come back as an older copy"
 
-    run(story)
+    run(scenario)
 
 
 def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
@@ -263,47 +263,47 @@ def test_restarted_standby_decrypts_with_its_sealed_copy(run: Run) -> None:
     sealed copy.
     """
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2, s1 = await world.servers("m1", "m2", "s1")
         sealed = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         world.network.disconnected |= {"m1", "m2", "s1"}
-        again, plain = world.host("m2"), world.host("s1")
+        restarted, plain = world.host("m2"), world.host("s1")
         for old in (m2, s1):
             old.close()
-        for host in (again, plain):
+        for host in (restarted, plain):
             await host.ha.keyring_store.load()
             await host.ha.fetcher.refresh()
             await host.authorizer.reload()
-        assert again.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
-        assert again.node.state.epoch == 1
-        assert not again.node.health.can_encrypt
+        assert restarted.encryption.decrypt(ADMIN, APP, "c", sealed) == [b"value"]
+        assert restarted.node.state.epoch == 1
+        assert not restarted.node.health.can_encrypt
         assert plain.node.keyring is None
 
-    run(story)
+    run(scenario)
 
 
 def test_altered_sealed_copy_is_reported_and_not_used(run: Run) -> None:
     """After a flipped bit, there is a warning, and the server has no keyring."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         await world.servers("m1", "m2")
         file = world.root / "m2.sealed"
         content = bytearray(file.read_bytes())
         content[-1] ^= 1
         file.write_bytes(content)
-        again = world.host("m2")
-        await again.ha.keyring_store.load()
-        assert again.node.keyring is None
-        assert "does not open with this host's sealing key" in again.warnings[0]
+        restarted = world.host("m2")
+        await restarted.ha.keyring_store.load()
+        assert restarted.node.keyring is None
+        assert "does not open with this host's sealing key" in restarted.warnings[0]
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("how", ["another secret", "an altered canary"])
 def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_canaries(run: Run, how: str) -> None:
     """The server has read the database before it opens the copy. The copy is undamaged, and names the right environment."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         environment = m1.environment.read()
         if how == "another secret":
@@ -317,7 +317,7 @@ def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_cana
         assert m2.sealed_keyring() is not None
         assert m2.node.keyring is None
 
-    run(story)
+    run(scenario)
 
 
 def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
@@ -326,11 +326,11 @@ def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
     async def scenario(world: World) -> None:
         await world.servers("m1")
         (world.root / "m1.sealed").unlink()
-        again = world.host("m1")
+        restarted = world.host("m1")
         for _ in range(3):
-            await again.ha.node_sync.sync()
-        assert len(again.warnings) == 1
-        assert "cannot act as one: this host holds no keyring" in again.warnings[0]
+            await restarted.ha.node_sync.sync()
+        assert len(restarted.warnings) == 1
+        assert "cannot act as one: this host holds no keyring" in restarted.warnings[0]
 
     run(scenario)
 
@@ -338,7 +338,7 @@ def test_master_without_its_sealed_copy_warns_once(run: Run) -> None:
 def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run: Run) -> None:
     """The later read leaves out the reports, because the roster has not changed."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         m1.servers.report("s1", REPORT)
         m1.database.hold = database = BlockedCall()
@@ -349,13 +349,13 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
         await slow
         assert m1.node.view.enrolled["s1"].version == REPORT.version
 
-    run(story)
+    run(scenario)
 
 
 def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) -> None:
     """The caller has recorded a backup, and must be able to encrypt. The later read waits for a slow disk."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1 = world.host("m1")
         m1.servers.enrol("m1", "m1:7443", True, START_TIME)
         await m1.mastership.activate(ADMIN, None, dry_run=False)
@@ -379,11 +379,11 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
         assert await overtaken
         await later
 
-    run(story)
+    run(scenario)
 
 
 def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> None:
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         s1.servers.report = database = BlockedCall(s1.servers.report)  # type: ignore[method-assign]
         world.network.disconnected.add("m1")
@@ -397,13 +397,13 @@ def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> N
         await m1.ha.node_sync.sync(reports=True)
         assert m1.node.view.enrolled["s1"].attached
 
-    run(story)
+    run(scenario)
 
 
 def test_every_server_reports_once_a_minute(run: Run) -> None:
     """This includes the master and a detached server, even if nothing has changed. A server that does not report counts as dead."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         hosts = await world.servers("m1", "s1")
         world.network.disconnected.add("m1")
         await hosts[1].ha.fetcher.refresh()
@@ -411,9 +411,9 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
 
         reports: list[str] = []
         for host in hosts:
-            host.servers.report = partial(_noted, host.servers.report, reports)  # type: ignore[method-assign]
+            host.servers.report = partial(_record_report, host.servers.report, reports)  # type: ignore[method-assign]
 
-        async def look(seconds: float) -> list[str]:
+        async def read(seconds: float) -> list[str]:
             """The servers that have reported since the last call."""
             reports.clear()
             world.clock.seconds += seconds
@@ -421,49 +421,49 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
                 await host.ha.node_sync.sync()
             return reports
 
-        assert await look(REPORT_INTERVAL) == ["m1", "s1"]
-        assert await look(REPORT_INTERVAL - 1) == []
-        assert await look(1) == ["m1", "s1"]
+        assert await read(REPORT_INTERVAL) == ["m1", "s1"]
+        assert await read(REPORT_INTERVAL - 1) == []
+        assert await read(1) == ["m1", "s1"]
 
-    run(story)
+    run(scenario)
 
 
-def _noted(report: Callable[..., None], reports: list[str], name: str, *said: object) -> None:
+def _record_report(report: Callable[..., None], reports: list[str], name: str, *arguments: object) -> None:
     reports.append(name)
-    report(name, *said)
+    report(name, *arguments)
 
 
 @pytest.mark.parametrize("minutes", [-10, 0, 10])
 def test_age_of_a_report_does_not_depend_on_the_clocks_of_servers(run: Run, minutes: int) -> None:
     """The database's clock decides, and not that of the reporting or of the reading server."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await s1.ha.heartbeat.force_report()
         world.clock.start_time = datetime.now(UTC) + timedelta(minutes=minutes, seconds=-world.clock.seconds)
         await m1.ha.node_sync.sync(reports=True)
-        seen = m1.node.view.enrolled["s1"].last_seen
-        assert seen is not None
-        assert abs(world.clock.now().utc - seen) < timedelta(seconds=60)
+        last_seen = m1.node.view.enrolled["s1"].last_seen
+        assert last_seen is not None
+        assert abs(world.clock.now().utc - last_seen) < timedelta(seconds=60)
 
-    run(story)
+    run(scenario)
 
 
 def test_simultaneous_reports_do_not_disturb_each_other(run: Run) -> None:
     """Each check has something new to report, and waits until another one has finished."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await asyncio.gather(*(m1.ha.heartbeat.force_report() for _ in range(20)))
         assert m1.node.state.database_error is None
 
-    run(story)
+    run(scenario)
 
 
 def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
     """It does not report with the master's name either, and cannot end its mastership. Both servers report the conflict."""
 
-    async def story(world: World) -> None:
+    async def scenario(world: World) -> None:
         original = world.host("m1", Instance("original"))
         await world.make_ready([original])
         clone = world.host("m1", Instance("clone"))
@@ -482,4 +482,4 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
         await original.ha.node_sync.sync()
         assert original.node.mastership is Mastership.ACTIVE
 
-    run(story)
+    run(scenario)
