@@ -262,7 +262,7 @@ def is_forbidden(server: Server, method: str, path: str, body: Any, uid: int, fi
 
 
 each_operation = pytest.mark.parametrize(
-    ("act", "method", "path", "body"), OPERATIONS, ids=[f"{act}-{method} {path}" for act, method, path, _ in OPERATIONS]
+    "operation", OPERATIONS, ids=[f"{act}-{method} {path}" for act, method, path, _ in OPERATIONS]
 )
 
 
@@ -270,9 +270,10 @@ each_operation = pytest.mark.parametrize(
 @pytest.mark.parametrize("listener", [pytest.param("unix", marks=pytest.mark.needs("root")), "tls"])
 @each_operation
 def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
-    m1: Server, issued: dict[str, Files], act: str, method: str, path: str, body: Any, listener: str, role: Role
+    m1: Server, issued: dict[str, Files], operation: tuple[str, str, str, Any], listener: str, role: Role
 ) -> None:
     """Callers with any other role get the error `forbidden`."""
+    act, method, path, body = operation
     user = USERS[role]
     forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if listener == "tls" else None)
     assert forbidden == (role not in RIGHTS[act])
@@ -281,9 +282,10 @@ def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
 @each_operation
 @pytest.mark.parametrize("role", Role)
 def test_own_user_has_only_the_rights_of_its_role_at_the_socket(
-    server_with_own_role: Callable[[Role], Server], act: str, method: str, path: str, body: Any, role: Role
+    server_with_own_role: Callable[[Role], Server], operation: tuple[str, str, str, Any], role: Role
 ) -> None:
     """This needs no second Unix user, and so no root."""
+    act, method, path, body = operation
     forbidden = is_forbidden(server_with_own_role(role), method, path, with_own_user(role, body), os.getuid(), None)
     assert forbidden == (role not in RIGHTS[act])
 

@@ -24,6 +24,7 @@ class ImportOptions:
     excluded: frozenset[str] = frozenset()
     unmasked: frozenset[str] = frozenset()
     accept_placeholders: bool = False
+    replace: bool = False
 
 
 @dataclass

@@ -286,9 +286,9 @@ class SsoctlWithErrorLog(Ssoctl):
 
 
 @pytest.mark.parametrize("kind", [Ssoctl, SsoctlWithErrorLog])
-@pytest.mark.parametrize(("answer", "code", "written"), [("y\n", 0, 1), ("\n", 1, 0)])
+@pytest.mark.parametrize(("answer", "code_and_writes"), [("y\n", (0, 1)), ("\n", (1, 0))])
 def test_put_asks_in_a_terminal_before_it_removes_properties(
-    config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, answer: str, code: int, written: int, kind: type[Ssoctl]
+    config_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path, answer: str, code_and_writes: tuple[int, int], kind: type[Ssoctl]
 ) -> None:
     config_ssod.answers[f"PUT {PATH}?dry_run=true"] = {
         "version": 4,
@@ -299,7 +299,7 @@ def test_put_asks_in_a_terminal_before_it_removes_properties(
     exit_code, screen = run_in_terminal(
         kind(ssoctl.socket, ssoctl.monkeypatch), ["config", "put", "billing", "db", file], [("[y/N]", answer)]
     )
-    assert (exit_code, config_ssod.request_lines().count(f"PUT {PATH}")) == (code, written)
+    assert (exit_code, config_ssod.request_lines().count(f"PUT {PATH}")) == code_and_writes
     assert "remove host, port from billing/db" in screen
 
 

@@ -38,7 +38,7 @@ def show_application(context: typer.Context, name: ApplicationName, as_json: AsJ
 
 
 @app.command()
-def put(
+def put(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     name: ApplicationName,

@@ -62,7 +62,7 @@ app.command(cls=CommandWithProgram)(watch)
 
 
 @app.command()
-def put(
+def put(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     application: ApplicationName,

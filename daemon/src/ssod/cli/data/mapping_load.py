@@ -63,7 +63,7 @@ class Checkpoint(msgspec.Struct):
     sha256: str
 
 
-def load(
+def load(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     application: ApplicationName,

@@ -64,7 +64,7 @@ def show_mapping(context: typer.Context, application: ApplicationName, principal
 
 
 @app.command()
-def put(
+def put(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     application: ApplicationName,

@@ -31,7 +31,7 @@ def list_credentials(context: typer.Context, application: ApplicationName, as_js
 
 
 @app.command("set")
-def set_credential(
+def set_credential(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     application: ApplicationName,
@@ -56,7 +56,7 @@ def set_credential(
 
 
 @app.command()
-def delete(
+def delete(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     application: ApplicationName,

@@ -122,7 +122,7 @@ def accounts(
 
 
 @app.command("import")
-def import_files(
+def import_files(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     files: Files,
@@ -165,11 +165,11 @@ def import_files(
     reader = ExportReader(password, environment, encoding, identity)
     exports = reader.read_all(files)
     existing = {each.name: each for each in session.client.get(api_path("applications"), Applications).document.applications}
-    options = parse_options(name or [], without or [], unmasked or [], accept_placeholders=accept_placeholders)
+    options = parse_options(name or [], without or [], unmasked or [], accept_placeholders=accept_placeholders, replace=replace)
     account_map = AccountMap(read_accounts(accounts) if accounts else {}, accounts)
     merged = merge_files(exports, options, existing)
     with progress_bar(None, "comparisons", quiet=as_json) as advance:
-        plan, problems = build_plan(session.client, existing, merged, options, account_map, advance, replace=replace)
+        plan, problems = build_plan(session.client, existing, merged, options, account_map, advance)
     if not as_json:
         for line in plan.lines:
             echo(line)

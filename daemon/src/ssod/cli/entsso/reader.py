@@ -165,14 +165,14 @@ def _name_from_path(path: Path) -> str:
 
 
 def parse_options(
-    names: Sequence[str], without: Iterable[str], unmasked: Iterable[str], *, accept_placeholders: bool
+    names: Sequence[str], without: Iterable[str], unmasked: Iterable[str], *, accept_placeholders: bool, replace: bool
 ) -> ImportOptions:
     renamed = dict(each.split("=", 1) for each in names if "=" in each)
     plain = [each for each in names if "=" not in each]
     if len(plain) > 1:
         raise UsageError("--name names more than one application; nothing was changed", next_step="write --name OLD=NEW for each")
     lowered = frozenset(each.lower() for each in unmasked)
-    return ImportOptions(plain[0] if plain else "", renamed, frozenset(without), lowered, accept_placeholders)
+    return ImportOptions(plain[0] if plain else "", renamed, frozenset(without), lowered, accept_placeholders, replace)
 
 
 def build_plan(
@@ -182,12 +182,10 @@ def build_plan(
     options: ImportOptions,
     account_map: AccountMap,
     advance: ProgressCallback,
-    *,
-    replace: bool,
 ) -> tuple[Plan, list[str]]:
     """The plan, and the problems that prevent it. Nothing is changed."""
     problems = list(merged.problems)
-    planner = Planner(client, existing, advance, replace=replace)
+    planner = Planner(client, existing, advance, replace=options.replace)
     types: dict[str, str] = {each.name: each.type for each in existing.values()}
     lifetime = _ticket_minutes(merged, problems)
     unknown = set(options.unmasked)
@@ -195,7 +193,7 @@ def build_plan(
         spec, application_problems = translate_application(
             name, application, account_map, options.unmasked, lifetime, existing.get(name)
         )
-        types[name] = spec.type if replace else types.get(name, spec.type)
+        types[name] = spec.type if options.replace else types.get(name, spec.type)
         unknown -= {text.lower() for each in spec.fields for text in (each.name, each.label)}
         if not options.accept_placeholders:
             problems += _placeholder_problems(spec)

@@ -38,7 +38,7 @@ CopyUrl = Annotated[
 ]
 
 
-def prove(
+def prove(  # noqa: PLR0913  the parameters are the flags
     *,
     backup: BackupFile,
     database: CopyUrl,
@@ -63,7 +63,7 @@ def prove(
     print_table(build_table(["application", "values", "opened"], rows))
 
 
-def recover(
+def recover(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     backup: BackupFile,

@@ -47,7 +47,7 @@ def show_rotation(context: typer.Context, as_json: AsJson = False) -> None:
     print_json_or_table(response, rotation_table, as_json=as_json)
 
 
-def rotate(
+def rotate(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     output: OutputFile,

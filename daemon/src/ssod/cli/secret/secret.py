@@ -89,7 +89,7 @@ def backup(
 
 
 @app.command()
-def restore(
+def restore(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     file: Annotated[Path, path_argument("The backup.")],

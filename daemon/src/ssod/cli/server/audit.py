@@ -86,7 +86,7 @@ def verify(
 
 
 @app.command()
-def show(
+def show(  # noqa: PLR0913  the parameters are the flags
     files: LogFiles = None,
     since: Annotated[
         str | None,
