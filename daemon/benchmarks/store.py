@@ -28,8 +28,8 @@ from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
 
+from ssod.db.database import Database  # noqa: E402
 from ssod.db.engine import connect  # noqa: E402
-from ssod.db.environment import Database  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
 from ssod.mappings.repository import MappingRepository  # noqa: E402
 

@@ -11,7 +11,7 @@ from concurrently import at_once
 
 from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.db.records import AccessPolicy, Application
 from ssod.errors import InvalidValue
 

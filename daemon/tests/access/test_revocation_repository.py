@@ -11,7 +11,8 @@ from concurrently import at_once
 
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
-from ssod.db.environment import Database, ServerRepository
+from ssod.db.database import Database
+from ssod.db.environment import ServerRepository
 from ssod.db.records import Certificate, Revocation
 from ssod.errors import LastCertificate
 

@@ -15,7 +15,8 @@ from ssod.alerts.repository import RETENTION_SECONDS, AlertRepository
 from ssod.core.alerts.conditions import ServerView
 from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, KINDS, SentAlert
 from ssod.db import schema as t
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.db.records import BackupRecord, KeyRecord, ServerReport
 
 LOST_ALERT = ("SsoMasterLost", "", "")

@@ -17,7 +17,8 @@ from waiting import LIMIT
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, ConfigRecord, KeyRecord
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field

@@ -15,7 +15,8 @@ from sqlalchemy import func, select
 from ssod.applications.batch_delete import START, Cursor
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
-from ssod.db.environment import Database, EnvironmentRepository, read_environment
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, read_environment
 from ssod.db.records import ALL_FIELDS, Application, ConfigRecord, KeyRecord, Mapping, MappingChange, SealedMapping, UnitCredential
 from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue
 from ssod.export.export_repository import ExportRepository

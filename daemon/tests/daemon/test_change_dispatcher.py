@@ -15,8 +15,8 @@ from ssod.common.executor import BlockingExecutor
 from ssod.daemon.change_dispatcher import RETRY_DELAY, ChangeDispatcher
 from ssod.daemon.pollers import DatabasePoller
 from ssod.db.changes import Change
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 from ssod.errors import DatabaseUnavailable
 
 

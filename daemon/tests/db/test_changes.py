@@ -14,7 +14,8 @@ from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.changes import APPLICATION_KINDS, MAX_CHANGES, Change, announce, decode_changes
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.db.records import Application, Certificate, ConfigRecord, KeyRecord, Mapping, MappingChange, UnitCredential
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field

@@ -13,8 +13,8 @@ from db_connect import connect_patiently
 from postgres import Postgres
 
 from ssod.db.change_listener import ListenerDisconnected, PostgresListener
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 
 # ALIVE connections are closed while MADE others are opened. That takes a while. PostgreSQL allows only 100 connections.
 ALIVE, MADE = 60, 40

@@ -13,8 +13,9 @@ import pytest
 from pki import Authority
 from postgres import Postgres
 
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import migrate
 
 

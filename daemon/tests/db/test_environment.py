@@ -12,7 +12,8 @@ from keys import counting, secret
 from sqlalchemy import text
 from waiting import wait_for
 
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.db.records import BackupRecord, Environment, KeyRecord, ServerReport
 from ssod.errors import SecretExists, ServerNotFound, StaleEpoch
 

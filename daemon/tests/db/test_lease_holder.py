@@ -16,8 +16,9 @@ from postgres import Postgres
 from sqlalchemy import text
 
 from ssod.core.ha.lease import Instance
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 

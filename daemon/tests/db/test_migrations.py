@@ -16,8 +16,9 @@ from concurrently import at_once
 from sqlalchemy import text, update
 
 from ssod import __version__
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import OLDEST_TOLERATED, is_pending, migrate, upgrade
 from ssod.db.schema import REVISION, metadata, tolerance
 from ssod.db.schema_version import SchemaVersion, find_incompatibility

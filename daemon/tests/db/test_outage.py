@@ -12,9 +12,9 @@ from postgres import Postgres
 from sqlalchemy import text
 from waiting import report_seconds
 
-from ssod.db.database import describe_error
+from ssod.db.database import Database, describe_error
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.errors import DatabaseUnavailable
 
 

@@ -10,7 +10,8 @@ import pytest
 from concurrently import at_once
 from sqlalchemy import text
 
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.db.records import ServerReport
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

@@ -12,8 +12,9 @@ from keys import secret
 from postgres import Postgres
 
 from ssod.applications.repository import ApplicationRepository
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.db.records import Application, ConfigRecord, KeyRecord
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import Field

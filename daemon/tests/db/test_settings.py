@@ -16,8 +16,9 @@ from postgres import Postgres
 from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import is_pending, migrate
 from ssod.db.records import Application, ConfigRecord, KeyRecord
 from ssod.errors import DatabaseUnavailable, SchemaRefused

@@ -19,8 +19,8 @@ from waiting import LIMIT
 
 from ssod.db.change_listener import PostgresListener
 from ssod.db.changes import Change, announce
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 from ssod.db.migrations import is_pending, migrate, upgrade, upgrade_in_transaction
 from ssod.db.search_path import AmbiguousSchema, select_schema
 from ssod.errors import DatabaseUnavailable, SchemaRefused

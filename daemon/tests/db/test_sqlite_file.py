@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 from databases import create_schema
 
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, ServerRepository
+from ssod.db.environment import ServerRepository
 from ssod.errors import DatabaseUnavailable
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

@@ -9,8 +9,8 @@ import pytest
 
 from ssod.db.change_listener import ListenerDisconnected, SqliteListener
 from ssod.db.changes import Change, TransactionChanges
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 
 
 def test_check_finds_only_changes_by_other_processes(tmp_path: Path) -> None:

@@ -12,7 +12,8 @@ from query_plans import planned
 from sqlalchemy import insert, text
 
 from ssod.applications.repository import ApplicationRepository
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, ConfigRecord, KeyRecord, Mapping, SealedMapping, UnitCredential
 from ssod.db.schema import master_key
 from ssod.errors import StaleKey, VersionConflict

@@ -15,7 +15,8 @@ from sqlalchemy import update
 from ssod.core.ha.lease import Instance
 from ssod.core.ha.takeover import MAX_TAKEOVERS, TAKEOVER_WINDOW, TOO_MANY_TAKEOVERS, TakeoverState
 from ssod.db import schema as t
-from ssod.db.environment import Database, EnvironmentRepository, ServerRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.failover.repository import TakeoverRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)

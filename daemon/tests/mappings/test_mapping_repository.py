@@ -12,7 +12,8 @@ from keys import counting, secret
 from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, KeyRecord, Mapping, MappingChange
 from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, StaleKey, VersionConflict
 from ssod.mappings.repository import MappingRepository

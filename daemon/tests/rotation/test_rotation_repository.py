@@ -13,7 +13,8 @@ from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.core.ha.ledger import PRUNE, LedgerRecord
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.database import Database
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, KeyRecord, Mapping, MappingChange
 from ssod.errors import StaleEpoch, VersionConflict
 from ssod.mappings.repository import MappingRepository

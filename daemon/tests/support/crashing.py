@@ -18,7 +18,7 @@ from sqlalchemy import Connection, Engine, event
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.cache_expiry import LastConfirmed
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.rotation import worker
 from ssod.rotation.worker_client import ReEncryptionWorker
 from ssod.seal.sealed_file import SealedCopy, WriteResult

@@ -32,8 +32,8 @@ from ssod.core.ha.lease import Instance
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, State
 from ssod.daemon.wiring import Services
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ssod.applications.repository import ApplicationRepository
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.db.records import Application, UnitCredential
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 from ssod.schemas.applications import Field

@@ -14,7 +14,8 @@ from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
 from ssod.db.clock import as_utc
-from ssod.db.environment import Database, read_environment
+from ssod.db.database import Repository
+from ssod.db.environment import read_environment
 from ssod.db.records import AccessPolicy
 
 
@@ -30,10 +31,7 @@ def _read_disabled_at(connection: Connection) -> datetime | None:
     return as_utc(disabled_at) if disabled_at else None
 
 
-class AccessRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class AccessRepository(Repository):
     def read(self, names: Collection[str] | None = None) -> AccessPolicy:
         """Read the data for decisions about access, together with all applications, or only with those in `names`."""
         with self._database.read_only_connection() as connection:

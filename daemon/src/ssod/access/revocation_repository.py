@@ -15,7 +15,7 @@ from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
 from ssod.db.clock import as_utc
-from ssod.db.environment import Database
+from ssod.db.database import Repository
 from ssod.db.ledger import put_records
 from ssod.db.records import Certificate, Revocation
 from ssod.db.revocations import delete_expired
@@ -32,10 +32,7 @@ def read_revocations(connection: Connection) -> tuple[Revocation, ...]:
     )
 
 
-class CertificateRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class CertificateRepository(Repository):
     def record(self, certificate: Certificate, now: datetime) -> None:
         """Record the certificate of an enrolled server. If the server is not enrolled, do nothing."""
         with self._database.read_only_connection() as connection:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 
 from ssod.alerts import exec_sink
 from ssod.alerts.delivery import DeliveryQueue
@@ -13,7 +14,7 @@ from ssod.common.executor import BlockingExecutor, disk_timeout_error
 from ssod.config import Config
 from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
 from ssod.core.alerts.kinds import Thresholds
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.node.state import Node
 from ssod.system import log
 from ssod.system.tasks import Loop, every, forever
@@ -35,9 +36,8 @@ class AlertMonitor:
             webhook = WebhookSink(events.webhook, events.webhook_ca, (config.tls.certificate, config.tls.key))
             self._queues.append(DeliveryQueue("webhook", webhook, count))
         if events.program is not None:
-            self._program_executor = BlockingExecutor(1, exec_sink.TIMEOUT + 5, disk_timeout_error)
-            self._program = exec_sink.ExecSink(events.program)
-            self._queues.append(DeliveryQueue(events.program, self._run_program, count))
+            program_executor = BlockingExecutor(1, exec_sink.TIMEOUT + 5, disk_timeout_error)
+            self._queues.append(DeliveryQueue(events.program, partial(program_executor, exec_sink.ExecSink(events.program)), count))
             unsafe = exec_sink.find_unsafe_reason(events.program)
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
@@ -48,9 +48,6 @@ class AlertMonitor:
         if self._queues:
             yield every(CHECK_INTERVAL, self._alerts.check)
         yield from (forever(queue.deliver_next) for queue in self._queues)
-
-    async def _run_program(self, body: bytes) -> None:
-        await self._program_executor(self._program, body)
 
     def _send(self, alert: AlertEvent) -> None:
         body = encode_message(alert, self._source)

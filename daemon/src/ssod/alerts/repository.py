@@ -12,7 +12,8 @@ from ssod.core.alerts.conditions import EnvironmentView, ServerView
 from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, SentAlert
 from ssod.db import schema as t
 from ssod.db.clock import read_clock
-from ssod.db.environment import Database, read_environment, read_servers
+from ssod.db.database import Repository
+from ssod.db.environment import read_environment, read_servers
 from ssod.errors import VersionConflict
 from ssod.failover.repository import read_standby_reports
 
@@ -20,10 +21,7 @@ from ssod.failover.repository import read_standby_reports
 RETENTION_SECONDS = 86_400.0
 
 
-class AlertRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class AlertRepository(Repository):
     def read_view(self, servers: bool) -> EnvironmentView:
         """Read what is needed to check the events. `servers` says whether to read the enrolled servers too."""
         with self._database.read_only_connection() as connection:

@@ -16,7 +16,8 @@ from ssod.db import schema as t
 from ssod.db.applications import DELETING_PREFIX, application_from_row, read_applications
 from ssod.db.changes import APPLICATION_KINDS, Change, announce
 from ssod.db.clock import as_utc
-from ssod.db.environment import Database, read_environment
+from ssod.db.database import Database, Repository
+from ssod.db.environment import read_environment
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_FIELDS, Application, ApplicationUsage, ConfigEntry, ConfigRecord, UsageCounts
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
@@ -166,10 +167,10 @@ def _config_not_found(application: str, name: str) -> ConfigNotFound:
     )
 
 
-class ApplicationRepository:
+class ApplicationRepository(Repository):
     def __init__(self, database: Database, batch_size: int = BATCH_SIZE) -> None:
         """One transaction deletes at most `batch_size` rows of an application."""
-        self._database = database
+        super().__init__(database)
         self._batch_size = batch_size
 
     def list_all(self) -> list[Application]:

@@ -11,7 +11,7 @@ from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.db.change_listener import POLL_INTERVAL, ChangeListener, ListenerDisconnected, open_listener
 from ssod.db.changes import Change, TransactionChanges
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.errors import DatabaseUnavailable
 from ssod.system import log
 

@@ -67,7 +67,7 @@ class Daemon:
         schema = SchemaCheck(self._context.database, self._context.executor)
         async with self._cleanup:
             await self._start(schema)
-            # Only after a successful start. A second ssod that was started by mistake must not touch the files of the first one.
+            # Only after a successful start: a second ssod that was started by mistake must not overwrite the first one's state.
             self._register_shutdown()
             self._start_loops()
             self._spawn(schema.retry_until_checked(self._stopping.set))

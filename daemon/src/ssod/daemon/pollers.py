@@ -11,7 +11,7 @@ from ssod.access.authorizer import Authorizer
 from ssod.core.ha.events import RefreshIntervalChanged
 from ssod.core.ha.state import Mastership
 from ssod.daemon.change_dispatcher import ChangeDispatcher
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.db.records import Environment, ServerRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.services import HaServices

@@ -14,8 +14,8 @@ from ssod.common.executor import BlockingExecutor, database_timeout_error, disk_
 from ssod.config import Config
 from ssod.core.audit import AuditProblem
 from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 from ssod.errors import SsodError
 from ssod.node.instance import register_instance
 from ssod.system import log

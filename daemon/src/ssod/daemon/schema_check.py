@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import Callable
 
 from ssod.common.executor import BlockingExecutor
-from ssod.db.environment import Database
+from ssod.db.database import Database
 from ssod.db.schema_version import find_incompatibility
 from ssod.errors import SchemaRefused, SsodError
 from ssod.system import log

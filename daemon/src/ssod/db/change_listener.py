@@ -15,8 +15,7 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 from sqlalchemy.exc import SQLAlchemyError
 
 from ssod.db.changes import CHANNEL, ORIGIN_CHANNEL, Change, TransactionChanges, decode_changes, encode_origin
-from ssod.db.database import describe_error
-from ssod.db.environment import Database
+from ssod.db.database import Database, describe_error
 from ssod.db.search_path import SCHEMA_KEY
 from ssod.errors import DECODE_ERRORS, DatabaseUnavailable
 

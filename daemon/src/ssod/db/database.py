@@ -214,6 +214,13 @@ class Database:
         self.engine.dispose()
 
 
+class Repository:
+    """The base of the classes that read and write tables. Their methods block, so call them outside the event loop."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction
 _READ_ONLY = "25006"
 # The SQLSTATEs of a failed wait for a lock: lock_not_available, query_canceled (by lock_timeout and statement_timeout),

@@ -35,8 +35,7 @@ from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
 from ssod.db.clock import NOW_SECONDS, NOW_TIMESTAMP, as_utc, read_clock
-from ssod.db.database import Database as Database  # noqa: PLC0414  other files import it from here
-from ssod.db.database import TableLocked
+from ssod.db.database import Database, Repository, TableLocked
 from ssod.db.ledger import put_records, read_ledger
 from ssod.db.records import (
     RIVAL_TIMEOUT,
@@ -193,10 +192,7 @@ def make_master(connection: Connection, instance: Instance | None, server: str, 
     return epoch
 
 
-class EnvironmentRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class EnvironmentRepository(Repository):
     @property
     def instance(self) -> Instance | None:
         return self._database.instance
@@ -352,10 +348,7 @@ def save_backup(connection: Connection, record: BackupRecord) -> None:
     connection.execute(insert(t.backup).values(record._asdict()))
 
 
-class ServerRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class ServerRepository(Repository):
     def all(self) -> tuple[ServerRecord, ...]:
         with self._database.read_only_connection() as connection:
             return read_servers(connection)

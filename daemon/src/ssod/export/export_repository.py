@@ -10,7 +10,7 @@ from sqlalchemy import Connection, Table
 from ssod.access.repository import read_members
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, read_applications
-from ssod.db.environment import Database
+from ssod.db.database import Repository
 from ssod.db.pagination import Key, index_scan_transaction, rows_after, with_values
 from ssod.db.records import UnitCredential
 from ssod.export.import_repository import Rows, config_from_row, owned_mapping_from_row
@@ -88,10 +88,7 @@ _SECTIONS: tuple[_SectionReader, ...] = (_read_applications, _read_roles, _read_
 SECTION_COUNT = len(_SECTIONS)
 
 
-class ExportRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class ExportRepository(Repository):
     def read_page(self, after: Cursor | None, limit: int) -> tuple[Rows, Cursor | None]:
         """The rows after `after`, and the cursor for the next page. The cursor is None if these rows are the last ones."""
         rows, size, row_count = Rows.empty(), 0, 0

@@ -17,7 +17,7 @@ from ssod.db import schema as t
 from ssod.db.applications import read_applications
 from ssod.db.changes import Change, announce
 from ssod.db.clock import as_utc
-from ssod.db.environment import Database
+from ssod.db.database import Repository
 from ssod.db.pagination import Key, index_scan_transaction
 from ssod.db.records import Application, ConfigRecord, SealedMapping, UnitCredential
 from ssod.errors import VersionConflict
@@ -85,10 +85,7 @@ def owned_mapping_from_row(row: Any, values: dict[str, Any]) -> OwnedMapping:
     return OwnedMapping(row.application, SealedMapping(mapping, {field: value.envelope for field, value in values.items()}))
 
 
-class ImportRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class ImportRepository(Repository):
     def find_existing(self, imported: Rows) -> Rows:
         """The existing rows that have the same names as those in `imported`, and their applications."""
         configs = [(config.application, config.name) for config in imported.configs]

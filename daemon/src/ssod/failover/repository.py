@@ -26,7 +26,8 @@ from ssod.core.ha.takeover import (
 )
 from ssod.db import schema as t
 from ssod.db.clock import read_clock
-from ssod.db.environment import Database, make_master, read_environment, read_servers
+from ssod.db.database import Repository
+from ssod.db.environment import make_master, read_environment, read_servers
 from ssod.db.records import Environment
 
 
@@ -63,10 +64,7 @@ def _master_problems(connection: Connection, environment: Environment, now: floa
     return tuple(row.unfit) if row.at > max(environment.epoch_since.timestamp(), now - STALE_AFTER_SECONDS) else ()
 
 
-class TakeoverRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class TakeoverRepository(Repository):
     def read_state(self, newest_epoch: int = 0, newest_master: str | None = None) -> TakeoverState:
         """Read what a standby needs to decide about a takeover. The arguments are the newest that the caller has seen."""
         with self._database.read_only_connection() as connection:

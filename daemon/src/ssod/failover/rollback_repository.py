@@ -12,7 +12,8 @@ from sqlalchemy import Connection, delete, exists, insert, select, update
 from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancellation_record, removal_record
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, master_transaction, read_servers, save_backup
+from ssod.db.database import Repository
+from ssod.db.environment import master_transaction, read_servers, save_backup
 from ssod.db.ledger import put_records, read_ledger
 from ssod.db.records import BackupRecord, Environment, KeyRecord
 from ssod.db.revocations import revoke_certificates
@@ -34,10 +35,7 @@ class RepairPlan(NamedTuple):
     records: Mapping[LedgerRecord, bytes]
 
 
-class RepairRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class RepairRepository(Repository):
     def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
         with master_transaction(self._database, server, epoch) as (connection, environment):

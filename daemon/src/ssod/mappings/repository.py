@@ -13,7 +13,7 @@ from ssod.core.mappings import has_unique_accounts, mapping_problem
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
 from ssod.db.clock import as_utc
-from ssod.db.environment import Database
+from ssod.db.database import Repository
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Mapping, MappingChange, SealedMapping
 from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
@@ -91,10 +91,7 @@ def _select_with_values(connection: Connection, application: str, principals: Co
     return select(selection, values).select_from(selection.outerjoin(values, true()))
 
 
-class MappingRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class MappingRepository(Repository):
     def list_page(
         self, application: str, after: str, limit: int, external_id: str | None = None, *, exclusive: bool = False
     ) -> list[Mapping]:

@@ -8,16 +8,13 @@ from sqlalchemy import delete, insert, select
 
 from ssod.db import schema as t
 from ssod.db.clock import cap_at_database_time
-from ssod.db.environment import Database
+from ssod.db.database import Repository
 
 # Keep a row for this long after its ticket has expired. Otherwise, a server whose clock is behind could accept the ticket again.
 RETENTION = timedelta(hours=1)
 
 
-class TicketRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class TicketRepository(Repository):
     def redeem(self, identifier: bytes, expires_at: datetime, now: datetime) -> bool:
         """Record that a ticket is redeemed. Returns False if it was redeemed before. If two servers redeem it at the same moment,
         one gets VersionConflict.

@@ -9,7 +9,8 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, delete, func, insert, select, update
 
 from ssod.db import schema as t
-from ssod.db.environment import Database, read_environment
+from ssod.db.database import Repository
+from ssod.db.environment import read_environment
 from ssod.db.records import Environment
 from ssod.db.revocations import revoke_certificates
 from ssod.errors import RestoreRefused
@@ -40,10 +41,7 @@ class TakeOverResult(NamedTuple):
     moved: int
 
 
-class RecoveryRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class RecoveryRepository(Repository):
     def read(self) -> Environment:
         with self._database.read_only_connection() as connection:
             return read_environment(connection)

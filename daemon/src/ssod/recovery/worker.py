@@ -15,8 +15,9 @@ from typing import Literal
 
 import msgspec
 
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database, EnvironmentRepository
+from ssod.db.environment import EnvironmentRepository
 from ssod.db.schema_version import find_incompatibility
 from ssod.errors import SsodError
 from ssod.recovery.repository import RecoveryRepository

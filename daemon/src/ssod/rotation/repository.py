@@ -14,7 +14,8 @@ from sqlalchemy import Connection, Table, bindparam, delete, func, insert, selec
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, check_epoch, master_transaction, read_environment, save_backup
+from ssod.db.database import Repository
+from ssod.db.environment import check_epoch, master_transaction, read_environment, save_backup
 from ssod.db.ledger import put_records
 from ssod.db.records import KeyRecord
 from ssod.errors import VersionConflict
@@ -45,10 +46,7 @@ class StoredValue(NamedTuple):
 ReEncrypted = tuple[StoredValue, bytes]
 
 
-class RotationRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class RotationRepository(Repository):
     def prepare(self, server: str, epoch: int, key: KeyRecord) -> None:
         """Make `key` the next secret. If there is one already, replace it. Raises StaleEpoch."""
         with master_transaction(self._database, server, epoch) as (connection, _):

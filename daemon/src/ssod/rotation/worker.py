@@ -14,8 +14,8 @@ from contextlib import suppress
 import msgspec
 
 from ssod.core.crypto.keyring import Keyring
+from ssod.db.database import Database
 from ssod.db.engine import connect
-from ssod.db.environment import Database
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository, ValuePlace

@@ -31,13 +31,10 @@ class WorkerThread:
         os.eventfd_read(self._wakeup_fd)
         return self._queue.get()
 
-    def _put(self, task: Callable[[], object] | None) -> None:
+    def submit(self, task: Callable[[], object] | None) -> None:
+        """Run `task`, which must not raise an exception. None ends the thread."""
         self._queue.put(task)
         os.eventfd_write(self._wakeup_fd, 1)
-
-    def submit(self, task: Callable[[], object]) -> None:
-        """Run `task`, which must not raise an exception."""
-        self._put(task)
 
     async def call(self, function: Callable[[], T]) -> T:
         """Run `function` in the thread, and return its result or raise its exception. If the caller is cancelled before `function`
@@ -48,7 +45,7 @@ class WorkerThread:
         return await asyncio.wrap_future(future)
 
     def stop(self) -> None:
-        self._put(None)
+        self.submit(None)
 
 
 def _run_into_future(future: Future[T], function: Callable[[], T]) -> None:

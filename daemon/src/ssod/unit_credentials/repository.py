@@ -10,7 +10,8 @@ from sqlalchemy import Connection, delete, insert, select, update
 from ssod.core.units import names_overlap
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce
-from ssod.db.environment import Database, read_environment
+from ssod.db.database import Repository
+from ssod.db.environment import read_environment
 from ssod.db.records import UnitCredential
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
@@ -45,10 +46,7 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
         )
 
 
-class UnitCredentialRepository:
-    def __init__(self, database: Database) -> None:
-        self._database = database
-
+class UnitCredentialRepository(Repository):
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
         """Return the grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound."""
         condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
