@@ -81,7 +81,8 @@ def test_master_replaces_a_cached_keyring_that_expired_while_the_server_waited(r
         restarted = await restart_s1(world)
         world.clock.seconds += HOUR
         holder = restarted.node.keyring_holder
-        assert (holder.keyring, holder.cached_until, holder.is_cached) == (None, None, True)
+        assert (holder.keyring, holder.cached_until) == (None, None)
+        assert holder.expiry is not None
         world.network.disconnected.clear()
         await m1.ha.node_sync.sync()
         assert await restarted.ha.fetcher.fetch(restarted.node.view.enrolled["m1"], 0)

@@ -86,7 +86,7 @@ class Health:
         node, keyring = self._node, self._node.keyring
         if keyring is None:
             return self.no_keyring_error()
-        while_detached = node.settings.encrypt_while_detached and not node.keyring_holder.is_cached
+        while_detached = node.settings.encrypt_while_detached and node.keyring_holder.expiry is None
         return node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
             self._shown_state, keyring, node.clock.now(), self._facts(), while_detached=while_detached, decrypts=self.can_decrypt
         )

@@ -15,21 +15,17 @@ class KeyringHolder:
         self._clock = clock
         self._on_change = on_change
         self._keyring: Keyring | None = None
-        self._expiry: Instant | None = None  # set only if the keyring is from the sealed cache
+        self.expiry: Instant | None = None  # set only if the keyring is from the sealed cache
         self._cache_problem: str | None = None
 
     @property
     def keyring(self) -> Keyring | None:
         """None as soon as a cached keyring has expired, even before `drop_if_expired` has run."""
-        return None if self._expiry is not None and self._expiry_message() else self._keyring
-
-    @property
-    def is_cached(self) -> bool:
-        return self._expiry is not None
+        return None if self.expiry is not None and self._expiry_message() else self._keyring
 
     @property
     def cached_until(self) -> datetime | None:
-        return self._expiry.utc if self._expiry is not None and self.keyring is not None else None
+        return self.expiry.utc if self.expiry is not None and self.keyring is not None else None
 
     @property
     def cache_problem(self) -> str | None:
@@ -37,9 +33,9 @@ class KeyringHolder:
         return self._expiry_message() or self._cache_problem
 
     def _expiry_message(self) -> str | None:
-        if self._expiry is None or self._clock.monotonic() < self._expiry.monotonic:
+        if self.expiry is None or self._clock.monotonic() < self.expiry.monotonic:
             return None
-        return f"the sealed cache expired at {self._expiry.utc:%Y-%m-%dT%H:%M:%SZ} (sealing.cache_max_age)"
+        return f"the sealed cache expired at {self.expiry.utc:%Y-%m-%dT%H:%M:%SZ} (sealing.cache_max_age)"
 
     def use(self, keyring: Keyring | None) -> None:
         """Replace the keyring. An expiry stays, because the new keyring may have been made from the cached one."""
@@ -48,18 +44,18 @@ class KeyringHolder:
 
     def use_cached(self, keyring: Keyring, expiry: Instant) -> None:
         """Use a keyring from the sealed cache until it expires. This server can decrypt with such a keyring, but not encrypt."""
-        self._expiry, self._cache_problem = expiry, None
+        self.expiry, self._cache_problem = expiry, None
         self.use(keyring)
 
     def confirm_cached(self) -> None:
         """The master has confirmed the keyring, so it no longer expires."""
-        self._expiry = self._cache_problem = None
+        self.expiry = self._cache_problem = None
 
     def drop_cached(self, reason: str) -> None:
         """Stop using a keyring from the sealed cache, if there is one. The status shows `reason`."""
         self._cache_problem = reason
-        if self._expiry is not None:
-            self._expiry = None
+        if self.expiry is not None:
+            self.expiry = None
             self.use(None)
 
     def drop_if_expired(self) -> None:

@@ -98,7 +98,7 @@ class Node:
 
     def step_down_if_unmandated(self) -> bool:
         """If this server acts as the master and its mandate is gone, step down at once. Returns whether it did."""
-        if self.state.mastership is Mastership.PASSIVE or self.has_mandate:
+        if self.state.mastership is Mastership.PASSIVE or self.settings.mandate.is_granted():
             return False
         self.apply(MandateWithdrawn(self.clock.now()))
         return True
@@ -121,9 +121,11 @@ class Node:
     def keyring_for_encryption(self) -> Keyring:
         """Return the keyring if this server may encrypt now. Otherwise, raise an error that says why not."""
         self.step_down_if_unmandated()
-        keyring = self.keyring_for_decryption()
+        keyring = self.keyring_holder.keyring
+        if keyring is None:
+            raise self.health.no_keyring_error()
         is_usable = keyring.backed_up and self.view.rollback.encrypt_refusal(keyring) is None
-        if is_usable and not self.keyring_holder.is_cached and is_attached(self.state, self.clock.monotonic()):
+        if is_usable and self.keyring_holder.expiry is None and is_attached(self.state, self.clock.monotonic()):
             return keyring
         if (refusal := self.health.encrypt_refusal()) is not None:
             raise refusal

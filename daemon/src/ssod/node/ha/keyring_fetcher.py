@@ -72,8 +72,8 @@ class KeyringFetcher:
             await self.fetch(master, 0, FETCH_TIMEOUT)
 
     async def fetch(self, master: ServerRecord, wait: float, timeout: float | None = None) -> bool:
-        """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. Returns whether this
-        server is attached afterwards.
+        """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. `timeout` limits
+        the whole request. Returns whether this server is attached afterwards.
         """
         node = self._node
         etag = self._master_etags.get(held.etag, held.etag) if (held := node.keyring) else None

@@ -49,18 +49,14 @@ class MasterLease:
         DatabaseUnavailable.
 
         The confirmation counts from `started`, the time of the request, because the answer may have taken long. `read_number` is
-        the number of the caller's read of the database. If the result of a later read was used already, this
-        confirmation does not change the server's state.
+        the number of the caller's read of the database. If the result of a later read was used already, this confirmation does
+        not change the server's state.
         """
         state = self._node.state
         if state.mastership is Mastership.PASSIVE or not await self._renew(state.epoch):
             return False
-        now = self._node.state
-        if (
-            read_number >= self._node.view.reads.last_accepted
-            and now.epoch == state.epoch
-            and now.mastership is not Mastership.PASSIVE
-        ):
+        latest, is_newest = self._node.state, read_number >= self._node.view.reads.last_accepted
+        if is_newest and latest.epoch == state.epoch and latest.mastership is not Mastership.PASSIVE:
             self._node.apply(EnvironmentRead(state.server, state.epoch, started))
         return True
 

@@ -33,7 +33,7 @@ class HaPorts(NamedTuple):
 
 
 class HaServices:
-    """A constructor takes from it the parts that its class needs."""
+    """These objects, connected with each other. A class takes those that it needs in its constructor."""
 
     def __init__(self, node: Node, ports: HaPorts, keyring_store: KeyringStore, ledger_store: LedgerStore) -> None:
         executor, peers, audit, warn = ports.executor, ports.peers, ports.audit, ports.warn
