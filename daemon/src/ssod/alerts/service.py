@@ -85,8 +85,8 @@ class AlertService:
             self._outage_notified_at = now.utc
             self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", now.utc, None))
         elif not lost and self._outage_notified_at is not None:
-            began, self._outage_notified_at = self._outage_notified_at, None
-            self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", began, now.utc))
+            started, self._outage_notified_at = self._outage_notified_at, None
+            self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", started, now.utc))
         return lost
 
     async def _check_conditions(self) -> None:

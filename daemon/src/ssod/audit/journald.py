@@ -110,11 +110,11 @@ class JournalMirror:
                 return False
         elif line.act not in READ_ACTIONS:
             return True
-        what, now = (line.caller, line.act, line.subject, line.outcome), self._monotonic()
-        if now - self._sent.get(what, float("-inf")) < REPEAT_SECONDS:
+        key, now = (line.caller, line.act, line.subject, line.outcome), self._monotonic()
+        if now - self._sent.get(key, float("-inf")) < REPEAT_SECONDS:
             return False
-        self._sent[what] = now
-        self._sent.move_to_end(what)
+        self._sent[key] = now
+        self._sent.move_to_end(key)
         if len(self._sent) > MAX_TRACKED:
             self._sent.popitem(last=False)
         return True

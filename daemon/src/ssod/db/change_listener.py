@@ -91,14 +91,14 @@ class PostgresListener:
         """Nothing to do, because PostgreSQL sends notifications."""
 
     def receive(self) -> list[Change]:
-        wire, payloads = self._connection.pgconn, []
+        pgconn, payloads = self._connection.pgconn, []
         try:
             # Read everything now, including the end of a closed connection. uvloop reports a closed connection only once, and the
             # driver does not notice it in its first read.
-            wire.consume_input()
+            pgconn.consume_input()
             while self._poller.poll(0):
-                wire.consume_input()
-            while (notify := wire.notifies()) is not None:
+                pgconn.consume_input()
+            while (notify := pgconn.notifies()) is not None:
                 sent = notify.extra.decode()
                 if notify.relname.decode() == ORIGIN_CHANNEL:
                     self._origin = sent

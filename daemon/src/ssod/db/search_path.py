@@ -99,9 +99,9 @@ def _schema_from_settings(session: _Session, restored: bool) -> str:
     unnamed = [each for each in own if session.is_default(session.first(each.created_with or ""))]
     if is_general and len(unnamed) == 1:
         return unnamed[0].schema
-    if doubtful := own if session.is_default(first) else unnamed:
+    if ambiguous := own if session.is_default(first) else unnamed:
         raise AmbiguousSchema(
-            f"this role has an SSO database in the schema {', '.join(each.schema for each in doubtful)}, which is not in the "
+            f"this role has an SSO database in the schema {', '.join(each.schema for each in ambiguous)}, which is not in the "
             f"search_path ({session.path}): name the schema of this environment in the URL, with options=-csearch_path%3DSCHEMA"
         )
     return _first_usable(session)

@@ -16,7 +16,7 @@ Resolver = Callable[[str], list[str]]
 
 def resolve_host(host: str) -> list[str]:
     """Ask the system for the addresses of a host. Blocks. Raises OSError."""
-    return list(dict.fromkeys(str(found[4][0]) for found in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
+    return list(dict.fromkeys(str(info[4][0]) for info in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
 
 
 class _Lookup:
@@ -75,12 +75,12 @@ class DnsCache:
 
     def _run_lookup(self, host: str, lookup: _Lookup) -> None:
         try:
-            found = self._resolve(host)
+            addresses = self._resolve(host)
         except OSError as error:
-            found, lookup.error = [], error
+            addresses, lookup.error = [], error
         with self._lock:
-            if found:
-                self._addresses[host] = found
+            if addresses:
+                self._addresses[host] = addresses
             if time.monotonic() - lookup.started > self._slow_after:
                 self._slow_hosts.add(host)
             else:

@@ -65,21 +65,21 @@ class Message(msgspec.Struct, frozen=True, rename="camel"):
     truncated_alerts: int
 
 
-def encode_message(occurrence: AlertEvent, origin: AlertSource) -> bytes:
+def encode_message(alert_event: AlertEvent, origin: AlertSource) -> bytes:
     """The body of the webhook request, which a hook program reads from its standard input."""
-    kind = KINDS[occurrence.event]
-    group = {"alertname": occurrence.event, "environment": origin.environment}
-    server = {"server": occurrence.subject} if occurrence.subject else {}
+    kind = KINDS[alert_event.event]
+    group = {"alertname": alert_event.event, "environment": origin.environment}
+    server = {"server": alert_event.subject} if alert_event.subject else {}
     labels = dict(sorted({**group, "severity": kind.severity.value, **server}.items()))
     annotations = {
-        "description": f"{occurrence.detail} {kind.description}".strip(),
+        "description": f"{alert_event.detail} {kind.description}".strip(),
         "runbook_url": f"{origin.runbooks.rstrip('/')}/{kind.runbook}.md",
-        "summary": kind.summary.format(environment=origin.environment, server=occurrence.subject, value=occurrence.value),
+        "summary": kind.summary.format(environment=origin.environment, server=alert_event.subject, value=alert_event.value),
     }
-    status = "firing" if occurrence.ended_at is None else "resolved"
-    ends_at = _format_time(occurrence.ended_at) if occurrence.ended_at is not None else _NO_TIME
+    status = "firing" if alert_event.ended_at is None else "resolved"
+    ends_at = _format_time(alert_event.ended_at) if alert_event.ended_at is not None else _NO_TIME
     url = f"https://{origin.address}"
-    alert = Alert(status, labels, annotations, _format_time(occurrence.began_at), ends_at, f"{url}/metrics", fingerprint(labels))
+    alert = Alert(status, labels, annotations, _format_time(alert_event.began_at), ends_at, f"{url}/metrics", fingerprint(labels))
     key = "{}:{" + ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group.items()) + "}"
     return msgspec.json.encode(Message(RECEIVER, status, [alert], group, labels, annotations, url, "4", key, 0))
 

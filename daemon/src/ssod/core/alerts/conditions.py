@@ -72,8 +72,8 @@ class EnvironmentView(NamedTuple):
     """The environment as the database shows it, at `now` by the database's clock (seconds since 1970).
 
     `confirmed_at` is when the master last confirmed that it is active, or None if it has not done so since its promotion. `servers`
-    is None if the servers were not read. `created_at` is when the current secret was created. `said` has the last report of each
-    standby about itself.
+    is None if the servers were not read. `created_at` is when the current secret was created. `standby_reports` has the last report
+    of each standby about itself.
     """
 
     now: float
@@ -88,15 +88,15 @@ class EnvironmentView(NamedTuple):
     standby_reports: tuple[StandbyReport, ...] = ()
 
 
-def ineligibility_reasons(standby: ServerView, said: StandbyReport | None, key_id: str | None, epoch: int) -> tuple[str, ...]:
-    """Why this standby cannot become the master. `said` is its own report of the reasons. Without this report, only the standby's
-    sealed copy of the keyring is checked.
+def ineligibility_reasons(standby: ServerView, report: StandbyReport | None, key_id: str | None, epoch: int) -> tuple[str, ...]:
+    """Why this standby cannot become the master. `report` has the reasons that it has reported. Without this report, only the
+    standby's sealed copy of the keyring is checked.
     """
     if standby.epoch is not None and standby.epoch < epoch:
         # A working server would have reported the present epoch. This one has not, so it is probably the lost master.
         return (f"it has said nothing since epoch {epoch} began",)
-    if said is not None:
-        return said.problems
+    if report is not None:
+        return report.problems
     return (NO_SEALED_COPY,) if key_id is not None and standby.sealed_key_id != key_id else ()
 
 
@@ -138,19 +138,19 @@ def _local_conditions(local: LocalState, view: EnvironmentView | None, threshold
 def _master_conditions(view: EnvironmentView) -> Iterator[Condition]:
     # In epoch 0, the environment has never had a master, so none is lost.
     lost = view.epoch > 0 and not has_master(view)
-    held = max(0.0, view.now - view.confirmed_at) if lost and view.confirmed_at is not None else 0.0
-    yield Condition(MASTER_LOST, "", lost, held)
+    lost_for = max(0.0, view.now - view.confirmed_at) if lost and view.confirmed_at is not None else 0.0
+    yield Condition(MASTER_LOST, "", lost, lost_for)
 
 
-def _takeover_conditions(news: TakeoverSummary, servers: tuple[ServerView, ...]) -> Iterator[Condition]:
-    yield Condition(TAKEOVERS_PAUSED, "", news.paused)
-    yield Condition(TAKEOVERS_STOPPED, "", news.stopped)
-    replaced = news.replaced
+def _takeover_conditions(takeovers: TakeoverSummary, servers: tuple[ServerView, ...]) -> Iterator[Condition]:
+    yield Condition(TAKEOVERS_PAUSED, "", takeovers.paused)
+    yield Condition(TAKEOVERS_STOPPED, "", takeovers.stopped)
+    replaced = takeovers.replaced
     for each in servers:
         if each.may_become_master:
-            holds = replaced is not None and replaced.server == each.name
-            said = f"{replaced.describe()}." if replaced is not None and holds else ""
-            yield Condition(MASTER_REPLACED, each.name, holds, detail=said)
+            is_active = replaced is not None and replaced.server == each.name
+            detail = f"{replaced.describe()}." if replaced is not None and is_active else ""
+            yield Condition(MASTER_REPLACED, each.name, is_active, detail=detail)
 
 
 def _environment_conditions(
@@ -166,9 +166,9 @@ def _environment_conditions(
         reporting = [each for each in servers if each.name not in silent]
         yield Condition(KEY_IDS_DIFFER, "", any(each.key_id not in {None, view.key_id} for each in reporting))
         standbys = [each for each in servers if each.may_become_master and each.name != name]
-        said = {each.server: each for each in view.standby_reports if view.now - each.at <= STALE_AFTER_SECONDS}
+        reports = {each.server: each for each in view.standby_reports if view.now - each.at <= STALE_AFTER_SECONDS}
         ready = [each for each in standbys if each.name not in silent]
-        ready = [each for each in ready if not ineligibility_reasons(each, said.get(each.name), view.key_id, view.epoch)]
+        ready = [each for each in ready if not ineligibility_reasons(each, reports.get(each.name), view.key_id, view.epoch)]
         yield Condition(NO_STANDBY, "", bool(standbys) and not ready)
     if view.created_at is not None:
         old = (now - view.created_at).total_seconds() > thresholds.secret_days * 86400
