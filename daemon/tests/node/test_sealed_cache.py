@@ -15,7 +15,7 @@ from ssod.access.revocation_repository import CertificateRepository
 from ssod.common.ports import KeyringResponse
 from ssod.db.records import Certificate
 from ssod.errors import MasterLost, NoKeyring
-from ssod.node.keyring_store import create_sealing
+from ssod.node.keyring_store import create_keyring_store
 from ssod.seal.keys import CREDENTIAL, InMemoryKey, SealUnavailable
 from ssod.seal.sealed_file import is_cache
 
@@ -230,10 +230,10 @@ def test_sealed_cache_is_destroyed_when_it_is_turned_off(run: Run) -> None:
         _, s1, _ = await start_with_ciphertext(world)
         world.cache_max_age = 0
         path, disk = world.root / "s1.sealed", s1.ha.keyring_store._disk
-        create_sealing(s1.node, disk, s1.warnings.append, path, lambda: pytest.fail("no key is needed"), 0)
+        create_keyring_store(s1.node, disk, s1.warnings.append, path, lambda: pytest.fail("no key is needed"), 0)
         assert not path.exists()
         copy = world.root / "m1.sealed"
-        create_sealing(s1.node, disk, s1.warnings.append, copy, lambda: pytest.fail("no key is needed"), 0)
+        create_keyring_store(s1.node, disk, s1.warnings.append, copy, lambda: pytest.fail("no key is needed"), 0)
         assert copy.exists()
 
     run(scenario)

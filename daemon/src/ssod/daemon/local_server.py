@@ -21,9 +21,9 @@ from ssod.daemon.resources import Resources
 from ssod.daemon.wiring import Services
 from ssod.node.context import Context
 from ssod.node.ha.services import HaPorts, HaServices
-from ssod.node.keyring_store import KeyringStore, create_sealing
+from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
-from ssod.node.mandate import ClusterMandate, OperatorMandate
+from ssod.node.mandate import FileMandate
 from ssod.node.own_certificate import OwnCertificate
 from ssod.node.state import Node, NodeSettings
 from ssod.rotation.worker_client import ReEncryptionWorker
@@ -64,7 +64,7 @@ class LocalServer:
 
 def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSettings:
     return NodeSettings(
-        ClusterMandate(master.mandate_file) if master.managed_by == "cluster" else OperatorMandate(),
+        FileMandate(master.mandate_file if master.managed_by == "cluster" else None),
         server.may_become_master,
         master.encrypt_while_detached == "allow",
         PromotionPolicy(master.promotion == "automatic", master.takeover_after, master.takeover_rank),
@@ -76,7 +76,7 @@ def _create_keyring_store(config: Config, node: Node, disk: BlockingExecutor) ->
     load_keys = partial(
         load_sealing_keys, sealing.provider, sealing.credential, Path(sealing.token), directory, credentials, os.urandom
     )
-    return create_sealing(node, disk, log.warning, directory / "keyring.sealed", load_keys, sealing.cache_max_age)
+    return create_keyring_store(node, disk, log.warning, directory / "keyring.sealed", load_keys, sealing.cache_max_age)
 
 
 def _log_message(message: LogMessage) -> None:

@@ -64,7 +64,7 @@ def match_to_database(keyring: Keyring, environment: Environment | None) -> Keyr
     return reconcile_keyring(keyring, environment) if environment.current_key_id in opened else keyring
 
 
-def create_sealing(
+def create_keyring_store(
     node: Node,
     disk: BlockingExecutor,
     warn: Callable[[str], None],

@@ -138,18 +138,12 @@ def _passive_master_answered(state: State, event: MasterAnswered) -> Result:
     return after, (LogMessage(f"attached to master {event.master}, epoch {event.epoch}"),)
 
 
-def _log_if_newly_detached(state: State, after: State, event: MasterLost | MasterLeft) -> Result:
+def _passive_master_gone(state: State, event: MasterLost | MasterLeft) -> Result:
+    has_left = isinstance(event, MasterLeft)
+    after = _hand_over(state, state, event.reason, event.at) if has_left else _detach(state, event.reason, event.at)
     if state.attachment is Attachment.DETACHED:
         return after, ()
     return after, (LogMessage(f"detached: {event.reason}", is_warning=True),)
-
-
-def _passive_master_lost(state: State, event: MasterLost) -> Result:
-    return _log_if_newly_detached(state, _detach(state, event.reason, event.at), event)
-
-
-def _passive_master_left(state: State, event: MasterLeft) -> Result:
-    return _log_if_newly_detached(state, _hand_over(state, state, event.reason, event.at), event)
 
 
 def _database_lost(state: State, event: DatabaseLost) -> Result:
@@ -235,8 +229,8 @@ TRANSITIONS: dict[tuple[Mastership, type[Event]], Callable[..., Result]] = {
     (_P, EnvironmentRead): _passive_environment_read,
     (_P, DatabaseLost): _database_lost,
     (_P, MasterAnswered): _passive_master_answered,
-    (_P, MasterLost): _passive_master_lost,
-    (_P, MasterLeft): _passive_master_left,
+    (_P, MasterLost): _passive_master_gone,
+    (_P, MasterLeft): _passive_master_gone,
     (_P, Deactivated): _passive_deactivated,
     (_P, MandateWithdrawn): _ignore,
     (_A, EnvironmentRead): _master_environment_read,
