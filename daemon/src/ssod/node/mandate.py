@@ -5,6 +5,7 @@ cluster creates and removes.
 from __future__ import annotations
 
 import os
+from typing import Literal
 
 
 class FileMandate:
@@ -13,7 +14,7 @@ class FileMandate:
     def __init__(self, path: str | None) -> None:
         """Without a cluster, `path` is None, and the mandate is always granted."""
         self._path = path
-        self.managed_by = "operator" if path is None else "cluster"
+        self.managed_by: Literal["operator", "cluster"] = "operator" if path is None else "cluster"
 
     def is_granted(self) -> bool:
         return self._path is None or os.path.exists(self._path)  # if the file cannot be checked, there is no mandate
