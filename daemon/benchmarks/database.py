@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import psycopg
-from figures import Figure, Limit, against, alone, paired
+from figures import Figure, Limit, compared_figure, paired_figure, single_figure
 from floating import FloatingAddress
 from holdfast import pid_of
 from load import LoadFailed
@@ -37,14 +37,14 @@ STATEMENTS = 7  # in one transaction of pgbench, with BEGIN and END
 APPLICATIONS = 10
 # The servers need this time to notice the lost connection, connect to the other database, and read there what they keep copies of.
 SETTLE_SECONDS = 6.0
-AT_ONCE = 6
+PARALLEL_STARTS = 6
 
 # Settings of both databases. They prevent background work, which would slow down some runs but not others.
-_STEADY = ("max_connections=400", "shared_buffers=512MB", "autovacuum=off", "checkpoint_timeout=1h", "max_wal_size=8GB")
+_SETTINGS = ("max_connections=400", "shared_buffers=512MB", "autovacuum=off", "checkpoint_timeout=1h", "max_wal_size=8GB")
 _FLEET = "SELECT pid FROM pg_stat_activity WHERE application_name = 'ssod'"
 # The number of transactions, and the number of statements. pg_stat_statements does not count the empty statement with which
 # SQLAlchemy tests a pooled connection, so one statement is added for each transaction.
-_ASKED = """
+_ACTIVITY_QUERY = """
 SELECT xact_commit + xact_rollback, xact_commit + xact_rollback + (
     SELECT coalesce(sum(calls) FILTER (WHERE query NOT IN ('COMMIT', 'ROLLBACK')), 0) FROM pg_stat_statements WHERE dbid = datid
 ) FROM pg_stat_database WHERE datname = 'sso'
@@ -62,7 +62,7 @@ class Database(Postgres):
     def __init__(self, authority: Authority, cpu: int, *, of: Postgres | None = None) -> None:
         super().__init__(authority, of=of)
         self._prefix = ["taskset", "-c", str(cpu), *self._prefix]
-        self._settings += _STEADY
+        self._settings += _SETTINGS
         if of is not None:  # load pg_stat_statements only in the copy, because it would slow down pgbench
             self._settings.append("shared_preload_libraries=pg_stat_statements")
 
@@ -112,7 +112,7 @@ class Run:
 
 
 @dataclass
-class Asked:
+class ServerLoad:
     """The load that the servers cause on the copy while they use it."""
 
     seconds: float = 0.0
@@ -125,7 +125,7 @@ class Site:
 
     def __init__(self, primary: Database, copy: Database, address: Address, count: int) -> None:
         self._primary, self._copy, self._address, self._count = primary, copy, address, count
-        self.asked = Asked()
+        self.asked = ServerLoad()
 
     def lead_to_primary(self, attached: bool) -> None:
         to, off = (self._primary, self._copy) if attached else (self._copy, self._primary)
@@ -156,9 +156,9 @@ class Site:
 
     def without(self, runs: int, seconds: float) -> list[Run]:
         """Run pgbench without the servers. They use the copy, and their transactions and statements there are counted."""
-        began, before = time.monotonic(), self._copy.rows(_ASKED)[0]
+        began, before = time.monotonic(), self._copy.rows(_ACTIVITY_QUERY)[0]
         done = [self.run(seconds) for _ in range(runs)]
-        after = self._copy.rows(_ASKED)[0]
+        after = self._copy.rows(_ACTIVITY_QUERY)[0]
         self.asked.seconds += time.monotonic() - began
         self.asked.transactions += int(after[0] - before[0])
         self.asked.statements += int(after[1] - before[1])
@@ -172,7 +172,7 @@ class Site:
         return found
 
 
-def _still(starting: list[Server]) -> int:
+def _count_unattached(starting: list[Server]) -> int:
     """Remove the attached servers from the list, and return how many are left."""
     starting[:] = [server for server in starting if not (server.answers() and server.status()["can_encrypt"])]
     return len(starting)
@@ -190,9 +190,9 @@ def attach(servers: Sequence[Server]) -> None:
         master.ok("PUT", f"/v1/servers/{server.name}", {"address": server.address, "may_become_master": False})
     starting: list[Server] = []
     for server in others:
-        wait_for(lambda: _still(starting) < AT_ONCE, "the servers before are attached", 60)
+        wait_for(lambda: _count_unattached(starting) < PARALLEL_STARTS, "the servers before are attached", 60)
         starting.append(server.start(wait=False))
-    wait_for(lambda: _still(starting) == 0, "all servers are attached", 60)
+    wait_for(lambda: _count_unattached(starting) == 0, "all servers are attached", 60)
 
 
 @contextlib.contextmanager
@@ -257,9 +257,9 @@ def cost(root: Path, count: int, pairs: int, seconds: float) -> list[Figure]:
     asked_of = [asked.transactions / asked.seconds], [asked.statements / asked.seconds]
     bench_rate = statistics.median(rate[1])
     return [
-        paired(f"pgbench, {count} servers attached", "transactions/s", rate[0], "without", rate[1], Limit(at_least=0.98)),
-        paired("", "transactions/CPU s", per_cpu[0], "without", per_cpu[1]),
-        alone("", "% of the CPU, for `ssod`", fleet),
-        against(f"database, {count} servers attached", "transactions/s", asked_of[0], "pgbench", [bench_rate]),
-        against("", "statements/s", asked_of[1], "pgbench", [bench_rate * STATEMENTS]),
+        paired_figure(f"pgbench, {count} servers attached", "transactions/s", rate[0], "without", rate[1], Limit(at_least=0.98)),
+        paired_figure("", "transactions/CPU s", per_cpu[0], "without", per_cpu[1]),
+        single_figure("", "% of the CPU, for `ssod`", fleet),
+        compared_figure(f"database, {count} servers attached", "transactions/s", asked_of[0], "pgbench", [bench_rate]),
+        compared_figure("", "statements/s", asked_of[1], "pgbench", [bench_rate * STATEMENTS]),
     ]

@@ -26,7 +26,7 @@ async def application(_scope: Any, receive: Any, send: Any) -> None:
     await send({"type": "http.response.body", "body": CONSTANT})
 
 
-def settled() -> Config:
+def apply_settings() -> Config:
     """The same settings as ssod's."""
     config = Config(
         application,
@@ -48,7 +48,7 @@ async def serve(path: str) -> None:
     loop = asyncio.get_running_loop()
     stopping = asyncio.Event()
     loop.add_signal_handler(signal.SIGTERM, stopping.set)
-    factory = partial(HttpToolsProtocol, config=settled(), server_state=ServerState(), app_state={})
+    factory = partial(HttpToolsProtocol, config=apply_settings(), server_state=ServerState(), app_state={})
     server = await loop.create_unix_server(factory, path)
     print("ready", flush=True)
     await stopping.wait()

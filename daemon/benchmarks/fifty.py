@@ -25,7 +25,7 @@ from ssod.system import tls
 
 REFRESH_SECONDS = 60.0
 # How many servers connect at the same time.
-AT_ONCE = 16
+PARALLEL_STARTS = 16
 _uniform = random.SystemRandom().uniform
 
 
@@ -34,15 +34,15 @@ def _master(name: str, address: str) -> ServerRecord:
     return ServerRecord(**{**blank, "name": name, "address": address, "may_become_master": True})  # type: ignore[arg-type]
 
 
-def _held(fetched: KeyringResponse) -> str:
+def _etag(fetched: KeyringResponse) -> str:
     assert fetched.keyring is not None, "the master has no secret"
     return fetched.keyring.etag
 
 
-async def first(peers: PeerClient, master: ServerRecord) -> str:
+async def fetch_first_keyring(peers: PeerClient, master: ServerRecord) -> str:
     while True:
         try:
-            return _held(await peers.fetch_keyring(master, None, 0))
+            return _etag(await peers.fetch_keyring(master, None, 0))
         except PeerFailed as error:
             print("failed", error, flush=True)
             await asyncio.sleep(1)  # as ssod does, before it asks again
@@ -75,15 +75,15 @@ def _clients(directory: Path) -> list[PeerClient]:
     return [PeerClient(partial(tls.client_context, each)) for each in files]
 
 
-async def live(directory: Path, name: str, address: str, attached: Path) -> None:
-    master, gate = _master(name, address), asyncio.Semaphore(AT_ONCE)
+async def run(directory: Path, name: str, address: str, attached: Path) -> None:
+    master, gate = _master(name, address), asyncio.Semaphore(PARALLEL_STARTS)
     clients = _clients(directory)
     left = len(clients)
 
     async def attach(peers: PeerClient) -> None:
         nonlocal left
         async with gate:
-            etag = await first(peers, master)
+            etag = await fetch_first_keyring(peers, master)
         left -= 1
         if left == 0:
             await asyncio.to_thread(attached.touch)
@@ -93,4 +93,4 @@ async def live(directory: Path, name: str, address: str, attached: Path) -> None
 
 
 if __name__ == "__main__":
-    uvloop.run(live(Path(sys.argv[1]), sys.argv[2], sys.argv[3], Path(sys.argv[4])))
+    uvloop.run(run(Path(sys.argv[1]), sys.argv[2], sys.argv[3], Path(sys.argv[4])))

@@ -24,7 +24,7 @@ class Summary(msgspec.Struct, frozen=True):
     rounds: list[float]
 
     @classmethod
-    def of(cls, values: Sequence[float]) -> Summary:
+    def from_values(cls, values: Sequence[float]) -> Summary:
         return cls(statistics.median(values), min(values), max(values), list(values))
 
     def text(self) -> str:
@@ -53,7 +53,7 @@ class Interval(msgspec.Struct, frozen=True):
     pairs: int
 
     @classmethod
-    def of(cls, ratios: Sequence[float], draws: int = 10_000) -> Interval:
+    def from_ratios(cls, ratios: Sequence[float], draws: int = 10_000) -> Interval:
         chance = random.Random(0)  # noqa: S311  the same ratios give the same interval
         medians = sorted(statistics.median(chance.choices(ratios, k=len(ratios))) for _ in range(draws))
         return cls(medians[draws * 25 // 1000], medians[draws * 975 // 1000], len(ratios))
@@ -92,26 +92,26 @@ class Figure(msgspec.Struct, frozen=True, omit_defaults=True):
         return word if sure else f"{word}, not sure"
 
 
-def alone(name: str, unit: str, values: Sequence[float], target: Limit | None = None) -> Figure:
-    ours = Summary.of(values)
+def single_figure(name: str, unit: str, values: Sequence[float], target: Limit | None = None) -> Figure:
+    ours = Summary.from_values(values)
     return Figure(name, unit, ours, target=target, met=target.met(ours.median) if target else None)
 
 
-def against(
+def compared_figure(
     name: str, unit: str, values: Sequence[float], other_name: str, others: Sequence[float], target: Limit | None = None
 ) -> Figure:
-    ratio = Summary.of([ours / other for ours, other in zip(values, others, strict=True)])
+    ratio = Summary.from_values([ours / other for ours, other in zip(values, others, strict=True)])
     met = target.met(ratio.median) if target else None
-    return Figure(name, unit, Summary.of(values), other_name, Summary.of(others), ratio, target, met)
+    return Figure(name, unit, Summary.from_values(values), other_name, Summary.from_values(others), ratio, target, met)
 
 
-def paired(
+def paired_figure(
     name: str, unit: str, values: Sequence[float], other_name: str, others: Sequence[float], target: Limit | None = None
 ) -> Figure:
     """Like `against`, but with a confidence interval, for ratios that are close to 1. With too few pairs, there is no verdict."""
-    figure = against(name, unit, values, other_name, others, target)
+    figure = compared_figure(name, unit, values, other_name, others, target)
     assert figure.ratio is not None
-    interval = Interval.of(figure.ratio.rounds)
+    interval = Interval.from_ratios(figure.ratio.rounds)
     return msgspec.structs.replace(figure, interval=interval, met=figure.met if interval.pairs >= _PAIRS_NEEDED else None)
 
 
@@ -157,7 +157,7 @@ def table(figures: Sequence[Figure]) -> str:
     return "\n".join(lines)
 
 
-def say(text: str) -> None:
+def log(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
@@ -172,5 +172,5 @@ def finish(figures: list[Figure], path: Path, *, quick: bool, versions: Mapping[
     path.write_bytes(msgspec.json.format(msgspec.json.encode(report), indent=2) + b"\n")
     print(table(figures))
     missed = report.missed()
-    say(f"{len(missed)} of {sum(figure.met is not None for figure in figures)} targets missed; written to {path}")
+    log(f"{len(missed)} of {sum(figure.met is not None for figure in figures)} targets missed; written to {path}")
     return 1 if missed else 0

@@ -37,7 +37,7 @@ from ssod.system import tls
 
 WAIT_SECONDS = 60
 # If a master refuses or does not answer, ssod waits this long before it asks again.
-AGAIN_SECONDS = 1.0
+RETRY_SECONDS = 1.0
 # ssod closes a connection that it has not used for this long.
 IDLE_SECONDS = 5.0
 
@@ -69,11 +69,11 @@ class Database:
         assert row is not None
         return row[0]
 
-    async def tell(self, followers: list[Follower]) -> None:
+    async def dispatch_notifications(self, followers: list[Follower]) -> None:
         """Let all servers read the database whenever it announces a change of the environment."""
         async for notification in self._line.notifies():
             if any(change.kind == "environment" for change in decode_changes([notification.payload])):
-                await asyncio.gather(*(follower.observe() for follower in followers))
+                await asyncio.gather(*(follower.sync() for follower in followers))
 
 
 class Follower:
@@ -91,7 +91,7 @@ class Follower:
         self._epoch = 0
         self._following: asyncio.Task[None] | None = None
 
-    async def observe(self) -> None:
+    async def sync(self) -> None:
         """Read the database, and follow the master that it names."""
         master = await self._database.master()
         if master == self._master:
@@ -107,14 +107,14 @@ class Follower:
     async def _follow(self, master: str) -> None:
         wait = 0
         while True:
-            if await self._ask(master, wait):
+            if await self._poll(master, wait):
                 wait = WAIT_SECONDS
             elif wait:
                 wait = 0  # ask once more at once
             else:
-                await asyncio.sleep(AGAIN_SECONDS)  # nothing reports that the master is back
+                await asyncio.sleep(RETRY_SECONDS)  # nothing reports that the master is back
 
-    async def _ask(self, master: str, wait: int) -> bool:
+    async def _poll(self, master: str, wait: int) -> bool:
         """Ask the master for a newer keyring. Returns whether it has answered as the master."""
         try:
             answered = await self._fetch(master, wait)
@@ -157,9 +157,9 @@ class Follower:
     async def answer(self, path: str, body: dict[str, object]) -> dict[str, object]:
         """What ssod answers to /v1/peer/notice and /v1/peer/look."""
         if path == "/v1/peer/notice":
-            await self.observe()
+            await self.sync()
             if self._master is not None:
-                await self._ask(self._master, 0)
+                await self._poll(self._master, 0)
         key_id = self._keyring.current.id.hex() if self._keyring is not None else None
         if path == "/v1/peer/notice":
             return {"name": self.name, "attached": self._attached, "key_id": key_id, "epoch": self._epoch, "version": __version__}
@@ -186,15 +186,15 @@ async def _serve(follower: Follower, reader: asyncio.StreamReader, writer: async
         writer.close()
 
 
-async def live(certificates: list[Path], address: str, port: int, url: str, masters: dict[str, str]) -> None:
+async def run(certificates: list[Path], address: str, port: int, url: str, masters: dict[str, str]) -> None:
     database = await Database.connect(url)
     followers = [Follower(certificate, masters, database) for certificate in certificates]
     for number, follower in enumerate(followers):
         await asyncio.start_server(partial(_serve, follower), address, port + number, ssl=follower.context)
-        await follower.observe()
-    await database.tell(followers)
+        await follower.sync()
+    await database.dispatch_notifications(followers)
 
 
 if __name__ == "__main__":
     found = sorted(Path(sys.argv[1]).glob("more*.pem"))
-    uvloop.run(live(found, sys.argv[2], int(sys.argv[3]), sys.argv[4], dict(each.split("=", 1) for each in sys.argv[5:])))
+    uvloop.run(run(found, sys.argv[2], int(sys.argv[3]), sys.argv[4], dict(each.split("=", 1) for each in sys.argv[5:])))

@@ -77,7 +77,7 @@ def requests_for(target: Target, seconds: float) -> int:
     return max(10 * CONNECTIONS, int(rate * seconds))
 
 
-def in_turn(targets: list[Target], rounds: int, seconds: float) -> dict[str, list[Run]]:
+def measure_interleaved(targets: list[Target], rounds: int, seconds: float) -> dict[str, list[Run]]:
     """Measure every target once in each round. So other programs on this host slow down all targets of a round in the same way."""
     counts = [requests_for(target, seconds) for target in targets]
     runs: dict[str, list[Run]] = {target.name: [] for target in targets}

@@ -7,7 +7,7 @@ import traceback
 from collections.abc import Callable
 from pathlib import Path
 
-from figures import Figure, finish, say
+from figures import Figure, finish, log
 from postgres import Postgres
 
 
@@ -18,7 +18,7 @@ def run(postgres: Postgres, measure: Callable[[Path], list[Figure]], report: Pat
         with tempfile.TemporaryDirectory(prefix="hf-bench-") as root:
             figures = measure(Path(root))
     except AssertionError as error:
-        say(str(error))
+        log(str(error))
         return 2
     except KeyboardInterrupt:
         return 130

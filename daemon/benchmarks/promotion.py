@@ -18,7 +18,7 @@ from pathlib import Path
 
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
-from figures import Figure, Limit, alone, say
+from figures import Figure, Limit, log, single_figure
 from pki import Authority
 from processes import running
 from waiting import wait_for
@@ -42,10 +42,10 @@ MASTERS_PORT = 7443
 FIRST_PORT = 20000
 LIMIT_SECONDS = 120.0
 # The target: how much longer a promotion may take with many servers than with the fewest.
-WANTED_SECONDS = 3.0
+TARGET_SECONDS = 3.0
 
 
-class EnvironmentsAuthority(Authority):
+class EnvironmentCa(Authority):
     """The CA of an environment, read from its control node."""
 
     def __init__(self, directory: Path) -> None:
@@ -82,7 +82,7 @@ class Followers:
         self._address = env.variables["m1"]["ansible_host"].rpartition(".")[0] + ".1"
 
     def enrol(self, inventory: Path) -> None:
-        authority = EnvironmentsAuthority(self._env.state / "control" / "pki")
+        authority = EnvironmentCa(self._env.state / "control" / "pki")
         authority.write(self._directory / "ca.pem")
         for name in self.names:
             authority.issue(self._directory, name)
@@ -156,7 +156,7 @@ def measure(root: Path, sizes: list[int], rounds: int) -> list[Figure]:
     inventory.write_text('{"sso_servers": {}}')
     figures: list[Figure] = []
     fewest = None
-    say("two masters and a database are made")
+    log("two masters and a database are made")
     try:
         with environment(inventory) as env:
             for size in sorted(sizes):
@@ -166,11 +166,11 @@ def measure(root: Path, sizes: list[int], rounds: int) -> list[Figure]:
                     found = [_promote(env, master, followers) for _ in range(rounds) for master in reversed(MASTERS)]
                     logins = _logins(env)
                 attached, whole = zip(*found, strict=True)
-                target = Limit(below=fewest + WANTED_SECONDS) if fewest is not None else None
+                target = Limit(below=fewest + TARGET_SECONDS) if fewest is not None else None
                 figures += [
-                    alone(f"promotion with {size:,} simulated servers, until the last is attached", "s", attached, target),
-                    alone("", "s, whole playbook", whole),
-                    alone("", "hosts that Ansible logs in to", [logins]),
+                    single_figure(f"promotion with {size:,} simulated servers, until the last is attached", "s", attached, target),
+                    single_figure("", "s, whole playbook", whole),
+                    single_figure("", "hosts that Ansible logs in to", [logins]),
                 ]
                 fewest = fewest if fewest is not None else figures[-3].ours.median
     except (HostError, subprocess.CalledProcessError) as error:

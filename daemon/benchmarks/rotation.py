@@ -24,7 +24,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
 import psycopg  # noqa: E402
-from figures import Figure, Limit, against, alone, say  # noqa: E402
+from figures import Figure, Limit, compared_figure, log, single_figure  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import IDENTITY, OWN_GROUP, Server, make_ready  # noqa: E402
@@ -76,7 +76,7 @@ def filled_server(root: Path, postgres: Postgres, count: int) -> Iterator[Server
         server.ok("PUT", "/v1/applications/app", {"enabled": True, "users": [OWN_GROUP], "fields": fields})
         for number in range(CONFIGS):
             server.ok("PUT", f"/v1/applications/app/config/c{number}", {"properties": {"password": f"p{number}"}})
-        say(f"filling the database with {count:,} values")
+        log(f"filling the database with {count:,} values")
         fill(server, url, count)
         yield server
     finally:
@@ -116,11 +116,11 @@ class Reader:
         return sorted(self.took)[len(self.took) * 99 // 100] * 1000
 
 
-def together_mb(pid: int) -> float:
+def total_resident_mb(pid: int) -> float:
     """Resident memory of a process and its children, in MB (10^6 bytes). Shared pages count once."""
     lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
     own = next(int(line.split()[1]) * 1024 / 1e6 for line in lines if line.startswith("Pss:"))
-    return own + sum(map(together_mb, map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split())))
+    return own + sum(map(total_resident_mb, map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split())))
 
 
 def rotate(server: Server, *options: str) -> float:
@@ -138,22 +138,22 @@ def measure(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Fig
     rates, before, during, memory = [], [], [], []
     with filled_server(root, postgres, count) as server:
         assert server.process is not None
-        say(f"re-encrypting {count:,} values, as fast as it goes")
+        log(f"re-encrypting {count:,} values, as fast as it goes")
         fastest = rotate(server, "--rate", "0")
         for number in range(rounds):
-            say(f"readers, round {number + 1} of {rounds}")
+            log(f"readers, round {number + 1} of {rounds}")
             with Reader(server) as quiet:
                 time.sleep(20)  # the reader measures during this time
             with Reader(server) as busy:
                 rates.append(rotate(server))
-            memory.append(together_mb(server.process.pid))
+            memory.append(total_resident_mb(server.process.pid))
             before.append(quiet.p99_ms())
             during.append(busy.p99_ms())
     return [
-        alone(f"re-encryption of {count:,} values", "values/s", rates, Limit(at_least=10_000)),
-        against("a read of a configuration meanwhile", "p99 ms", during, "before it", before, Limit(below=2)),
-        alone("re-encryption with --rate 0", "values/s", [fastest]),
-        alone("memory, with the process that re-encrypts", "MB", memory, Limit(below=MEMORY_MB)),
+        single_figure(f"re-encryption of {count:,} values", "values/s", rates, Limit(at_least=10_000)),
+        compared_figure("a read of a configuration meanwhile", "p99 ms", during, "before it", before, Limit(below=2)),
+        single_figure("re-encryption with --rate 0", "values/s", [fastest]),
+        single_figure("memory, with the process that re-encrypts", "MB", memory, Limit(below=MEMORY_MB)),
     ]
 
 

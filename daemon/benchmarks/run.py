@@ -30,9 +30,9 @@ import database  # noqa: E402
 import holdfast  # noqa: E402
 import openbao  # noqa: E402
 import published  # noqa: E402
-from figures import Figure, Limit, against, alone, finish, say  # noqa: E402
+from figures import Figure, Limit, compared_figure, finish, log, single_figure  # noqa: E402
 from holdfast import APPLICATION, Holdfast, pid_of  # noqa: E402
-from load import LoadFailed, Target, check_h2load, in_turn  # noqa: E402
+from load import LoadFailed, Target, check_h2load, measure_interleaved  # noqa: E402
 from openbao import OpenBao  # noqa: E402
 from processes import SERVER_CPU, cpu_seconds, pin, resident_mb, running  # noqa: E402
 from servers import OWN_GROUP, wait_for  # noqa: E402
@@ -129,10 +129,10 @@ class Loads:
         master.ok("PUT", f"/v1/applications/{STORE}/config/benchmark", {"properties": values})
         assert server.ok("GET", OUR_CONFIG)["properties"] == values
         # OpenBao prepares a new KV engine in the background.
-        wait_for(lambda: self._bao_takes(values), "OpenBao stores the values")
+        wait_for(lambda: self._bao_accepts(values), "OpenBao stores the values")
         assert self._bao.call("GET", BAO_CONFIG)["data"]["data"] == values
 
-    def _bao_takes(self, values: dict[str, str]) -> bool:
+    def _bao_accepts(self, values: dict[str, str]) -> bool:
         try:
             self._bao.call("POST", BAO_CONFIG, {"data": values})
         except AssertionError:
@@ -147,26 +147,26 @@ class Loads:
         path = f"/v1/transit/{act.removesuffix('-batch')}/benchmark"
         return Target("openbao", self._bao.pid, self._bao.socket, path, self._bodies.bao[act], {"x-vault-token": self._bao.token})
 
-    def one(self, act: str) -> list[Figure]:
+    def single_value(self, act: str) -> list[Figure]:
         empty = Target("empty", *self._empty, "/empty", self._bodies.ours[act])
-        runs = in_turn([empty, self._ssod(act), self._openbao(act)], self._plan.rounds, self._plan.seconds)
+        runs = measure_interleaved([empty, self._ssod(act), self._openbao(act)], self._plan.rounds, self._plan.seconds)
         rate = {name: [run.rate for run in of] for name, of in runs.items()}
         p50 = {name: [run.p50 for run in of] for name, of in runs.items()}
         p99 = {name: [run.p99 for run in of] for name, of in runs.items()}
         cpu = {name: [run.cpu for run in of] for name, of in runs.items()}
         return [
-            against(f"{act}, {VALUE_BYTES} bytes", "requests/s", rate["ssod"], "empty", rate["empty"], Limit(at_least=0.6)),
-            against("", "requests/s", rate["ssod"], "OpenBao", rate["openbao"], Limit(at_least=5)),
-            against("", "p50 µs", p50["ssod"], "OpenBao", p50["openbao"]),
-            against("", "p99 µs", p99["ssod"], "OpenBao", p99["openbao"]),
-            against("", "server CPU µs", cpu["ssod"], "empty", cpu["empty"]),
-            against("", "server CPU µs", cpu["ssod"], "OpenBao", cpu["openbao"]),
+            compared_figure(f"{act}, {VALUE_BYTES} bytes", "requests/s", rate["ssod"], "empty", rate["empty"], Limit(at_least=0.6)),
+            compared_figure("", "requests/s", rate["ssod"], "OpenBao", rate["openbao"], Limit(at_least=5)),
+            compared_figure("", "p50 µs", p50["ssod"], "OpenBao", p50["openbao"]),
+            compared_figure("", "p99 µs", p99["ssod"], "OpenBao", p99["openbao"]),
+            compared_figure("", "server CPU µs", cpu["ssod"], "empty", cpu["empty"]),
+            compared_figure("", "server CPU µs", cpu["ssod"], "OpenBao", cpu["openbao"]),
         ]
 
     def read(self) -> list[Figure]:
         """Measure reads of a whole configuration that was read before."""
         ours, bao = self._ours.server, self._bao
-        runs = in_turn(
+        runs = measure_interleaved(
             [
                 Target("ssod", pid_of(ours), ours.socket, OUR_CONFIG, None),
                 Target("kv", pid_of(ours), ours.socket, OUR_KV, None),
@@ -179,11 +179,11 @@ class Loads:
         name = f"read a configuration, {FIELDS} fields of {VALUE_BYTES} bytes, warm"
         kv = "OpenBao KV v2"
         return [
-            against(name, "requests/s", [r.rate for r in mine], kv, [r.rate for r in theirs], Limit(at_least=5)),
-            against("", "p50 µs", [r.p50 for r in mine], kv, [r.p50 for r in theirs]),
-            against("", "p99 µs", [r.p99 for r in mine], kv, [r.p99 for r in theirs]),
-            against("", "server CPU µs", [r.cpu for r in mine], kv, [r.cpu for r in theirs]),
-            against(
+            compared_figure(name, "requests/s", [r.rate for r in mine], kv, [r.rate for r in theirs], Limit(at_least=5)),
+            compared_figure("", "p50 µs", [r.p50 for r in mine], kv, [r.p50 for r in theirs]),
+            compared_figure("", "p99 µs", [r.p99 for r in mine], kv, [r.p99 for r in theirs]),
+            compared_figure("", "server CPU µs", [r.cpu for r in mine], kv, [r.cpu for r in theirs]),
+            compared_figure(
                 "the same, through the OpenBao API of `ssod`",
                 "server CPU µs",
                 [r.cpu for r in by_kv],
@@ -194,13 +194,13 @@ class Loads:
         ]
 
     def batch(self, act: str) -> list[Figure]:
-        runs = in_turn([self._ssod(act), self._openbao(act)], self._plan.rounds, self._plan.seconds)
+        runs = measure_interleaved([self._ssod(act), self._openbao(act)], self._plan.rounds, self._plan.seconds)
         wall = {name: [run.rate * BATCH for run in of] for name, of in runs.items()}
         core = {name: [BATCH / run.cpu * 1e6 for run in of] for name, of in runs.items()}
         return [
-            alone(f"{act}, {BATCH:,} x {VALUE_BYTES} bytes", "items/s a core", core["ssod"], Limit(at_least=150_000)),
-            against("", "items/s a core", core["ssod"], "OpenBao", core["openbao"]),
-            against("", "items/s", wall["ssod"], "OpenBao", wall["openbao"]),
+            single_figure(f"{act}, {BATCH:,} x {VALUE_BYTES} bytes", "items/s a core", core["ssod"], Limit(at_least=150_000)),
+            compared_figure("", "items/s a core", core["ssod"], "OpenBao", core["openbao"]),
+            compared_figure("", "items/s", wall["ssod"], "OpenBao", wall["openbao"]),
         ]
 
 
@@ -214,41 +214,41 @@ def idle(ours: Holdfast, seconds: float) -> list[Figure]:
         used, master_used = cpu_seconds(server) - before[0], cpu_seconds(master) - before[1]
         attached = f"master, {SERVERS} servers attached"
         return [
-            alone("attached server, idle", "MB resident", [resident_mb(server)], Limit(below=80)),
-            alone("", "% of a core", [used / passed * 100], Limit(below=0.5)),
-            alone(attached, "% of a core", [master_used / passed * 100], Limit(below=1)),
-            alone("", "MB resident", [resident_mb(master)]),
+            single_figure("attached server, idle", "MB resident", [resident_mb(server)], Limit(below=80)),
+            single_figure("", "% of a core", [used / passed * 100], Limit(below=0.5)),
+            single_figure(attached, "% of a core", [master_used / passed * 100], Limit(below=1)),
+            single_figure("", "MB resident", [resident_mb(master)]),
         ]
 
 
 def measure(plan: Plan, cache: Path) -> list[Figure]:
     with contextlib.ExitStack() as stack:
         root = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hf-bench-")))
-        say("starting the servers")
+        log("starting the servers")
         bao = stack.enter_context(openbao.started(cache, root))
         ours = stack.enter_context(holdfast.started(root))
         pin(pid_of(ours.server), SERVER_CPU)
         loads = Loads(root, plan, ours, bao, stack.enter_context(empty_handler(root)))
         figures = []
         for act in ("encrypt", "decrypt"):
-            say(f"{act}, one a request")
-            figures += loads.one(act)
-            say(f"{act}, {BATCH:,} a request")
+            log(f"{act}, one a request")
+            figures += loads.single_value(act)
+            log(f"{act}, {BATCH:,} a request")
             figures += loads.batch(f"{act}-batch")
-        say("a configuration, one a request")
+        log("a configuration, one a request")
         figures += loads.read()
-        say(f"idle, {plan.idle_seconds:.0f} s")
+        log(f"idle, {plan.idle_seconds:.0f} s")
         return figures + idle(ours, plan.idle_seconds)
 
 
 def measure_database(plan: Plan) -> list[Figure]:
     """Run this after the other servers have ended, because it uses both CPUs."""
-    say(f"the cost to the database, {plan.pairs} pairs of pgbench")
+    log(f"the cost to the database, {plan.pairs} pairs of pgbench")
     with tempfile.TemporaryDirectory(prefix="hf-bench-") as root:
         return database.cost(Path(root), SERVERS, plan.pairs, plan.pgbench_seconds)
 
 
-def _ended(number: int, _frame: object) -> None:
+def _exit_on_signal(number: int, _frame: object) -> None:
     raise SystemExit(128 + number)
 
 
@@ -259,7 +259,7 @@ def main() -> int:
     parser.add_argument("--report", type=Path, help="default: reports/benchmark.json; of --database: benchmark-database.json")
     parser.add_argument("--cache", type=Path, default=REPOSITORY / ".cache" / "benchmarks", help="where OpenBao's binary is kept")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, _ended)  # raise an exception on SIGTERM, so that all started processes are ended
+    signal.signal(signal.SIGTERM, _exit_on_signal)  # raise an exception on SIGTERM, so that all started processes are ended
     try:
         check_h2load()
         plan = QUICK if options.quick and not options.database else FULL
@@ -267,7 +267,7 @@ def main() -> int:
         if plan.pairs:
             figures += measure_database(plan)
     except (LoadFailed, AssertionError) as error:  # AssertionError: `wait_for` waited for too long
-        say(str(error))
+        log(str(error))
         return 2
     except KeyboardInterrupt:
         return 130
@@ -275,7 +275,7 @@ def main() -> int:
         traceback.print_exc()  # an uncaught exception would give exit code 1, which means that a target was missed
         return 2
     for each in published.regressions(figures, published.published(published.PAGE.read_text(encoding="utf-8"))):
-        say(each)
+        log(each)
     path = options.report or REPOSITORY / "reports" / ("benchmark-database.json" if options.database else "benchmark.json")
     return finish(figures, path, quick=options.quick, versions={"openbao": openbao.VERSION})
 

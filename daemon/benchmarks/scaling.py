@@ -29,7 +29,7 @@ import on_postgres  # noqa: E402
 import promotion  # noqa: E402
 import psycopg  # noqa: E402
 from database import attach  # noqa: E402
-from figures import Figure, Limit, alone, say  # noqa: E402
+from figures import Figure, Limit, log, single_figure  # noqa: E402
 from holdfast import FIFTY, pid_of  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
@@ -44,20 +44,20 @@ from ssod.db.migrations import migrate  # noqa: E402
 APPLICATION = "billing"
 ENCRYPT = json.dumps({"application": APPLICATION, "context": "c", "plaintext": base64.b64encode(b"value").decode()})
 # How often each server is asked which key it encrypts with. This is also the precision of the result.
-LOOK_SECONDS = 0.02
+POLL_SECONDS = 0.02
 # How many servers one process simulates.
-A_PROCESS = 1250
+SERVERS_PER_PROCESS = 1250
 # How many files a process opens besides its connections.
-FILES_BESIDE = 500
+SPARE_FILES = 500
 # The measurement fails after these time limits. Attaching may take one minute, plus SECONDS_A_SERVER for each server. The second
 # limit is for everything else.
-SECONDS_A_SERVER = 0.1
+SECONDS_PER_SERVER = 0.1
 LIMIT_SECONDS = 120.0
 # The target: how soon the last server must have a new keyring.
-WANTED_SECONDS = 2.0
+TARGET_SECONDS = 2.0
 
 
-class Roomy(Postgres):
+class LargePostgres(Postgres):
     """A PostgreSQL that allows the connections of many servers."""
 
     def __init__(self) -> None:
@@ -113,7 +113,7 @@ def switch(servers: list[Server], url: str) -> float:
     while told is not None and waiting:
         waiting = [connection for connection in waiting if key_in_use(connection) in old]
         assert time.monotonic() - began < LIMIT_SECONDS, f"{len(waiting)} servers do not use the new key"
-        time.sleep(LOOK_SECONDS)  # without this pause, the requests would slow the servers down
+        time.sleep(POLL_SECONDS)  # without this pause, the requests would slow the servers down
     took = time.monotonic() - began
     thread.join()
     for connection in connections:
@@ -122,16 +122,16 @@ def switch(servers: list[Server], url: str) -> float:
     return took
 
 
-def real(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Figure]:
-    say(f"{count} real servers are started")
+def measure_real(root: Path, postgres: Postgres, count: int, rounds: int) -> list[Figure]:
+    log(f"{count} real servers are started")
     with environment(root / "real", postgres, count) as servers:
         url = _url_of(servers[0])
         took = []
         for number in range(rounds):
             took.append(switch(servers, url))
-            say(f"round {number + 1} of {rounds}: the last server used the new key after {took[-1]:.2f} s")
+            log(f"round {number + 1} of {rounds}: the last server used the new key after {took[-1]:.2f} s")
             assert servers[0].ok("POST", "/v1/secret/rotation/renew", {})["last"] is None
-    return [alone(f"from the switch to the last of {count} servers", "s", took, Limit(below=WANTED_SECONDS))]
+    return [single_figure(f"from the switch to the last of {count} servers", "s", took, Limit(below=TARGET_SECONDS))]
 
 
 def _url_of(server: Server) -> str:
@@ -140,7 +140,7 @@ def _url_of(server: Server) -> str:
     return line.partition('"')[2].rpartition('"')[0].replace("+psycopg", "")
 
 
-class Crowd:
+class SimulatedServers:
     """Simulated servers that follow one master. Each has its own certificate, TLS connection and long poll."""
 
     def __init__(self, root: Path, master: Server, count: int) -> None:
@@ -148,7 +148,7 @@ class Crowd:
         self._master = master
         self.count = count
         self._names = [f"more{number:05}" for number in range(count)]
-        parts = [self._names[first : first + A_PROCESS] for first in range(0, count, A_PROCESS)]
+        parts = [self._names[first : first + SERVERS_PER_PROCESS] for first in range(0, count, SERVERS_PER_PROCESS)]
         self._directories = [self._certificates(part) for part in parts]
 
     def enrol(self) -> None:
@@ -166,7 +166,7 @@ class Crowd:
             command = [sys.executable, str(FIFTY), str(directory), self._master.name, self._master.address]
             with (directory / "said").open("wb") as said:
                 stack.enter_context(running([*command, str(directory / "attached")], stdout=said))
-        patience = 60 + self.count * SECONDS_A_SERVER
+        patience = 60 + self.count * SECONDS_PER_SERVER
         wait_for(lambda: all((each / "attached").exists() for each in self._directories), "all are attached", patience)
         return time.monotonic() - began
 
@@ -196,14 +196,14 @@ class Crowd:
         )
         return max(moments())
 
-    def reach(self) -> float:
+    def time_distribution(self) -> float:
         """The seconds from the request for a new secret until the last server has the new keyring."""
         began = time.monotonic()
         prepared = self._master.ok("POST", "/v1/secret/rotation/prepare", {})
         assert prepared["changed"], prepared
         return self.last("new", began)
 
-    def return_to(self) -> float:
+    def time_reconnect(self) -> float:
         """Kill the master and start it again. Returns the seconds from its start until the last server is attached."""
         self._master.stop(signal.SIGKILL)
         began = time.monotonic()
@@ -211,43 +211,43 @@ class Crowd:
         return self.last("back", began)
 
 
-def simulated(root: Path, postgres: Postgres, size: int, idle: float) -> list[Figure]:
+def measure_simulated(root: Path, postgres: Postgres, size: int, idle: float) -> list[Figure]:
     """Measure a master that has `size` simulated servers and no other load."""
-    say(f"{size:,} simulated servers are started")
+    log(f"{size:,} simulated servers are started")
     with contextlib.ExitStack() as stack:
         (master,) = stack.enter_context(environment(root / f"crowd{size}", postgres, 0))
-        return _measured(Crowd(root, master, size), master, size, idle, stack)
+        return _measured(SimulatedServers(root, master, size), master, size, idle, stack)
 
 
-def _measured(crowd: Crowd, master: Server, size: int, idle: float, stack: contextlib.ExitStack) -> list[Figure]:
+def _measured(simulation: SimulatedServers, master: Server, size: int, idle: float, stack: contextlib.ExitStack) -> list[Figure]:
     pid = pid_of(master)
-    crowd.enrol()
+    simulation.enrol()
     alone_mb, before = resident_mb(pid), cpu_seconds(pid)
-    rate = size / crowd.attach(stack)
+    rate = size / simulation.attach(stack)
     handshakes = (cpu_seconds(pid) - before) / size
-    say(f"{size:,} servers are attached; the master is measured for {idle:.0f} s")
+    log(f"{size:,} servers are attached; the master is measured for {idle:.0f} s")
     began, used = time.monotonic(), cpu_seconds(pid)
     time.sleep(idle)  # the CPU time of the master during this time is measured
     load = (cpu_seconds(pid) - used) / (time.monotonic() - began) * 100
     memory = resident_mb(pid)
     used = cpu_seconds(pid)
-    reached = crowd.reach()
+    reached = simulation.time_distribution()
     spent = cpu_seconds(pid) - used
-    failed = crowd.failures()
-    say(f"the last of {size:,} held the new keyring after {reached:.2f} s; {failed} questions failed")
-    back = crowd.return_to()
+    failed = simulation.failures()
+    log(f"the last of {size:,} held the new keyring after {reached:.2f} s; {failed} questions failed")
+    back = simulation.time_reconnect()
     return [
-        alone(f"{size:,} servers wait on one master", "MB resident", [memory]),
-        alone("", "kB a server", [(memory - alone_mb) * 1000 / size]),
-        alone("", "% of a core", [load]),
-        alone("to attach them all", "servers/s", [rate]),
-        alone("", "master CPU ms a server", [handshakes * 1000]),
-        alone("until the last holds a new keyring", "s", [reached]),
-        alone("", "master CPU ms a server", [spent / size * 1000]),
-        alone("", "questions that failed", [float(failed)]),
-        alone(f"servers that it reaches in {WANTED_SECONDS:g} s", "servers", [size * WANTED_SECONDS / reached]),
-        alone("", "by its CPU alone", [size * WANTED_SECONDS / spent]),
-        alone("until all are back after its restart", "s", [back]),
+        single_figure(f"{size:,} servers wait on one master", "MB resident", [memory]),
+        single_figure("", "kB a server", [(memory - alone_mb) * 1000 / size]),
+        single_figure("", "% of a core", [load]),
+        single_figure("to attach them all", "servers/s", [rate]),
+        single_figure("", "master CPU ms a server", [handshakes * 1000]),
+        single_figure("until the last holds a new keyring", "s", [reached]),
+        single_figure("", "master CPU ms a server", [spent / size * 1000]),
+        single_figure("", "questions that failed", [float(failed)]),
+        single_figure(f"servers that it reaches in {TARGET_SECONDS:g} s", "servers", [size * TARGET_SECONDS / reached]),
+        single_figure("", "by its CPU alone", [size * TARGET_SECONDS / spent]),
+        single_figure("until all are back after its restart", "s", [back]),
     ]
 
 
@@ -266,19 +266,19 @@ def main() -> int:
     count = options.real if options.real is not None else 5 if options.quick else 50
     sizes = options.simulated if options.simulated is not None else [200] if options.quick else [1000, 5000]
     promotions = options.promotion if options.promotion is not None else [] if options.quick else [5, 500]
-    needed = max([count, *sizes, *promotions]) + FILES_BESIDE
+    needed = max([count, *sizes, *promotions]) + SPARE_FILES
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard != resource.RLIM_INFINITY and hard < needed:
-        say(f"a process may open {hard} files here, {needed} are needed: raise `ulimit -Hn`, then run this again")
+        log(f"a process may open {hard} files here, {needed} are needed: raise `ulimit -Hn`, then run this again")
         return 2
     if soft < needed:
         resource.setrlimit(resource.RLIMIT_NOFILE, (needed, hard))
-    postgres = Roomy()
+    postgres = LargePostgres()
 
     def measure(root: Path) -> list[Figure]:
-        figures = real(root, postgres, count, 2 if options.quick else 5) if count else []
+        figures = measure_real(root, postgres, count, 2 if options.quick else 5) if count else []
         for size in sizes:
-            figures += simulated(root, postgres, size, 20 if options.quick else 66)
+            figures += measure_simulated(root, postgres, size, 20 if options.quick else 66)
         if promotions:
             figures += promotion.measure(root, promotions, 1 if options.quick else 3)
         return figures

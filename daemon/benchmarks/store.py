@@ -23,7 +23,7 @@ REPOSITORY = HERE.parents[1]
 sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support")]
 
 import on_postgres  # noqa: E402
-from figures import Figure, Limit, against, alone, say  # noqa: E402
+from figures import Figure, Limit, compared_figure, log, single_figure  # noqa: E402
 from pki import Authority  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
@@ -77,7 +77,7 @@ def load_seconds(server: Server, file: Path) -> float:
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     took = time.monotonic() - began
     assert done.returncode == 0, done.stderr
-    say(f"  {done.stdout.strip()}")
+    log(f"  {done.stdout.strip()}")
     return took
 
 
@@ -87,13 +87,13 @@ def loads(root: Path, postgres: Postgres, count: int) -> list[Figure]:
         directory = root / form
         directory.mkdir()
         file = write_file(directory / f"mappings.{form}", count)
-        say(f"loading {count:,} mappings of {len(FIELDS)} credentials from {form.upper()}")
+        log(f"loading {count:,} mappings of {len(FIELDS)} credentials from {form.upper()}")
         with server_on(directory, postgres) as server:
             took = load_seconds(server, file)
-            figures.append(alone(f"load of {count:,} mappings, {form}", "s", [took], Limit(below=60 * count / 100_000)))
-            figures.append(alone("", "mappings/s", [count / took]))
+            figures.append(single_figure(f"load of {count:,} mappings, {form}", "s", [took], Limit(below=60 * count / 100_000)))
+            figures.append(single_figure("", "mappings/s", [count / took]))
             if form == "csv":
-                figures.append(alone("the same once more: all unchanged", "s", [load_seconds(server, file)]))
+                figures.append(single_figure("the same once more: all unchanged", "s", [load_seconds(server, file)]))
     return figures
 
 
@@ -131,12 +131,12 @@ def microseconds(repository: MappingRepository, principals: Sequence[str]) -> li
 
 def lookups(postgres: Postgres, few: int, many: int, rounds: int, blocks: int) -> list[Figure]:
     """Look up random principals in both databases, in turn. So other programs on this machine slow down both in the same way."""
-    say(f"filling two databases, with {few:,} and {many:,} mappings")
+    log(f"filling two databases, with {few:,} and {many:,} mappings")
     sides = {count: filled(postgres, count) for count in (few, many)}
     chance = random.Random(0)  # noqa: S311  the same principals in each run
     medians: dict[int, list[float]] = {few: [], many: []}
     p99: dict[int, list[float]] = {few: [], many: []}
-    say(f"looking up, {rounds} rounds of {blocks * BLOCK:,}")
+    log(f"looking up, {rounds} rounds of {blocks * BLOCK:,}")
     for _ in range(rounds):
         took: dict[int, list[float]] = {few: [], many: []}
         for _ in range(blocks):
@@ -147,8 +147,8 @@ def lookups(postgres: Postgres, few: int, many: int, rounds: int, blocks: int) -
             p99[count].append(sorted(values)[len(values) * 99 // 100])
     name = f"lookup among {many:,} mappings"
     return [
-        against(name, "p50 µs", medians[many], f"among {few:,}", medians[few], Limit(below=2)),
-        against("", "p99 µs", p99[many], f"among {few:,}", p99[few]),
+        compared_figure(name, "p50 µs", medians[many], f"among {few:,}", medians[few], Limit(below=2)),
+        compared_figure("", "p99 µs", p99[many], f"among {few:,}", p99[few]),
     ]
 
 

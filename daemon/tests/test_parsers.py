@@ -24,7 +24,7 @@ import pytest
 from apps import create_app
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from keys import counting, keyring_of
+from keys import counting_random, make_keyring
 from mutations import mutated, mutated_json
 
 from ssod import client, config
@@ -69,9 +69,9 @@ from ssod.unit_credentials.unit_peer import parse_address, unit_from_cgroup
 EXAMPLES = int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200"))
 
 PLACE = Place("sftp", "config", "inbound", "password")
-KEYRING = keyring_of(1, 2)
-SEALING_KEYS = [InMemoryKey(CREDENTIAL, SecretBytes(b"k" * 32), counting())]
-SEALED = KEYRING.seal(PLACE, b"value", counting())
+KEYRING = make_keyring(1, 2)
+SEALING_KEYS = [InMemoryKey(CREDENTIAL, SecretBytes(b"k" * 32), counting_random())]
+SEALED = KEYRING.seal(PLACE, b"value", counting_random())
 NOBODY = Caller("user:nobody", frozenset())
 CALL = Call(NOBODY, "t-1")
 TICKET = tickets.encode(tickets.Ticket(b"i" * 16, "m1", "user:alice", ["user:alice", "group:staff"], 1, 121))
@@ -91,12 +91,12 @@ class Parser:
         self.errors = errors
 
 
-def as_text(parse: Callable[[str], object]) -> Callable[[bytes], object]:
+def text_parser(parse: Callable[[str], object]) -> Callable[[bytes], object]:
     """For parsers of text: convert any bytes to some text."""
     return lambda content: parse(content.decode("utf-8", "replace"))
 
 
-def in_a_file(parse: Callable[[Path], object], name: str = "file") -> Callable[[bytes], object]:
+def file_parser(parse: Callable[[Path], object], name: str = "file") -> Callable[[bytes], object]:
     """For parsers of files: write the bytes to a file."""
 
     def parse_file(content: bytes) -> object:
@@ -108,7 +108,7 @@ def in_a_file(parse: Callable[[Path], object], name: str = "file") -> Callable[[
     return parse_file
 
 
-def opened_age_file(content: bytes) -> None:
+def open_age_file(content: bytes) -> None:
     answered = _decrypt(AgeRequest("open", content, identity=str(IDENTITY)))
     assert (answered.content is None) == (answered.failure in {"wrong-passphrase", "damaged"})
 
@@ -117,7 +117,7 @@ IDENTITY = pyrage.x25519.Identity.generate()
 
 
 def sealed_copy(content: bytes) -> object:
-    return in_a_file(lambda path: SealedCopy(path, SEALING_KEYS).read())(content)
+    return file_parser(lambda path: SealedCopy(path, SEALING_KEYS).read())(content)
 
 
 def sealed_copy_file(vouched: LastConfirmed | None = None) -> bytes:
@@ -136,20 +136,20 @@ def audit_file() -> bytes:
     return content
 
 
-def opened_audit_log(path: Path) -> None:
+def open_audit_log(path: Path) -> None:
     """A log can continue after any content of its file, and problems are reported."""
     log = AuditWriter(str(path), path.with_name("anchor"))
     log.record(CALL, "act", "subject")
     log.close()
 
 
-def anchored_audit_log(path: Path) -> None:
+def open_log_with_checkpoint(path: Path) -> None:
     log = AuditWriter(str(path.with_name("audit.log")), path)
     log.record(CALL, "act", "subject")
     log.close()
 
 
-def checked_audit_log(content: bytes) -> None:
+def check_audit_log(content: bytes) -> None:
     checker = ChainVerifier({"elsewhere": EMPTY_HEAD})
     for number, raw in enumerate(content.split(b"\n")):
         for entry in [parse_line(raw)]:
@@ -159,7 +159,7 @@ def checked_audit_log(content: bytes) -> None:
     checker.check_end()
 
 
-def loaded(form: Format) -> Callable[[bytes], object]:
+def mapping_parser(form: Format) -> Callable[[bytes], object]:
     return lambda content: list(read_mappings(BytesIO(content), form))
 
 
@@ -172,17 +172,17 @@ ROUTE = Route(
 APP = create_app([ROUTE], None)
 
 
-def asked(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> Request:
+def make_request(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> Request:
     return Request(CALL, UnixPeer(0, 0), (), query, headers, b"", CallerResolver(SystemClock(), lambda _: None))
 
 
 def read_query(content: bytes) -> None:
-    request = asked(APP._parse_query(content, ROUTE), [])
+    request = make_request(APP._parse_query(content, ROUTE), [])
     request.flag("dry_run")
     assert 0 <= request.seconds("wait", 5.0) <= 5.0
 
 
-def taken(question: client.exchange.Request[Any], status: int) -> Callable[[bytes], object]:
+def response_parser(question: client.exchange.Request[Any], status: int) -> Callable[[bytes], object]:
     return lambda content: question.parse(Response(status, {}, content))
 
 
@@ -194,7 +194,7 @@ def store_file(path: Path) -> None:
                 msgspec.json.encode(part.body)
 
 
-def heard(text: str) -> None:
+def parse_cursor(text: str) -> None:
     feed = ChangeFeed(lambda: "session")
     feed.mark_connected()
     feed.publish([Change("config", "app", "in")])
@@ -294,7 +294,7 @@ def body_parsers() -> Iterator[Parser]:
         yield Parser(f"body {kind.__name__}", body_decoder(kind), mutated_json(json.dumps(sample(kind)).encode()), Malformed)
 
 
-def anything_of(kind: type[Any]) -> Callable[[bytes], object]:
+def json_parser(kind: type[Any]) -> Callable[[bytes], object]:
     return lambda content: msgspec.json.decode(content, type=kind)
 
 
@@ -303,14 +303,14 @@ PARSERS = [
     Parser("envelope, id", envelope.read_key_id, mutated(SEALED), CiphertextRejected),
     Parser(
         "envelope text",
-        as_text(lambda text: KEYRING.open(PLACE, envelope.from_text(text))),
+        text_parser(lambda text: KEYRING.open(PLACE, envelope.from_text(text))),
         mutated(envelope.to_text(SEALED).encode()),
         CiphertextRejected,
         UnknownKeyId,
     ),
     Parser(
         "ticket text",
-        as_text(lambda text: envelope.from_text(text, tickets.TEXT_PREFIX)),
+        text_parser(lambda text: envelope.from_text(text, tickets.TEXT_PREFIX)),
         mutated(envelope.to_text(SEALED, tickets.TEXT_PREFIX).encode()),
         CiphertextRejected,
     ),
@@ -318,39 +318,39 @@ PARSERS = [
     Parser("keyring document", Keyring.from_document, mutated_json(KEYRING.to_document()), InvalidKeyring),
     Parser("sealed copy", sealed_copy, mutated(sealed_copy_file(), MAGIC), UnsealError),
     Parser("sealed cache", sealed_copy, mutated(sealed_copy_file(LastConfirmed(1.0, 2.0)), MAGIC_CACHE), UnsealError),
-    Parser("age file", opened_age_file, mutated(pyrage.encrypt(b"content", [IDENTITY.to_public()]))),
+    Parser("age file", open_age_file, mutated(pyrage.encrypt(b"content", [IDENTITY.to_public()]))),
     *body_parsers(),
     Parser("store, imported", body_decoder(Store), mutated_json(STORE), Malformed),
     Parser(
         "store, in a file",
-        in_a_file(store_file),
+        file_parser(store_file),
         st.sampled_from(ODD_STORE_FILES) | mutated(STORE_FILE, *ODD_STORE_FILES),
         CliError,
     ),
     Parser("query", read_query, mutated(b"dry_run=true&wait=5", b"wait=%35"), Malformed),
     Parser("path", APP._match_pattern, mutated(b"/v1/applications/a%2Fb/config/n"), Malformed, NoSuchPath),
     Parser("url", lambda content: APP.find_fast_route(b"GET", content), mutated(b"/v1/applications/a/config/n?wait=1")),
-    Parser("If-None-Match", lambda content: asked({}, [(b"if-none-match", content)]).entity_tags(), mutated(b'W/"7", "8"')),
+    Parser("If-None-Match", lambda content: make_request({}, [(b"if-none-match", content)]).entity_tags(), mutated(b'W/"7", "8"')),
     Parser("address of a unit", parse_address, mutated(b"\x00f1e2/unit/job.service/password"), Malformed),
     Parser(
-        "control groups", as_text(unit_from_cgroup), mutated(b"0::/system.slice/job.service\n", b"1:name=systemd:/init.scope\n")
+        "control groups", text_parser(unit_from_cgroup), mutated(b"0::/system.slice/job.service\n", b"1:name=systemd:/init.scope\n")
     ),
     Parser(
         "notification",
-        as_text(lambda text: decode_changes([text])),
+        text_parser(lambda text: decode_changes([text])),
         mutated_json(encode_change(Change("config", "app", "in")).encode()),
         *DECODE_ERRORS,
     ),
-    Parser("cursor", as_text(heard), mutated(b"session-1")),
+    Parser("cursor", text_parser(parse_cursor), mutated(b"session-1")),
     Parser("answer to a notice", decode_notice_answer, mutated_json(NOTICE), *DECODE_ERRORS),
     Parser("another server's problem", _decode_problem, mutated_json(PROBLEM)),
-    Parser("configuration file", in_a_file(config.load), mutated(CONFIGURATION), ConfigurationRefused),
-    Parser("audit log, opened", in_a_file(opened_audit_log), mutated(audit_file())),
-    Parser("audit log, anchor", in_a_file(anchored_audit_log), mutated_json(msgspec.json.encode(EMPTY_HEAD))),
-    Parser("audit log, checked", checked_audit_log, mutated(audit_file())),
+    Parser("configuration file", file_parser(config.load), mutated(CONFIGURATION), ConfigurationRefused),
+    Parser("audit log, opened", file_parser(open_audit_log), mutated(audit_file())),
+    Parser("audit log, anchor", file_parser(open_log_with_checkpoint), mutated_json(msgspec.json.encode(EMPTY_HEAD))),
+    Parser("audit log, checked", check_audit_log, mutated(audit_file())),
     Parser(
         "audit log, compressed",
-        in_a_file(files.read_head, "audit.log.1.gz"),
+        file_parser(files.read_head, "audit.log.1.gz"),
         mutated(gzip.compress(audit_file())),
         OSError,
         EOFError,
@@ -358,26 +358,37 @@ PARSERS = [
     ),
     Parser(
         "audit show, --since",
-        as_text(lambda text: cli_audit._parse_time(text, datetime.now(UTC))),
+        text_parser(lambda text: cli_audit._parse_time(text, datetime.now(UTC))),
         mutated(b"12h", b"2026-11-23", b"9" * 6 + b"d", b"9" * 12 + b"d"),
         CliError,
     ),
-    Parser("audit verify, --anchor", as_text(cli_audit._parse_anchor), mutated(b"12:" + b"0" * 64), CliError),
-    Parser("mappings in YAML", loaded(Format.YAML), mutated(YAML), LineError),
-    Parser("mappings in CSV", loaded(Format.CSV), mutated(CSV), LineError),
-    Parser("object of a file", in_a_file(lambda path: read_json_object(path, "it")), mutated_json(b'{"host": "h"}'), CliError),
+    Parser("audit verify, --anchor", text_parser(cli_audit._parse_anchor), mutated(b"12:" + b"0" * 64), CliError),
+    Parser("mappings in YAML", mapping_parser(Format.YAML), mutated(YAML), LineError),
+    Parser("mappings in CSV", mapping_parser(Format.CSV), mutated(CSV), LineError),
+    Parser("object of a file", file_parser(lambda path: read_json_object(path, "it")), mutated_json(b'{"host": "h"}'), CliError),
     Parser(
-        "client, configuration", taken(get_config("app", "in", reveal=True), 200), mutated_json(CONFIG_ANSWER), client.NotUnderstood
+        "client, configuration",
+        response_parser(get_config("app", "in", reveal=True), 200),
+        mutated_json(CONFIG_ANSWER),
+        client.NotUnderstood,
     ),
-    Parser("client, credentials", taken(get_credentials("app"), 200), mutated_json(CONFIG_ANSWER), client.NotUnderstood),
+    Parser("client, credentials", response_parser(get_credentials("app"), 200), mutated_json(CONFIG_ANSWER), client.NotUnderstood),
     Parser(
-        "client, plaintext", taken(decrypt("app", "c", "hf1."), 200), mutated_json(b'{"plaintext": "aGk="}'), client.NotUnderstood
+        "client, plaintext",
+        response_parser(decrypt("app", "c", "hf1."), 200),
+        mutated_json(b'{"plaintext": "aGk="}'),
+        client.NotUnderstood,
     ),
     Parser(
-        "client, ticket", taken(issue_ticket("app"), 200), mutated_json(b'{"ticket": "t", "expires_at": "e"}'), client.NotUnderstood
+        "client, ticket",
+        response_parser(issue_ticket("app"), 200),
+        mutated_json(b'{"ticket": "t", "expires_at": "e"}'),
+        client.NotUnderstood,
     ),
-    Parser("client, problem", taken(get_credentials("app"), 503), mutated_json(PROBLEM), client.NotUnderstood, client.Problem),
-    Parser("ssoctl, status", anything_of(Status), mutated_json(b'{"server": {}, "database": {}}'), *DECODE_ERRORS),
+    Parser(
+        "client, problem", response_parser(get_credentials("app"), 503), mutated_json(PROBLEM), client.NotUnderstood, client.Problem
+    ),
+    Parser("ssoctl, status", json_parser(Status), mutated_json(b'{"server": {}, "database": {}}'), *DECODE_ERRORS),
 ]
 
 
@@ -394,14 +405,14 @@ def test_parsers_raise_only_documented_errors(parser: Parser, data: st.DataObjec
 
 def test_configuration_with_a_number_of_5000_digits_is_refused() -> None:
     with pytest.raises(ConfigurationRefused):
-        in_a_file(config.load)(b"[server]\nname = " + b"9" * 5000)
+        file_parser(config.load)(b"[server]\nname = " + b"9" * 5000)
 
 
 @pytest.mark.parametrize("content", ODD_STORE_FILES)
 def test_store_file_with_values_unknown_to_json_is_refused(content: bytes) -> None:
     """Nothing is sent."""
     with pytest.raises(CliError):
-        in_a_file(store_file)(content)
+        file_parser(store_file)(content)
 
 
 @pytest.mark.parametrize("kind", BODIES)

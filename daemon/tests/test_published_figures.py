@@ -9,7 +9,7 @@ import pytest
 
 sys.path.append(str(Path(__file__).parents[1] / "benchmarks"))
 
-from figures import against
+from figures import compared_figure
 from published import PAGE, published, regressions
 
 TABLE = """
@@ -23,7 +23,10 @@ TABLE = """
 @pytest.mark.parametrize(("rate", "cpu", "slower"), [(50, 200, 0), (42, 239, 0), (41, 200, 1), (50, 241, 1), (90, 100, 0)])
 def test_result_more_than_a_fifth_worse_is_a_regression(rate: float, cpu: float, slower: int) -> None:
     """A rate is worse if it is lower, and a time if it is higher."""
-    figures = [against("encrypt", "requests/s", [rate], "empty", [100]), against("", "server CPU µs", [cpu], "empty", [100])]
+    figures = [
+        compared_figure("encrypt", "requests/s", [rate], "empty", [100]),
+        compared_figure("", "server CPU µs", [cpu], "empty", [100]),
+    ]
     assert len(regressions(figures, published(TABLE))) == slower
 
 

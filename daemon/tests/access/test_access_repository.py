@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
-from concurrently import at_once
+from concurrently import run_concurrently
 
 from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
@@ -51,7 +51,7 @@ def test_simultaneous_changes_to_the_members_are_not_mixed(
     """One of the lists is stored as a whole, and there is no error about the database."""
     lists = [[f"user:{n}a", f"user:{n}b"] for n in range(8)]
     writers = [AccessRepository(open_database()) for _ in lists]
-    outcomes = at_once([partial(w.put_members, "sso_auditor", each) for w, each in zip(writers, lists, strict=True)])
+    outcomes = run_concurrently([partial(w.put_members, "sso_auditor", each) for w, each in zip(writers, lists, strict=True)])
     assert all(isinstance(each, frozenset) for each in outcomes), outcomes
     assert repository.read().members["sso_auditor"] in [frozenset(each) for each in lists]
 

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
-from concurrently import at_once
+from concurrently import run_concurrently
 
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
@@ -121,7 +121,7 @@ def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) 
 
 def test_certificate_recorded_many_times_at_once_is_stored_once(open_database: Callable[[], Database], world: World) -> None:
     notes = [partial(CertificateRepository(open_database()).record, FIRST, NOW) for _ in range(6)]
-    outcomes = at_once(notes)
+    outcomes = run_concurrently(notes)
     assert outcomes == [None] * 6
     world.servers.remove("s1", NOW)
     assert world.revocations() == [("a", "1")]

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from functools import partial
 
 import pytest
-from concurrently import at_once
+from concurrently import run_concurrently
 from keys import secret
 from sqlalchemy import update
 
@@ -45,10 +45,10 @@ def test_only_one_of_twenty_servers_reports_an_event(open_database: Callable[[],
     databases = [open_database() for _ in range(20)]
     every = [AlertRepository(each) for each in databases]
     for _ in range(3):
-        began = [told for told in at_once([partial(each.record_start, *LOST_ALERT) for each in every]) if told is not None]
+        began = [told for told in run_concurrently([partial(each.record_start, *LOST_ALERT) for each in every]) if told is not None]
         assert len(began) == 1
         assert isinstance(began[0], SentAlert), began
-        ended = [told for told in at_once([partial(each.record_end, began[0]) for each in every]) if told is not None]
+        ended = [told for told in run_concurrently([partial(each.record_end, began[0]) for each in every]) if told is not None]
         assert len(ended) == 1
         assert isinstance(ended[0], SentAlert), ended
         assert ended[0].began_at == began[0].began_at <= (ended[0].ended_at or 0)

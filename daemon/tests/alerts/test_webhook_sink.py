@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
-from external_ca import Issued, issue, named, write
+from external_ca import IssuedCertificate, issue, issue_for_name, write
 from pki import Authority
 from postgres import free_port
 from waiting import LIMIT
-from webhook_server import listening
+from webhook_server import running_webhook
 
 from ssod.alerts.webhook_sink import WebhookSink
 from ssod.common.ports import DeliveryFailed
@@ -40,7 +40,7 @@ def post(client_certificate: tuple[str, str]) -> Post:
 
 def test_webhook_receives_the_message_as_json(post: Post) -> None:
     """The request goes to the path and the query of the configured URL."""
-    with listening() as listener:
+    with running_webhook() as listener:
         post(listener.url)
     assert listener.bodies == [b'{"version":"4"}']
     assert listener.paths == ["/events?of=holdfast"]
@@ -50,7 +50,7 @@ def test_webhook_receives_the_message_as_json(post: Post) -> None:
 @pytest.mark.parametrize("status", [301, 302, 307, 400, 404, 500, 503])
 def test_webhook_error_or_redirect_counts_as_not_delivered(post: Post, status: int) -> None:
     """ssod does not follow a redirect."""
-    with listening() as listener:
+    with running_webhook() as listener:
         listener.statuses = [status]
         with pytest.raises(DeliveryFailed, match=f"it answered {status}"):
             post(listener.url)
@@ -88,20 +88,22 @@ def test_webhook_certificate_must_come_from_the_configured_ca(post: Post, author
     ca, stranger = authority.write(tmp_path / "ca.pem"), Authority("another CA").write(tmp_path / "stranger.pem")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*authority.issue(tmp_path, "hook"))
-    with listening(context) as listener:
+    with running_webhook(context) as listener:
         post(listener.url, ca)
         for wrong in (stranger, None, tmp_path / "absent"):
             with pytest.raises(DeliveryFailed):
                 post(listener.url, wrong)
     assert len(listener.bodies) == 1
     misnamed = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    misnamed.load_cert_chain(*write(tmp_path / "misnamed", named("hook", Issued(authority.certificate, authority.key))))
-    with listening(misnamed) as listener, pytest.raises(DeliveryFailed, match=r"not valid for '127\.0\.0\.1'"):
+    misnamed.load_cert_chain(
+        *write(tmp_path / "misnamed", issue_for_name("hook", IssuedCertificate(authority.certificate, authority.key)))
+    )
+    with running_webhook(misnamed) as listener, pytest.raises(DeliveryFailed, match=r"not valid for '127\.0\.0\.1'"):
         post(listener.url, ca)
     assert listener.bodies == []
     expired = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     expired.load_cert_chain(*authority.issue(tmp_path, "late", days=-1))
-    with listening(expired) as listener, pytest.raises(DeliveryFailed, match="expired"):
+    with running_webhook(expired) as listener, pytest.raises(DeliveryFailed, match="expired"):
         post(listener.url, ca)
     assert listener.bodies == []
 
@@ -116,7 +118,7 @@ def test_webhook_ca_may_be_an_intermediate_or_lack_key_usage(post: Post, tmp_pat
     context.load_cert_chain(*write(tmp_path / "hook", issue("hook", issuing, names=names, bare=True), [issuing]))
     ca = tmp_path / "hook-ca.pem"
     ca.write_bytes((root if trusted == "the root" else issuing).pem)
-    with listening(context) as listener:
+    with running_webhook(context) as listener:
         post(listener.url, ca)
         ca.write_bytes(root.certificate.public_bytes(Encoding.DER))
         with pytest.raises(DeliveryFailed, match=r"hook-ca\.pem is DER or PKCS#12, and not PEM"):
@@ -131,13 +133,13 @@ def test_webhook_can_verify_the_certificate_of_the_server(post: Post, authority:
     context.load_cert_chain(*authority.issue(tmp_path, "hook"))
     context.verify_mode = ssl.CERT_REQUIRED
     context.load_verify_locations(ca)
-    with listening(context) as listener:
+    with running_webhook(context) as listener:
         post(listener.url, ca)
     assert listener.bodies == [b'{"version":"4"}']
     stranger = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     stranger.load_cert_chain(*authority.issue(tmp_path, "hook"))
     stranger.verify_mode = ssl.CERT_REQUIRED
     stranger.load_verify_locations(Authority("another CA").write(tmp_path / "stranger.pem"))
-    with listening(stranger) as listener, pytest.raises(DeliveryFailed):
+    with running_webhook(stranger) as listener, pytest.raises(DeliveryFailed):
         post(listener.url, ca)
     assert listener.bodies == []

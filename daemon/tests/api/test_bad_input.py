@@ -15,7 +15,7 @@ from waiting import LIMIT
 from ssod.core.crypto import envelope
 from ssod.core.limits import BATCH, BODY_BYTES, FIELD_CHARACTERS, RECIPIENTS
 
-pytestmark = pytest.mark.usefixtures("without_a_trace")
+pytestmark = pytest.mark.usefixtures("no_side_effects")
 
 JSON = {"Content-Type": "application/json"}
 SECRET = base64.b64encode(CANARY.encode()).decode()

@@ -16,12 +16,12 @@ from typing import Any
 import pytest
 from api_requests import Files, acting_as
 from cryptography import x509
-from external_ca import CLIENT, Issued, issue, named, write
+from external_ca import CLIENT, IssuedCertificate, issue, issue_for_name, write
 from pki import Authority
 from servers import Server, client_context
 from waiting import LIMIT
 
-pytestmark = pytest.mark.usefixtures("without_a_trace")
+pytestmark = pytest.mark.usefixtures("no_side_effects")
 
 ENCRYPT = {"application": "app", "context": "context", "plaintext": ""}
 
@@ -166,7 +166,7 @@ def test_caller_is_identified_by_the_first_dns_name_of_its_certificate(
     m1: Server, authority: Authority, tmp_path: Path, names: list[x509.GeneralName], known_as: str | None
 ) -> None:
     """The name may have any form, such as a wildcard. A grant to `certificate:job` also applies to JOB."""
-    ca = Issued(authority.certificate, authority.key)
+    ca = IssuedCertificate(authority.certificate, authority.key)
     status, answer = m1.call("POST", "/v1/encrypt", ENCRYPT, files=write(tmp_path / "job", issue("job", ca, names=names)))
     if known_as is None:
         assert (status, problem(answer)) == (403, "unknown-caller")
@@ -181,7 +181,7 @@ def test_caller_is_identified_by_the_first_dns_name_of_its_certificate(
 @pytest.mark.parametrize("name", [b"z\xfcrich", b"z\xc3\xbcrich", b"", b"a\0b"], ids=["Latin-1", "UTF-8", "empty", "NUL"])
 def test_certificate_with_a_malformed_dns_name_gets_no_role(m1: Server, authority: Authority, tmp_path: Path, name: bytes) -> None:
     """Other callers are still served."""
-    ca = Issued(authority.certificate, authority.key)
+    ca = IssuedCertificate(authority.certificate, authority.key)
     strange = write(tmp_path / "strange", issue("job", ca, extension=alternative_names(encode_dns_name(name))))
     context = client_context(m1.ca, strange)
     assert not request_over_tls(m1, context).startswith(b"HTTP/1.1 5")
@@ -210,7 +210,9 @@ def test_peer_paths_refuse_callers_that_are_not_enrolled_servers(
 
 def test_program_with_the_name_of_a_server_gets_no_keyring(m1: Server, authority: Authority, tmp_path: Path) -> None:
     """A program may have got its certificate before a server got the same name."""
-    program = write(tmp_path / "program", named("m1", Issued(authority.certificate, authority.key), usages=[CLIENT]))
+    program = write(
+        tmp_path / "program", issue_for_name("m1", IssuedCertificate(authority.certificate, authority.key), usages=[CLIENT])
+    )
     response, answer = m1.exchange("GET", "/v1/peer/keyring", files=program)
     assert (response.status, problem(json.loads(answer))) == (403, "not-enrolled")
 

@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 import pytest
-from api_tables import API, documented, written
+from api_tables import API, documented_operations, render_page
 from servers import Server
 
 from ssod.api.route_spec import ANYBODY, RouteSpec
@@ -26,13 +26,13 @@ def operations(description: Any) -> dict[tuple[str, str], Any]:
 
 def test_docs_list_exactly_the_described_paths(description: Any) -> None:
     """This matters for the table of the OpenBao API, which is written by hand."""
-    assert documented() == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in operations(description)}
+    assert documented_operations() == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in operations(description)}
 
 
 def test_tables_in_the_docs_are_up_to_date() -> None:
     """To update them, run `python tests/support/api_tables.py` in daemon/."""
     page = API.read_text()
-    assert page == written(page)
+    assert page == render_page(page)
 
 
 def test_every_operation_has_a_summary_a_description_and_a_unique_id(description: Any) -> None:

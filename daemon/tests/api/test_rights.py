@@ -17,7 +17,7 @@ from typing import Any
 
 import pytest
 from api_requests import Files, acting_as
-from api_tables import documented
+from api_tables import documented_operations
 from databases import create_schema
 from openapi_spec import operation
 from pki import Authority
@@ -298,4 +298,4 @@ def test_every_action_has_a_tested_operation() -> None:
 def test_every_documented_path_is_tested_or_needs_no_role() -> None:
     """If you add a path to docs/reference/api.md, add it to OPERATIONS or to WITHOUT_A_ROLE."""
     asked = {(method, operation(method, path.partition("?")[0]) or path) for _, method, path, _ in OPERATIONS}
-    assert documented() - PATHS_WITHOUT_ROLE == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in asked}
+    assert documented_operations() - PATHS_WITHOUT_ROLE == {(method, re.sub(r"\{\w+\}", "*", path)) for method, path in asked}

@@ -197,7 +197,7 @@ def listener(request: pytest.FixtureRequest, m1: Server, issued: Callable[..., F
 
 
 def test_every_answer_matches_the_api_description(
-    edge_fleet: Fleet, m1: Server, listener: ListenerAdapter, subtests: pytest.Subtests
+    api_fleet: Fleet, m1: Server, listener: ListenerAdapter, subtests: pytest.Subtests
 ) -> None:
     """Status, content type, headers and schema must match. Input that the schema allows must be readable, and other input must be
     refused.

@@ -16,7 +16,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat
-from external_ca import CLIENT, SERVER, Issued, issue, named, write
+from external_ca import CLIENT, SERVER, IssuedCertificate, issue, issue_for_name, write
 
 from ssod.api.peer_client import PeerClient
 from ssod.common.ports import PeerFailed
@@ -34,7 +34,7 @@ Install = Callable[..., TlsConfig]
 def install(tmp_path: Path) -> Install:
     """Writes the files of one server."""
 
-    def install(own: Issued, sent: Sequence[Issued], authorities: Sequence[Issued]) -> TlsConfig:
+    def install(own: IssuedCertificate, sent: Sequence[IssuedCertificate], authorities: Sequence[IssuedCertificate]) -> TlsConfig:
         directory = tmp_path / str(len(list(tmp_path.iterdir())))
         certificate, key = write(directory, own, sent)
         ca = directory / "ca.pem"
@@ -69,7 +69,7 @@ LAYOUTS = {
 def test_certificate_from_an_intermediate_ca_is_accepted(install: Install, layout: str) -> None:
     """It does not matter which file contains which CA. The status names the CA in ca.pem that confirms the certificate."""
     sent, trusted = LAYOUTS[layout]
-    files = install(named("m1", ISSUING), sent, trusted)
+    files = install(issue_for_name("m1", ISSUING), sent, trusted)
     assert certificate_problem(files, "m1") is None
     shown = read_identity(files)
     assert shown.issuer in shown.authorities
@@ -79,7 +79,7 @@ def test_certificate_from_an_intermediate_ca_is_accepted(install: Install, layou
 @pytest.mark.parametrize("one", LAYOUTS)
 @pytest.mark.parametrize("other", LAYOUTS)
 def test_servers_with_different_file_layouts_accept_each_other(install: Install, one: str, other: str) -> None:
-    first, second = install(named("m1", ISSUING), *LAYOUTS[one]), install(named("m2", ISSUING), *LAYOUTS[other])
+    first, second = install(issue_for_name("m1", ISSUING), *LAYOUTS[one]), install(issue_for_name("m2", ISSUING), *LAYOUTS[other])
     handshake(first, second, "m2")
 
 
@@ -87,7 +87,7 @@ def test_expiry_of_a_cross_signed_ca_depends_on_the_trusted_root(install: Instal
     """An old root, which expires soon, has also signed the key of the new root."""
     old, new = issue("Old Root", ca=True, days=6), issue("New Root", ca=True, days=4000)
     crossed = issue("New Root", old, ca=True, key=new.key, days=5)
-    own = named("m1", new)
+    own = issue_for_name("m1", new)
     for sent, trusted, authority in (([crossed], [old], "New Root"), ([crossed], [new], None), ([crossed], [old, new], None)):
         files = install(own, sent, trusted)
         assert certificate_problem(files, "m1") is None
@@ -104,7 +104,7 @@ def test_earliest_expiry_in_the_certificate_chain_is_reported(
 ) -> None:
     root = issue("Corp Root", ca=True, days=root_days)
     issuing = issue("Corp Issuing CA", root, ca=True, days=issuing_days)
-    files = install(named("m1", issuing, days=own_days), [issuing], [root])
+    files = install(issue_for_name("m1", issuing, days=own_days), [issuing], [root])
     shown = read_identity(files)
     expected = datetime.now(UTC) + timedelta(days=min(root_days, issuing_days, own_days))
     assert abs(shown.expiry.at - expected) < timedelta(minutes=5)
@@ -116,19 +116,19 @@ def test_earliest_expiry_in_the_certificate_chain_is_reported(
 def test_ca_is_reported_if_its_certificates_expire_at_the_same_time(install: Install) -> None:
     """No certificate of the environment's CA is valid for longer than the CA. So the CA must be replaced first."""
     root = issue("Production CA", ca=True, days=20)
-    files = install(named("m1", root, ends=root.certificate.not_valid_after_utc), [], [root])
+    files = install(issue_for_name("m1", root, ends=root.certificate.not_valid_after_utc), [], [root])
     assert read_identity(files).expiry.ca_name == "Production CA"
 
 
-def with_validity(**what: float) -> Callable[[], tuple[Issued, Issued]]:
-    def make() -> tuple[Issued, Issued]:
+def with_validity(**what: float) -> Callable[[], tuple[IssuedCertificate, IssuedCertificate]]:
+    def make() -> tuple[IssuedCertificate, IssuedCertificate]:
         root = issue("Corp Root", ca=True, days=what.get("root", 100), begins=what.get("root_begins", -10))
-        return named("m1", root, days=what.get("own", 100), begins=what.get("own_begins", -10)), root
+        return issue_for_name("m1", root, days=what.get("own", 100), begins=what.get("own_begins", -10)), root
 
     return make
 
 
-def with_extensions(*names: x509.GeneralName, **more: Any) -> Callable[[], tuple[Issued, Issued]]:
+def with_extensions(*names: x509.GeneralName, **more: Any) -> Callable[[], tuple[IssuedCertificate, IssuedCertificate]]:
     return lambda: (issue("m1", ROOT, names=names, **more), ROOT)
 
 
@@ -150,11 +150,11 @@ M1 = x509.DNSName("m1")
         pytest.param(with_validity(own=-1), "its certificate expired at ", id="expired"),
         pytest.param(with_validity(root=-1), "the CA Corp Root of its certificate expired at ", id="CA expired"),
         pytest.param(with_validity(own_begins=1), "its certificate is not valid before .*: check the clock", id="not yet valid"),
-        pytest.param(lambda: (named("m1", ISSUING), ROOT), "was not issued by the CA of this environment", id="no chain"),
+        pytest.param(lambda: (issue_for_name("m1", ISSUING), ROOT), "was not issued by the CA of this environment", id="no chain"),
     ],
 )
 def test_certificate_that_others_would_refuse_is_reported_with_the_reason(
-    install: Install, make: Callable[[], tuple[Issued, Issued]], says: str
+    install: Install, make: Callable[[], tuple[IssuedCertificate, IssuedCertificate]], says: str
 ) -> None:
     own, trusted = make()
     problem = certificate_problem(install(own, [], [trusted]), "m1")
@@ -164,8 +164,8 @@ def test_certificate_that_others_would_refuse_is_reported_with_the_reason(
 
 def test_certificate_issued_by_another_server_is_refused(install: Install) -> None:
     """The issuing server is not a CA."""
-    other = named("m2", ROOT)
-    assert "invalid CA certificate" in (certificate_problem(install(named("m1", other), [other], [ROOT]), "m1") or "")
+    other = issue_for_name("m2", ROOT)
+    assert "invalid CA certificate" in (certificate_problem(install(issue_for_name("m1", other), [other], [ROOT]), "m1") or "")
 
 
 @pytest.mark.parametrize(
@@ -181,7 +181,9 @@ def test_certificate_issued_by_another_server_is_refused(install: Install) -> No
         pytest.param(lambda: (issue("Zürich ☃", ROOT, names=[M1]), ROOT), id="non-ASCII subject"),
     ],
 )
-def test_unusual_but_valid_certificates_are_accepted(install: Install, make: Callable[[], tuple[Issued, Issued]]) -> None:
+def test_unusual_but_valid_certificates_are_accepted(
+    install: Install, make: Callable[[], tuple[IssuedCertificate, IssuedCertificate]]
+) -> None:
     own, trusted = make()
     assert certificate_problem(install(own, [], [trusted]), "m1") is None
 
@@ -201,12 +203,14 @@ def test_ca_without_key_usage_is_accepted(install: Install) -> None:
             lambda: issue("s1", ROOT, names=[x509.DNSName("s1")], usages=[SERVER]),
             "purpose; it must allow clientAuth",
         ),
-        (lambda: named("s1", issue("Another Root", ca=True)), "unable to get local issuer certificate"),
+        (lambda: issue_for_name("s1", issue("Another Root", ca=True)), "unable to get local issuer certificate"),
     ],
 )
-def test_server_reports_why_others_refuse_its_certificate(install: Install, make: Callable[[], Issued], says: str) -> None:
+def test_server_reports_why_others_refuse_its_certificate(
+    install: Install, make: Callable[[], IssuedCertificate], says: str
+) -> None:
     """The other servers only close the connection, so the server must find the reason itself."""
-    mine, master = install(make(), [], [ROOT]), install(named("m1", ROOT), [], [ROOT])
+    mine, master = install(make(), [], [ROOT]), install(issue_for_name("m1", ROOT), [], [ROOT])
 
     async def scenario() -> None:
         async def answer(_reader: asyncio.StreamReader, _writer: asyncio.StreamWriter) -> None:
@@ -232,19 +236,19 @@ def test_server_reports_why_others_refuse_its_certificate(install: Install, make
 def test_renewed_certificate_is_checked_again(install: Install) -> None:
     files = install(issue("m1", ROOT, names=[M1], usages=[CLIENT]), [], [ROOT])
     assert "serverAuth" in (certificate_problem(files, "m1") or "")
-    write(Path(files.certificate).parent, named("m1", ROOT))
+    write(Path(files.certificate).parent, issue_for_name("m1", ROOT))
     assert certificate_problem(files, "m1") is None
 
 
 def test_byte_order_mark_in_tls_files_is_ignored(install: Install) -> None:
     """Some editors write one at the beginning of UTF-8 files."""
-    files = install(named("m1", ROOT), [], [ROOT])
+    files = install(issue_for_name("m1", ROOT), [], [ROOT])
     for path in (files.certificate, files.key, files.ca):
         Path(path).write_bytes(b"\xef\xbb\xbf" + Path(path).read_bytes())
     assert certificate_problem(files, "m1") is None
 
 
-def encrypted_key(own: Issued) -> bytes:
+def encrypted_key(own: IssuedCertificate) -> bytes:
     return own.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"secret"))
 
 
@@ -268,9 +272,9 @@ def encrypted_key(own: Issued) -> bytes:
     ],
 )
 def test_unusable_tls_file_is_reported_with_its_path_and_the_cause(
-    install: Install, part: str, change: Callable[[Issued], bytes] | None, says: str
+    install: Install, part: str, change: Callable[[IssuedCertificate], bytes] | None, says: str
 ) -> None:
-    own = named("m1", ROOT)
+    own = issue_for_name("m1", ROOT)
     files = install(own, [], [ROOT])
     path = Path(getattr(files, part))
     path.unlink()

@@ -10,8 +10,8 @@ from functools import partial
 from typing import Any
 
 import pytest
-from concurrently import at_once
-from keys import counting, secret
+from concurrently import run_concurrently
+from keys import counting_random, secret
 from sqlalchemy import func, insert, select, text
 from waiting import LIMIT
 
@@ -37,7 +37,7 @@ def config(name: str = "in", version: int = 0, **envelopes: bytes) -> ConfigReco
 def with_secret(database: Database) -> Database:
     environment = EnvironmentRepository(database)
     environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting()), NOW))
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}
@@ -161,7 +161,7 @@ def test_only_one_of_many_simultaneous_writes_succeeds(
     """This holds for a new configuration and for a change. The others get a conflict."""
     for version in (0, 1):
         writers = [ApplicationRepository(open_database()) for _ in range(8)]
-        outcomes = at_once([partial(w.put_config, config(host=b"%d" % n), KEY, version) for n, w in enumerate(writers)])
+        outcomes = run_concurrently([partial(w.put_config, config(host=b"%d" % n), KEY, version) for n, w in enumerate(writers)])
         assert outcomes.count(version + 1) == 1
         assert sum(isinstance(each, VersionConflict) for each in outcomes) == 7
         assert repository.get_config("sftp", "in").envelopes == {"host": b"%d" % outcomes.index(version + 1)}
@@ -170,7 +170,7 @@ def test_only_one_of_many_simultaneous_writes_succeeds(
 def test_only_one_of_many_simultaneous_creations_succeeds(open_database: Callable[[], Database]) -> None:
     """The others get a conflict, and not an error about the database."""
     makers = [ApplicationRepository(open_database()) for _ in range(8)]
-    outcomes = at_once([partial(maker.put, SFTP._replace(contact=str(n)), 0) for n, maker in enumerate(makers)])
+    outcomes = run_concurrently([partial(maker.put, SFTP._replace(contact=str(n)), 0) for n, maker in enumerate(makers)])
     assert sum(isinstance(each, Application) for each in outcomes) == 1
     assert sum(isinstance(each, VersionConflict) for each in outcomes) == 7, outcomes
 

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 
 import pytest
 from keys import secret
-from query_plans import planned
+from query_plans import record_plans
 from sqlalchemy import func, select
 
 from ssod.applications.batch_delete import START, Cursor
@@ -172,7 +172,7 @@ def test_no_part_of_a_deletion_reads_a_whole_table(repository: ApplicationReposi
         repository.put(repository.get("people")._replace(fields=FIELDS[:1]), 1)
     else:
         repository.delete("people", with_data=True)
-    with planned(database) as plans:
+    with record_plans(database) as plans:
         assert clear(repository, "people")
     assert plans.seen > 10
     assert plans.growing == []

@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
-from disks import fill, small_disk
+from disks import fill_disk, small_disk
 
 from ssod.audit.reserved_file import RELEASE_BYTES, ReservedFile
 
@@ -32,7 +32,7 @@ def test_lines_go_to_the_reserved_space_when_the_disk_is_full(tmp_path: Path) ->
         file = ReservedFile(str(disk / "lines"), reserve=2 * RELEASE_BYTES)
         file.append(LINE)
         assert file.problem() is None
-        filler = fill(disk)
+        filler = fill_disk(disk)
         assert "No space left" in str(file.problem())
         assert not file.may_fail
         with pytest.raises(OSError, match="No space left"):

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from disks import fill, small_disk
+from disks import fill_disk, small_disk
 
 from ssod.audit.files import find_log_files, read_lines
 from ssod.audit.reserved_file import RELEASE_BYTES
@@ -277,7 +277,7 @@ def test_full_disk_is_reported_before_lines_are_refused(tmp_path: Path) -> None:
     """An idle server reports it too. The lines of simultaneous requests are either all in the file, or none is."""
     with small_disk(tmp_path / "disk") as disk:
         audit = AuditWriter(str(disk / "audit.log"), tmp_path / "anchor", reserve=RELEASE_BYTES)
-        filler = fill(disk)
+        filler = fill_disk(disk)
         said = f"the audit log {disk}/audit.log has little space left: No space left on device"
         assert audit.check() == AuditProblem(said, blocks_requests=False)
         for together in (3, 1):

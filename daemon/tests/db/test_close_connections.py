@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from db_connect import connect_patiently
+from db_connect import connect_with_long_timeouts
 from postgres import Postgres
 
 from ssod.db.change_listener import ListenerDisconnected, PostgresListener
@@ -25,7 +25,7 @@ def database(postgres: Postgres) -> Iterator[Database]:
     """Threads switch as often as possible."""
     interval = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
-    made = Database(connect_patiently(postgres.scratch_url()))
+    made = Database(connect_with_long_timeouts(postgres.scratch_url()))
     yield made
     made.dispose()
     sys.setswitchinterval(interval)

@@ -7,8 +7,8 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
-from concurrently import at_once
-from keys import counting, secret
+from concurrently import run_concurrently
+from keys import counting_random, secret
 from sqlalchemy import text
 from waiting import wait_for
 
@@ -22,7 +22,7 @@ REPORT = ServerReport(True, "ab" * 16, None, 3, "0.1.0")
 
 
 def key(number: int) -> KeyRecord:
-    return KeyRecord(secret(number).id, secret(number).make_canary(counting()), NOW)
+    return KeyRecord(secret(number).id, secret(number).make_canary(counting_random()), NOW)
 
 
 def backup(digest: str, minutes: int = 0, number: int = 1) -> BackupRecord:
@@ -48,7 +48,7 @@ def test_only_one_of_twenty_simultaneous_activations_succeeds(open_database: Cal
     """In every epoch, exactly one update succeeds, and all others learn who won."""
     contenders = {f"s{number}": EnvironmentRepository(open_database()) for number in range(20)}
     for epoch in range(4):
-        outcomes = at_once([partial(each.activate, name, epoch, None) for name, each in contenders.items()])
+        outcomes = run_concurrently([partial(each.activate, name, epoch, None) for name, each in contenders.items()])
         assert outcomes.count(epoch + 1) == 1
         winner = list(contenders)[outcomes.index(epoch + 1)]
         found = next(iter(contenders.values())).read()
@@ -166,7 +166,7 @@ def test_only_one_of_many_first_secrets_is_stored(open_database: Callable[[], Da
     """This holds even if several threads of the master create one."""
     contenders = [EnvironmentRepository(open_database()) for _ in range(8)]
     contenders[0].activate("m1", 0, None)
-    outcomes = at_once([partial(each.add_first_secret, "m1", 1, key(number)) for number, each in enumerate(contenders)])
+    outcomes = run_concurrently([partial(each.add_first_secret, "m1", 1, key(number)) for number, each in enumerate(contenders)])
     assert outcomes.count(None) == 1
     assert sum(isinstance(each, SecretExists) for each in outcomes) == 7
     found = contenders[0].read()
@@ -250,7 +250,9 @@ def test_removing_an_unknown_server_fails(servers: ServerRepository) -> None:
 
 def test_server_enrolled_many_times_at_once_is_stored_once(open_database: Callable[[], Database]) -> None:
     """The slower callers get no error about the database."""
-    outcomes = at_once([partial(ServerRepository(open_database()).enrol, "s1", f"10.0.0.{n}:7443", False, NOW) for n in range(8)])
+    outcomes = run_concurrently(
+        [partial(ServerRepository(open_database()).enrol, "s1", f"10.0.0.{n}:7443", False, NOW) for n in range(8)]
+    )
     assert {getattr(each, "problem", "enrolled") for each in outcomes} <= {"enrolled", "version-conflict"}
     assert [server.name for server in ServerRepository(open_database()).all()] == ["s1"]
 

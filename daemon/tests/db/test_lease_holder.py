@@ -9,9 +9,9 @@ from functools import partial
 
 import psycopg
 import pytest
-from concurrently import at_once
+from concurrently import run_concurrently
 from databases import create_schema
-from db_connect import connect_patiently
+from db_connect import connect_with_long_timeouts
 from postgres import Postgres
 from sqlalchemy import text
 
@@ -31,7 +31,7 @@ def instance(url: str) -> Iterator[Open]:
     with ExitStack() as stack:
 
         def begin(name: str, before: str | None = None) -> EnvironmentRepository:
-            database = Database(connect_patiently(url), Instance(name, before))
+            database = Database(connect_with_long_timeouts(url), Instance(name, before))
             stack.callback(database.dispose)
             return EnvironmentRepository(database)
 
@@ -64,7 +64,7 @@ def test_only_one_of_many_clones_replaces_a_silent_master(instance: Open) -> Non
     original.confirm("m1", 1)
     seen = original.read().holder
     others = [instance(f"clone{number}") for number in range(5)]
-    outcomes = at_once([partial(each.confirm, "m1", 1, seen) for each in others])
+    outcomes = run_concurrently([partial(each.confirm, "m1", 1, seen) for each in others])
     assert len([each for each in outcomes if each is not None]) == 1
 
 
@@ -130,7 +130,7 @@ def test_master_can_confirm_itself_while_another_table_is_locked(postgres: Postg
         other.execute(f"LOCK TABLE {table} IN ACCESS EXCLUSIVE MODE")  # type: ignore[call-overload]
         assert environment.confirm("m1", 1) is not None
         # The same holds if another writer has locked the environment's row and waits for that table.
-        writing = at_once(
+        writing = run_concurrently(
             [partial(ServerRepository(database).enrol, "s1", "s1:1", False, NOW), partial(environment.confirm, "m1", 1)]
         )
         assert isinstance(writing[1], float)

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from alembic.autogenerate import compare_metadata
 from alembic.runtime.migration import MigrationContext
-from concurrently import at_once
+from concurrently import run_concurrently
 from sqlalchemy import text, update
 
 from ssod import __version__
@@ -35,7 +35,7 @@ def test_empty_database_is_migrated_only_once(empty_url: str) -> None:
 
 def test_simultaneous_migrations_change_the_database_only_once(empty_url: str) -> None:
     """One of four simultaneous migrations creates the tables, and the others find them."""
-    outcomes = at_once([partial(migrate, empty_url)] * 4)
+    outcomes = run_concurrently([partial(migrate, empty_url)] * 4)
     assert sorted(map(str, outcomes)) == ["False", "False", "False", "True"]
 
 

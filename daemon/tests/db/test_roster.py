@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from functools import partial
 
 import pytest
-from concurrently import at_once
+from concurrently import run_concurrently
 from sqlalchemy import text
 
 from ssod.db.database import Database
@@ -98,5 +98,5 @@ def test_simultaneous_enrolments_and_removals_do_not_deadlock(
             repository.remove("s1", NOW)
 
     for _ in range(3):
-        outcomes = at_once([partial(act, ServerRepository(open_database()), number) for number in range(8)])
+        outcomes = run_concurrently([partial(act, ServerRepository(open_database()), number) for number in range(8)])
         assert {type(each).__name__ for each in outcomes} <= {"NoneType", "ServerNotFound", "VersionConflict"}, outcomes

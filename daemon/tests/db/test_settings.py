@@ -10,7 +10,7 @@ from functools import partial
 import pytest
 from alembic import command
 from alembic.config import Config
-from concurrently import at_once
+from concurrently import run_concurrently
 from keys import secret
 from postgres import Postgres
 from sqlalchemy import text
@@ -59,7 +59,7 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
             assert environment.confirm("m1", 1) is not None
 
     calls: list[Callable[[], None]] = [confirm, partial(write, "a"), partial(write, "b")]
-    assert at_once(calls) == [None, None, None]
+    assert run_concurrently(calls) == [None, None, None]
     database.dispose()
 
 

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 
 import pytest
 from keys import secret
-from query_plans import planned
+from query_plans import record_plans
 from sqlalchemy import insert, text
 
 from ssod.applications.repository import ApplicationRepository
@@ -124,7 +124,7 @@ def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:
 def test_no_page_reads_a_table_from_its_beginning(database: Database) -> None:
     """So each page costs as much as the first, even without statistics. The same holds for the check for existing entries."""
     desired = fill_store(database)
-    with planned(database) as plans:
+    with record_plans(database) as plans:
         ExportRepository(database).read_page(None, 100)
         ExportRepository(database).read_page(Cursor(2, ("c1", "2")), 100)
         ExportRepository(database).read_page(Cursor(3, ("m1", "group:2")), 100)

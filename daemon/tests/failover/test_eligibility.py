@@ -8,7 +8,7 @@ from pathlib import Path
 from threading import Event
 
 import pytest
-from keys import keyring_of, secret
+from keys import make_keyring, secret
 from simulation import ADMIN, START_TIME, Host, World
 from waiting import LIMIT, report_seconds
 
@@ -140,7 +140,7 @@ def test_missing_or_damaged_sealed_copy_is_written_again(run: Run) -> None:
         path.write_bytes(b"damaged")
         assert (await m2.eligibility.cluster_score()).score == 100
         held = m2.node.keyring_for_decryption()
-        m2.sealed.write(keyring_of(9, environment=held.environment))
+        m2.sealed.write(make_keyring(9, environment=held.environment))
         assert (await m2.eligibility.cluster_score()).score == 100
         sealed_keyring = m2.sealed_keyring()
         assert sealed_keyring is not None

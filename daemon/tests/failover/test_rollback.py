@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from datetime import timedelta
 
 import pytest
-from keys import counting, keyring_of, secret
+from keys import counting_random, make_keyring, secret
 from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
@@ -407,7 +407,7 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         await timeline.rotate(m1)
         await timeline.settle()
         records = [LedgerRecord(PRUNE, old.current.id.hex(), "now"), cancellation_record(m1.node.ledger.revocations[0])]
-        m1.environment.add_records(sign_records(records, keyring_of(9) if forger == "a stranger" else old, counting()))
+        m1.environment.add_records(sign_records(records, make_keyring(9) if forger == "a stranger" else old, counting_random()))
         timeline.sql("DELETE FROM master_key WHERE retired_at IS NOT NULL")
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()

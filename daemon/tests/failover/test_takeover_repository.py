@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 from functools import partial
 
 import pytest
-from concurrently import at_once
-from db_connect import connect_patiently
+from concurrently import run_concurrently
+from db_connect import connect_with_long_timeouts
 from sqlalchemy import update
 
 from ssod.core.ha.lease import Instance
@@ -43,7 +43,7 @@ def start(url: str) -> Iterator[Start]:
     with ExitStack() as stack:
 
         def begin(name: str) -> Server:
-            database = Database(connect_patiently(url), Instance(f"instance of {name}"))
+            database = Database(connect_with_long_timeouts(url), Instance(f"instance of {name}"))
             stack.callback(database.dispose)
             return Server(database, name)
 
@@ -79,7 +79,7 @@ def test_a_standby_takes_over(m1: Server, start: Start) -> None:
 def test_only_one_of_many_standbys_takes_over(m1: Server, start: Start) -> None:
     others = [start(f"m{number}") for number in range(2, 6)]
     state = m1.takeovers.read_state()
-    outcomes = at_once([partial(each.take_over, state) for each in others])
+    outcomes = run_concurrently([partial(each.take_over, state) for each in others])
     assert sorted(map(str, outcomes)) == ["2", "None", "None", "None"]
 
 

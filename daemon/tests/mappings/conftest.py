@@ -1,3 +1,3 @@
 """These tests send requests to a real ssod."""
 
-from api_fixtures import admin_files, edge_fleet, issued, m1  # noqa: F401
+from api_fixtures import admin_files, api_fleet, issued, m1  # noqa: F401

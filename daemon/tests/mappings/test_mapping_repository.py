@@ -7,8 +7,8 @@ from datetime import UTC, datetime
 from functools import partial
 
 import pytest
-from concurrently import at_once
-from keys import counting, secret
+from concurrently import run_concurrently
+from keys import counting_random, secret
 from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
@@ -38,7 +38,7 @@ def change(principal: str, account: str, version: int = 0, position: int = 0, **
 def repository(database: Database) -> MappingRepository:
     environment = EnvironmentRepository(database)
     environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting()), NOW))
+    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}
@@ -167,7 +167,7 @@ def test_only_one_of_many_simultaneous_writes_succeeds(
     for version in (0, 1):
         writers = [MappingRepository(open_database()) for _ in range(6)]
         calls = [partial(w.put, "individual", [change("user:a", f"A{n}", version)], None, NOW) for n, w in enumerate(writers)]
-        outcomes = at_once(calls)
+        outcomes = run_concurrently(calls)
         assert outcomes.count(None) == 1
         assert sum(isinstance(each, VersionConflict) for each in outcomes) == 5, outcomes
 
@@ -177,7 +177,9 @@ def test_only_one_of_many_principals_gets_the_same_account(
 ) -> None:
     """The error names the principal that has the account."""
     writers = [MappingRepository(open_database()) for _ in range(6)]
-    outcomes = at_once([partial(w.put, "individual", [change(f"user:{n}", "A")], None, NOW) for n, w in enumerate(writers)])
+    outcomes = run_concurrently(
+        [partial(w.put, "individual", [change(f"user:{n}", "A")], None, NOW) for n, w in enumerate(writers)]
+    )
     assert outcomes.count(None) == 1
     owner = outcomes.index(None)
     refused = [each.conditions for each in outcomes if isinstance(each, ExternalIdTaken)]
@@ -200,7 +202,7 @@ def test_a_mapping_is_deleted_with_its_values(repository: MappingRepository) -> 
 def test_a_ticket_is_redeemed_once_on_all_servers(open_database: Callable[[], Database], repository: MappingRepository) -> None:
     """If many redeem it at the same time, only the first succeeds."""
     servers = [TicketRepository(open_database()) for _ in range(6)]
-    outcomes = at_once([partial(server.redeem, bytes(16), NOW, NOW) for server in servers])
+    outcomes = run_concurrently([partial(server.redeem, bytes(16), NOW, NOW) for server in servers])
     assert outcomes.count(True) == 1
     assert all(each is False or isinstance(each, VersionConflict) for each in outcomes if each is not True), outcomes
     assert servers[0].redeem(b"1" * 16, NOW, NOW)

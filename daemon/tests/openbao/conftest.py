@@ -1,3 +1,3 @@
 """These tests send requests to a real ssod."""
 
-from api_fixtures import admin_files, dump, edge_fleet, issued, m1, without_a_trace  # noqa: F401
+from api_fixtures import admin_files, api_fleet, dump, issued, m1, no_side_effects  # noqa: F401

@@ -11,11 +11,11 @@ from databases import create_schema
 from pki import Authority
 from servers import Fleet, Server
 
-Make = Callable[..., Fleet]
+FleetFactory = Callable[..., Fleet]
 
 
 @contextmanager
-def fleets(directory: Callable[[], Path], authority: Authority) -> Iterator[Make]:
+def fleets(directory: Callable[[], Path], authority: Authority) -> Iterator[FleetFactory]:
     def ready(*names: str, url: str | None = None, prepare: Callable[[Server], None] | None = None) -> Fleet:
         root = directory()
         url = url or f"sqlite:///{root}/sso.db"
@@ -33,7 +33,7 @@ def fleets(directory: Callable[[], Path], authority: Authority) -> Iterator[Make
 
 
 @pytest.fixture
-def fleet(tmp_path: Path, authority: Authority) -> Iterator[Make]:
+def fleet(tmp_path: Path, authority: Authority) -> Iterator[FleetFactory]:
     """Starts servers with these names that are ready to encrypt, on SQLite or on the database of a URL. `prepare` changes each
     server before its start.
     """
@@ -42,7 +42,7 @@ def fleet(tmp_path: Path, authority: Authority) -> Iterator[Make]:
 
 
 @pytest.fixture(scope="module")
-def shared_fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Make]:
+def shared_fleet(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[FleetFactory]:
     """Like `fleet`, but shared by all tests of a file. Each test must leave the servers unchanged."""
     with fleets(lambda: tmp_path_factory.mktemp("fleet"), authority) as make:
         yield make

@@ -15,17 +15,17 @@ import pytest
 import yaml
 from postgres import free_port
 from waiting import LIMIT, wait_for
-from webhook_server import Listener, listening
+from webhook_server import WebhookServer, running_webhook
 
 from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
 
 pytestmark = pytest.mark.needs("prometheus-alertmanager")
 
-NEWS = AlertEvent("SsoServerDown", "s1", "", datetime.now(UTC), None)
+EVENT = AlertEvent("SsoServerDown", "s1", "", datetime.now(UTC), None)
 
 
 @contextmanager
-def alertmanager(root: Path, listener: Listener) -> Iterator[int]:
+def alertmanager(root: Path, listener: WebhookServer) -> Iterator[int]:
     configuration = {
         "route": {"receiver": "ssod", "group_by": ["environment", "alertname"], "group_wait": "0s"},
         "receivers": [{"name": "ssod", "webhook_configs": [{"url": listener.url}]}],
@@ -44,7 +44,7 @@ def alertmanager(root: Path, listener: Listener) -> Iterator[int]:
         process.wait()
 
 
-def tell(port: int, alerts: list[Any]) -> bool:
+def post_alert(port: int, alerts: list[Any]) -> bool:
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=LIMIT)
     try:
         connection.request("POST", "/api/v2/alerts", json.dumps(alerts), {"Content-Type": "application/json"})
@@ -63,11 +63,11 @@ def shape(value: Any) -> Any:
 
 def test_webhook_message_matches_the_one_from_alertmanager(tmp_path: Path) -> None:
     """The fields, texts, labels, group and fingerprint are the same. Only the sender's address is different."""
-    ours = json.loads(encode_message(NEWS, AlertSource("prod", "m1:7443", "https://wiki.example")))
+    ours = json.loads(encode_message(EVENT, AlertSource("prod", "m1:7443", "https://wiki.example")))
     (alert,) = ours["alerts"]
     given = {name: alert[name] for name in ("labels", "annotations", "startsAt", "generatorURL")}
-    with listening() as listener, alertmanager(tmp_path, listener) as port:
-        wait_for(lambda: tell(port, [given]), "Alertmanager takes the alert")
+    with running_webhook() as listener, alertmanager(tmp_path, listener) as port:
+        wait_for(lambda: post_alert(port, [given]), "Alertmanager takes the alert")
         (theirs,) = wait_for(lambda: listener.messages, "Alertmanager tells it")[:1]
     assert shape(ours) == shape(theirs)
     own = {"externalURL": "its own"}

@@ -13,7 +13,7 @@ from typing import Any
 
 import forked
 import pytest
-from disks import ext4_disk, fill, frozen, small_disk
+from disks import ext4_disk, fill_disk, frozen, small_disk
 from servers import Fleet, Server
 from waiting import timed, wait_for
 
@@ -30,7 +30,7 @@ def check_health(server: Server) -> str:
     return forked.run(command).stdout
 
 
-def told(server: Server) -> dict[str, Any]:
+def reported_health(server: Server) -> dict[str, Any]:
     """The server's health according to all interfaces that report it."""
     status = server.status()
     return {
@@ -41,12 +41,12 @@ def told(server: Server) -> dict[str, Any]:
     }
 
 
-WELL = {"health": 200, "status": (True, True), "metrics": ("1.0", "1.0", "1.0"), "check-health": False}
-REFUSES = {"health": 503, "status": (False, False), "metrics": ("0.0", "0.0", "0.0"), "check-health": True}
+HEALTHY = {"health": 200, "status": (True, True), "metrics": ("1.0", "1.0", "1.0"), "check-health": False}
+REFUSING = {"health": 503, "status": (False, False), "metrics": ("0.0", "0.0", "0.0"), "check-health": True}
 
 
 @pytest.fixture
-def log_on(fleet: Callable[..., Fleet]) -> Callable[[Path], Server]:
+def master_with_log_on(fleet: Callable[..., Fleet]) -> Callable[[Path], Server]:
     """A master whose audit log is on the given disk."""
 
     def start(disk: Path) -> Server:
@@ -73,19 +73,19 @@ def test_full_disk_is_reported_before_requests_fail(mounts: ExitStack, tmp_path:
     """
     server = log_on(mounts.enter_context(small_disk(tmp_path / "disk", "17M")))
     ciphertext = server.encrypt(b"value")
-    assert told(server) == WELL
-    filler = fill(server.audit.parent)
+    assert reported_health(server) == HEALTHY
+    filler = fill_disk(server.audit.parent)
     wait_for(lambda: "has little space left" in check_health(server), "it warns")
     assert server.decrypt(ciphertext) == b"value"
-    assert told(server) == WELL | {"check-health": True}
+    assert reported_health(server) == HEALTHY | {"check-health": True}
     os.truncate(f"{server.audit}.reserve", 0)  # the same as after 60,000 actions
-    fill(server.audit.parent)
-    wait_for(lambda: told(server) == REFUSES, "it says that it refuses")
+    fill_disk(server.audit.parent)
+    wait_for(lambda: reported_health(server) == REFUSING, "it says that it refuses")
     body = {"application": "app", "context": "context", "ciphertext": ciphertext}
     assert server.refused("POST", "/v1/decrypt", body)["type"] == "audit-unavailable"
     filler.unlink()
     assert server.decrypt(ciphertext) == b"value"
-    wait_for(lambda: told(server) == WELL, "it is well again")
+    wait_for(lambda: reported_health(server) == HEALTHY, "it is well again")
 
 
 @pytest.mark.needs("root", "mkfs.ext4")
@@ -99,8 +99,8 @@ def test_frozen_disk_stops_only_audited_requests(mounts: ExitStack, tmp_path: Pa
         with timed("a request without an audit line", target=2):
             assert server.call("GET", "/v1/applications/app")[0] == 200
         assert refused.result()["type"] == "audit-unavailable"
-        assert told(server) == REFUSES
-    wait_for(lambda: told(server) == WELL, "it is well again")
+        assert reported_health(server) == REFUSING
+    wait_for(lambda: reported_health(server) == HEALTHY, "it is well again")
     assert server.decrypt(ciphertext) == b"value"
     sequences = [json.loads(line)["sequence"] for line in server.audit.read_bytes().splitlines()]
     assert sequences == list(range(1, len(sequences) + 1))
@@ -115,7 +115,7 @@ def test_deleted_audit_log_is_recreated_and_reported(fleet: Callable[..., Fleet]
     lines = [json.loads(line) for line in server.audit.read_bytes().splitlines()]
     assert [(line["sequence"], line["act"]) for line in lines] == [(known + 1, LOG_CUT_ACTION), (known + 2, "encrypt")]
     assert f"ssod knows of line {known}" in server.log.read_text()
-    assert told(server) == WELL
+    assert reported_health(server) == HEALTHY
 
 
 @pytest.mark.parametrize("headers", [{}, {"Connection": "close"}], ids=["answered at once", "in its own task"])

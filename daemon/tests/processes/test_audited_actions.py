@@ -17,7 +17,7 @@ MAPPING = f"{ACCOUNTS}/mappings/{OWN_USER}"
 REVOCATION = f"/v1/revocations/{'a1' * 32}"
 
 Step = tuple[str, str, str, Any]  # the action in the audit log, method, path, body
-STORIES: dict[str, list[Step]] = {
+SEQUENCES: dict[str, list[Step]] = {
     "configurations": [
         ("change configuration", "PUT", CONFIG, {"properties": {"password": "p"}}),
         ("reveal configuration", "GET", f"{CONFIG}?reveal=true", None),
@@ -65,10 +65,10 @@ def assert_audited(server: Server, action: str, method: str, path: str, body: An
     assert action in actions(server)[before:], f"{method} {path}"
 
 
-@pytest.mark.parametrize("story", STORIES)
+@pytest.mark.parametrize("story", SEQUENCES)
 def test_each_request_is_audited(fleet: Callable[..., Fleet], story: str) -> None:
     m1 = fleet("m1")["m1"]
-    for step in STORIES[story]:
+    for step in SEQUENCES[story]:
         assert_audited(m1, *step)
 
 

@@ -15,7 +15,7 @@ from typing import Any
 
 import pyrage
 import pytest
-from cheap_age import ITS_PASSPHRASE, SEALED
+from cheap_age import ENCRYPTED_FILE, PASSPHRASE_OF_FILE
 from databases import create_schema
 from keys import secret
 from pki import Authority
@@ -30,7 +30,7 @@ EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 
 
 @pytest.fixture(scope="module")
-def young(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Fleet]:
+def fleet_without_backup(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Fleet]:
     """m1 is the master with a secret that has no verified backup. m2 is a standby."""
     root = tmp_path_factory.mktemp("backup")
     url = f"sqlite:///{root}/sso.db"
@@ -53,22 +53,22 @@ def young(tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Ite
 
 
 @pytest.fixture
-def m1(young: Fleet) -> Server:
-    return young["m1"]
+def m1(fleet_without_backup: Fleet) -> Server:
+    return fleet_without_backup["m1"]
 
 
 @pytest.fixture
-def m2(young: Fleet) -> Server:
-    return young["m2"]
+def m2(fleet_without_backup: Fleet) -> Server:
+    return fleet_without_backup["m2"]
 
 
 @pytest.fixture(scope="module")
-def with_passphrase(young: Fleet) -> Any:
+def passphrase_backup(fleet_without_backup: Fleet) -> Any:
     """An answer to a backup request with a passphrase. The tests share it, because deriving the key takes seconds."""
-    return young["m1"].ok("POST", "/v1/secret/backup", {"passphrase": PASSPHRASE, "reminder": "the horse"})
+    return fleet_without_backup["m1"].ok("POST", "/v1/secret/backup", {"passphrase": PASSPHRASE, "reminder": "the horse"})
 
 
-def test_encryption_requires_a_verified_backup(m1: Server, m2: Server, with_passphrase: Any) -> None:
+def test_encryption_requires_a_verified_backup(m1: Server, m2: Server, passphrase_backup: Any) -> None:
     """No server encrypts, even if a backup was created but never verified. After the verification, all servers encrypt."""
     for server in (m1, m2):
         server.ok("POST", "/v1/refresh", {})
@@ -77,7 +77,7 @@ def test_encryption_requires_a_verified_backup(m1: Server, m2: Server, with_pass
             refusal = server.refused("POST", path, body)
             assert (refusal["type"], refusal["status"]) == ("not-backed-up", 503)
             assert "backup_secret.yml" in refusal["next"]
-    assert with_passphrase["backup"]
+    assert passphrase_backup["backup"]
     content = m1.ok("POST", "/v1/secret/backup", {"recipients": [str(IDENTITY.to_public())]})["backup"]
     unrecorded = {"backup": content, "identity": str(IDENTITY), "place": "m1:/backup", "record": False}
     assert m1.ok("POST", "/v1/secret/backup/verify", unrecorded)["current_key_id"] == m1.status()["key_id"]
@@ -132,13 +132,13 @@ def check_document(document: bytes, server: Server) -> None:
 
 @pytest.mark.slow
 @pytest.mark.needs("age")
-def test_age_opens_a_backup_with_its_passphrase(m1: Server, with_passphrase: Any, tmp_path: Path) -> None:
+def test_age_opens_a_backup_with_its_passphrase(m1: Server, passphrase_backup: Any, tmp_path: Path) -> None:
     """Debian's age in a terminal returns the keyring as JSON. The description beside the file is correct."""
-    content = base64.b64decode(with_passphrase["backup"])
+    content = base64.b64decode(passphrase_backup["backup"])
     file = tmp_path / "backup.age"
     file.write_bytes(content)
     check_document(age_at_a_terminal(file, PASSPHRASE), m1)
-    about = with_passphrase["about"]
+    about = passphrase_backup["about"]
     assert (about["format"], about["protection"], about["reminder"]) == ("holdfast backup 1", "passphrase", "the horse")
     assert about["sha256"] == hashlib.sha256(content).hexdigest()
     assert about["current_key_id"] in about["key_ids"] == [m1.status()["key_id"]]
@@ -189,14 +189,14 @@ def test_compare_reports_whether_a_backup_fits(m1: Server, m2: Server) -> None:
         return m2.ok("POST", "/v1/secret/backup/compare", body)
 
     assert (compared(good)["fits"], compared(good)["recorded"]) == (True, True)
-    other = compared(sealed(Keyring("another", 1, secret(5), backed_up=True)))
+    other = compared(encrypt_backup(Keyring("another", 1, secret(5), backed_up=True)))
     assert (other["fits"], other["reasons"]) == (False, [f"it is of environment another, and this is {ours}"])
-    lacking = compared(sealed(Keyring(ours, 1, secret(5), backed_up=True)))
+    lacking = compared(encrypt_backup(Keyring(ours, 1, secret(5), backed_up=True)))
     assert lacking["fits"] is False
     assert lacking["reasons"]
 
 
-def sealed(keyring: Keyring) -> bytes:
+def encrypt_backup(keyring: Keyring) -> bytes:
     return asyncio.run(backups.encrypt_backup(keyring, None, [str(IDENTITY.to_public())]))[0]
 
 
@@ -209,7 +209,7 @@ def test_armored_backup_opens_with_changed_line_endings(end: bytes) -> None:
     assert opened.to_document() == keyring.to_document()
 
 
-def wrong(server: Server) -> dict[str, Callable[[], tuple[bytes, dict[str, str], str]]]:
+def wrong_backups(server: Server) -> dict[str, Callable[[], tuple[bytes, dict[str, str], str]]]:
     """Wrong backups by their fault: (content, passphrase or identity, expected problem)."""
     good = back_up(server)
     ours = server.ok("GET", "/v1/secret")["environment_id"]
@@ -218,7 +218,7 @@ def wrong(server: Server) -> dict[str, Callable[[], tuple[bytes, dict[str, str],
     header = good.index(b"\n---") + 60
 
     def of(environment: str) -> bytes:
-        return sealed(Keyring(environment, 1, secret(5), backed_up=True))
+        return encrypt_backup(Keyring(environment, 1, secret(5), backed_up=True))
 
     return {
         "of another environment": lambda: (of("another"), mine, "backup-of-another-environment"),
@@ -238,7 +238,7 @@ def wrong(server: Server) -> dict[str, Callable[[], tuple[bytes, dict[str, str],
 
 def test_wrong_backup_is_refused_and_changes_nothing(m1: Server, m2: Server) -> None:
     """Tested on a standby that has its keyring. The keyring, the sealed copy, the database and the service stay the same."""
-    cases = wrong(m1)
+    cases = wrong_backups(m1)
     m2.ok("POST", "/v1/refresh", {})
     before = m2.sealed.read_bytes(), m2.status()["key_id"], m1.ok("GET", "/v1/secret")
     ciphertext = m2.encrypt(b"value")
@@ -258,15 +258,15 @@ def test_wrong_backup_is_refused_and_changes_nothing(m1: Server, m2: Server) -> 
 
 def test_wrong_passphrase_is_not_reported_as_a_damaged_backup(m2: Server) -> None:
     """The file is complete, but the passphrase is wrong. The error says so, and recommends the reminder as the next step."""
-    backup = base64.b64encode(SEALED).decode()
-    opened = m2.refused("POST", "/v1/secret/restore", {"backup": backup, "passphrase": ITS_PASSPHRASE})
+    backup = base64.b64encode(ENCRYPTED_FILE).decode()
+    opened = m2.refused("POST", "/v1/secret/restore", {"backup": backup, "passphrase": PASSPHRASE_OF_FILE})
     assert opened["detail"].startswith("the backup opens")  # but its content is no keyring
     refusal = m2.refused("POST", "/v1/secret/restore", {"backup": backup, "passphrase": "another long one"})
     assert refusal["type"] == "wrong-passphrase"
     assert "about.json" in refusal["next"]
 
 
-def test_standby_without_a_keyring_gets_it_from_a_backup(young: Fleet, m1: Server, m2: Server) -> None:
+def test_standby_without_a_keyring_gets_it_from_a_backup(fleet_without_backup: Fleet, m1: Server, m2: Server) -> None:
     """If the master is lost and the standby has no sealed copy, a restore makes the standby ready for a promotion."""
     backup = base64.b64encode(back_up(m1)).decode()
     ciphertext = m1.encrypt(b"value")

@@ -26,7 +26,7 @@ def database() -> Iterator[Postgres]:
 
 
 @pytest.fixture
-def dark(database: Postgres, fleet: Callable[..., Fleet]) -> Fleet:
+def powered_off(database: Postgres, fleet: Callable[..., Fleet]) -> Fleet:
     """m1, m2 and s1 after a power cut. job.service may load a password."""
     made = fleet("m1", "m2", "s1", url=database.url())
     made["m1"].ok("PUT", "/v1/applications/app/config/in", {"properties": {"password": "sesame"}})
@@ -49,8 +49,10 @@ def load() -> Iterator[Load]:
         yield begin
 
 
-def test_units_wait_for_the_database_and_on_a_plain_server_for_the_master(dark: Fleet, database: Postgres, load: Load) -> None:
-    m1, m2, s1 = dark.servers
+def test_units_wait_for_the_database_and_on_a_plain_server_for_the_master(
+    powered_off: Fleet, database: Postgres, load: Load
+) -> None:
+    m1, m2, s1 = powered_off.servers
     on_standby, on_plain = load(m2.start()), load(s1.start())
     database.start()
     assert on_standby.result(LIMIT) == b"sesame"
@@ -60,9 +62,9 @@ def test_units_wait_for_the_database_and_on_a_plain_server_for_the_master(dark: 
     assert on_plain.result(LIMIT) == b"sesame"
 
 
-def test_waiting_unit_gets_an_error_and_no_empty_value_if_ssod_is_killed(dark: Fleet, load: Load) -> None:
-    loading = load(dark["s1"].start())
-    dark["s1"].stop(signal.SIGKILL)
+def test_waiting_unit_gets_an_error_and_no_empty_value_if_ssod_is_killed(powered_off: Fleet, load: Load) -> None:
+    loading = load(powered_off["s1"].start())
+    powered_off["s1"].stop(signal.SIGKILL)
     with pytest.raises(subprocess.CalledProcessError):
         loading.result(LIMIT)
 
@@ -72,15 +74,15 @@ def test_waiting_unit_gets_an_error_and_no_empty_value_if_ssod_is_killed(dark: F
     [(["exec", "app", "in", "--", "printenv", "PASSWORD"], "sesame"), (["config", "watch", "app", "in"], "watching")],
     ids=["exec", "watch"],
 )
-def test_commands_of_services_wait_for_the_start(dark: Fleet, database: Postgres, words: list[str], line: str) -> None:
-    command = [sys.executable, "-m", "ssod.cli", "--socket", dark["s1"].start().socket, *words]
+def test_commands_of_services_wait_for_the_start(powered_off: Fleet, database: Postgres, words: list[str], line: str) -> None:
+    command = [sys.executable, "-m", "ssod.cli", "--socket", powered_off["s1"].start().socket, *words]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as running:
         try:
             assert running.stdout is not None
             assert running.stderr is not None
             assert "waiting for up to" in running.stderr.readline()
             database.start()
-            dark["m1"].start()
+            powered_off["m1"].start()
             assert running.stdout.readline().endswith(f"{line}\n")
         finally:
             running.kill()

@@ -29,7 +29,7 @@ def fleet(tmp_path: Path, authority: Authority, postgres: Postgres) -> Iterator[
         made.stop()
 
 
-def put(content: bytes, target: Path) -> None:
+def replace_file(content: bytes, target: Path) -> None:
     """Replace the file atomically, as the role does. Readers find either the old or the new content."""
     new = target.with_name(f"{target.name}.new")
     new.write_bytes(content)
@@ -40,12 +40,12 @@ def install(server: Server, authority: Authority, scratch: Path, *, days: float 
     """Replace the server's certificate by one from this CA."""
     scratch.mkdir(exist_ok=True)
     for old, new in zip(server.files, authority.issue(scratch, server.name, days=days), strict=True):
-        put(new.read_bytes(), old)
+        replace_file(new.read_bytes(), old)
 
 
 def trust(server: Server, *authorities: Authority) -> None:
     files = [authority.write(server.root / "one.pem").read_bytes() for authority in authorities]
-    put(b"".join(files), server.ca)
+    replace_file(b"".join(files), server.ca)
 
 
 @contextmanager

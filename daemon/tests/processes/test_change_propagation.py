@@ -12,7 +12,7 @@ from postgres import Postgres
 from servers import OWN_GROUP, Fleet, Server
 from waiting import NOTIFIED, wait_for
 
-AT_ONCE = 1.0
+PROPAGATION_SECONDS = 1.0
 EMPTY = {"application": "app", "context": "c", "plaintext": ""}
 
 
@@ -30,7 +30,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory, authority: Authority, post
         fleet.stop()
 
 
-def answers(server: Server, status: int) -> Callable[[], bool]:
+def encrypt_returns(server: Server, status: int) -> Callable[[], bool]:
     return lambda: server.call("POST", "/v1/encrypt", EMPTY)[0] == status
 
 
@@ -39,24 +39,24 @@ def test_sso_is_disabled_and_enabled_everywhere(servers: tuple[Server, Server]) 
     m1, s1 = servers
     m1.ok("PUT", "/v1/sso", {"enabled": False})
     assert m1.refused("POST", "/v1/encrypt", EMPTY)["type"] == "sso-disabled"
-    wait_for(answers(s1, 403), "s1 refuses", NOTIFIED, target=AT_ONCE)
+    wait_for(encrypt_returns(s1, 403), "s1 refuses", NOTIFIED, target=PROPAGATION_SECONDS)
     assert s1.refused("POST", "/v1/encrypt", EMPTY)["type"] == "sso-disabled"
     assert s1.ok("GET", "/v1/health")["state"] == "attached"
     disabled_at = s1.ok("GET", "/v1/sso")["disabled_at"]
     assert disabled_at
     assert s1.ok("GET", "/v1/status")["environment"]["disabled_at"] == disabled_at
     s1.ok("PUT", "/v1/sso", {"enabled": True})
-    wait_for(answers(m1, 200), "m1 encrypts", NOTIFIED, target=AT_ONCE)
+    wait_for(encrypt_returns(m1, 200), "m1 encrypts", NOTIFIED, target=PROPAGATION_SECONDS)
 
 
 def test_an_application_is_disabled_everywhere(servers: tuple[Server, Server]) -> None:
     m1, s1 = servers
     body = {key: m1.ok("GET", "/v1/applications/app")[key] for key in ("users", "fields")}
     m1.ok("PUT", "/v1/applications/app", body | {"enabled": False})
-    wait_for(answers(s1, 403), "s1 refuses", NOTIFIED, target=AT_ONCE)
+    wait_for(encrypt_returns(s1, 403), "s1 refuses", NOTIFIED, target=PROPAGATION_SECONDS)
     assert s1.refused("POST", "/v1/encrypt", EMPTY)["type"] == "application-disabled"
     m1.ok("PUT", "/v1/applications/app", body | {"enabled": True})
-    wait_for(answers(s1, 200), "s1 encrypts", NOTIFIED, target=AT_ONCE)
+    wait_for(encrypt_returns(s1, 200), "s1 encrypts", NOTIFIED, target=PROPAGATION_SECONDS)
 
 
 def test_role_changes_take_effect_everywhere(servers: tuple[Server, Server], tmp_path: Path) -> None:
@@ -65,10 +65,14 @@ def test_role_changes_take_effect_everywhere(servers: tuple[Server, Server], tmp
     auditor = m1.authority.issue(tmp_path, "auditor")
     assert s1.call("GET", "/v1/roles", files=auditor)[0] == 403
     m1.ok("PUT", "/v1/roles/sso_auditor", {"members": ["certificate:auditor"]})
-    wait_for(lambda: s1.call("GET", "/v1/roles", files=auditor)[0] == 200, "the auditor reads", NOTIFIED, target=AT_ONCE)
+    wait_for(
+        lambda: s1.call("GET", "/v1/roles", files=auditor)[0] == 200, "the auditor reads", NOTIFIED, target=PROPAGATION_SECONDS
+    )
     assert s1.call("PUT", "/v1/roles/sso_auditor", {"members": []}, files=auditor)[0] == 403
     m1.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
-    wait_for(lambda: s1.call("GET", "/v1/roles", files=auditor)[0] == 403, "the auditor is none", NOTIFIED, target=AT_ONCE)
+    wait_for(
+        lambda: s1.call("GET", "/v1/roles", files=auditor)[0] == 403, "the auditor is none", NOTIFIED, target=PROPAGATION_SECONDS
+    )
     assert OWN_GROUP in m1.ok("GET", "/v1/roles")["roles"][0]["configured"]
 
 
@@ -94,6 +98,6 @@ def test_servers_are_notified_of_a_new_master_address(servers: tuple[Server, Ser
     right = {"address": m1.address, "may_become_master": True}
     assert s1.status()["can_encrypt"]
     m1.ok("PUT", "/v1/servers/m1", right | {"address": s1.address})
-    wait_for(lambda: not s1.status()["can_encrypt"], "s1 asks elsewhere", NOTIFIED, target=AT_ONCE)
+    wait_for(lambda: not s1.status()["can_encrypt"], "s1 asks elsewhere", NOTIFIED, target=PROPAGATION_SECONDS)
     m1.ok("PUT", "/v1/servers/m1", right)
-    wait_for(lambda: s1.status()["can_encrypt"], "s1 is attached again", NOTIFIED, target=AT_ONCE)
+    wait_for(lambda: s1.status()["can_encrypt"], "s1 is attached again", NOTIFIED, target=PROPAGATION_SECONDS)

@@ -54,14 +54,14 @@ def put(server: Server, host: str, password: str, name: str = "prod") -> None:
     server.ok("PUT", f"/v1/applications/billing/config/{name}", {"properties": {"host": host, "password": password}})
 
 
-class Waiting:
+class BlockingAdapter:
     """An AsyncClient with the interface of a Client, so that the same tests work for both."""
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         self._loop = asyncio.new_event_loop()
         self._client = AsyncClient(*arguments, **options)
 
-    def __enter__(self) -> Waiting:
+    def __enter__(self) -> BlockingAdapter:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -82,16 +82,16 @@ class Waiting:
         return lambda *arguments, **options: self._loop.run_until_complete(method(*arguments, **options))
 
 
-Make = Callable[..., Any]
+ClientFactory = Callable[..., Any]
 
 
-@pytest.fixture(params=[Client, Waiting], ids=["sync", "async"])
-def make(request: pytest.FixtureRequest) -> Make:
+@pytest.fixture(params=[Client, BlockingAdapter], ids=["sync", "async"])
+def make(request: pytest.FixtureRequest) -> ClientFactory:
     return request.param  # type: ignore[no-any-return]
 
 
 @pytest.fixture
-def client(make: Make, m1: Server) -> Iterator[Any]:
+def client(make: ClientFactory, m1: Server) -> Iterator[Any]:
     with make(m1.socket) as made:
         yield made
 
@@ -111,7 +111,7 @@ def test_decrypted_value_is_identical_to_the_original(client: Any, value: bytes)
     assert client.decrypt("billing", "place", client.encrypt("billing", "place", value)) == value
 
 
-def test_client_gets_credentials_directly_or_with_a_ticket(make: Make, m1: Server, tmp_path: Path) -> None:
+def test_client_gets_credentials_directly_or_with_a_ticket(make: ClientFactory, m1: Server, tmp_path: Path) -> None:
     """If configured, a ticket works only once. Printing it shows nothing secret."""
     job = {
         "tls": client_context(m1.ca, m1.authority.issue(tmp_path, "job")),
@@ -151,7 +151,7 @@ def test_client_raises_a_specific_exception_for_each_error(client: Any) -> None:
     assert (unnamed.value.problem, unnamed.value.status) == ("malformed-request", 400)
 
 
-def test_client_over_tls_has_the_rights_of_its_certificate(make: Make, m1: Server, tmp_path: Path) -> None:
+def test_client_over_tls_has_the_rights_of_its_certificate(make: ClientFactory, m1: Server, tmp_path: Path) -> None:
     """The client has the name and the rights of its certificate, and uses a persistent connection."""
     for name, allowed in (("job", True), ("stranger", False)):
         tls = client_context(m1.ca, m1.authority.issue(tmp_path, name))
@@ -164,7 +164,7 @@ def test_client_over_tls_has_the_rights_of_its_certificate(make: Make, m1: Serve
                         client.get_config("billing", "prod")
 
 
-def test_client_refuses_a_server_with_another_name(make: Make, m1: Server, tmp_path: Path) -> None:
+def test_client_refuses_a_server_with_another_name(make: ClientFactory, m1: Server, tmp_path: Path) -> None:
     """Over TCP, the client also refuses to work without TLS."""
     tls = client_context(m1.ca, m1.authority.issue(tmp_path, "job"))
     with make(address=("127.0.0.1", m1.port), tls=tls, server_name="m2") as client, pytest.raises(Unreachable):

@@ -21,15 +21,15 @@ mandate_file = "{}"
 """
 
 
-def mandate(server: Server) -> Path:
+def mandate_file(server: Server) -> Path:
     return server.root / "mandate"
 
 
-def manage(server: Server) -> None:
+def enable_cluster_mode(server: Server) -> None:
     """Let a cluster manage the role of master, with a reload. If the server is the master, it gets the mandate."""
     if server.status()["mastership"] == "active":
-        mandate(server).touch()
-    server.config.write_text(server.config.read_text().replace("[master]\n", ADDED.format(mandate(server))))
+        mandate_file(server).touch()
+    server.config.write_text(server.config.read_text().replace("[master]\n", ADDED.format(mandate_file(server))))
     server.send(signal.SIGHUP)
     wait_for(lambda: server.status()["managed_by"] == "cluster", "the cluster manages it")
 
@@ -52,7 +52,7 @@ def members(fleet: Callable[..., Fleet], postgres: Postgres) -> tuple[Server, Se
     """m1 is the master, m2 may become the master, and s1 is a plain server."""
     made = fleet("m1", "m2", "s1", url=postgres.url())
     for server in made.servers[:2]:
-        manage(server)
+        enable_cluster_mode(server)
     m1, m2, s1 = made.servers
     wait_for(lambda: m1.status()["mastership"] == "active", "m1 is still the master")
     return m1, m2, s1
@@ -72,10 +72,10 @@ def test_cluster_member_needs_a_mandate_to_become_master(members: tuple[Server, 
     assert fitness(s1)["score"] == 0
 
     # The cluster first takes the role from one member, which records this in the database, and then gives it to the other.
-    mandate(m1).unlink()
+    mandate_file(m1).unlink()
     answer = m1.ok("POST", "/v1/master/deactivate", {})
     assert (answer["changed"], answer["recorded"]) == (True, True)
-    mandate(m2).touch()
+    mandate_file(m2).touch()
     with timed("m2 activates", target=2):
         m2.ok("POST", "/v1/master/activate", {})
     assert fitness(m2)["mastership"] == "active"
@@ -88,7 +88,7 @@ def test_master_steps_down_when_it_loses_its_mandate(members: tuple[Server, Serv
     """
     m1, m2, s1 = members
     ciphertext = m1.encrypt(b"value")
-    mandate(m1).unlink()
+    mandate_file(m1).unlink()
     m1.ok("POST", "/v1/encrypt", EMPTY)
     assert m1.refused("POST", "/v1/secret/distribute", {})["type"] == "not-master"
     assert m1.call("GET", "/v1/peer/keyring", files=s1.files)[0] == 409
@@ -96,11 +96,11 @@ def test_master_steps_down_when_it_loses_its_mandate(members: tuple[Server, Serv
     wait_for(lambda: s1.status()["state"] == "detached", "s1 was let go", target=1)
     s1.ok("POST", "/v1/encrypt", EMPTY)
     # The mandate comes back while the database still names this server, so the server continues as master.
-    mandate(m1).touch()
+    mandate_file(m1).touch()
     wait_for(lambda: s1.status()["state"] == "attached", "m1 has resumed", target=2)
-    mandate(m1).unlink()
+    mandate_file(m1).unlink()
     wait_for(lambda: re.search("was withdrawn|has not given", m1.status()["sentence"]), "m1 knows", target=1)
-    mandate(m2).touch()
+    mandate_file(m2).touch()
     with timed("m2 activates", target=2):
         m2.ok("POST", "/v1/master/activate", {})
     assert m2.status()["epoch"] == 2
@@ -116,12 +116,12 @@ def test_killed_master_resumes_only_with_its_mandate(members: tuple[Server, Serv
     wait_for(lambda: m1.status()["mastership"] == "active", "m1 has resumed", target=2)
     wait_for(lambda: s1.call("POST", "/v1/encrypt", EMPTY)[0] == 200, "s1 encrypts", target=2)
     m1.stop(signal.SIGKILL)
-    mandate(m1).unlink()
+    mandate_file(m1).unlink()
     m1.start()
     assert m1.status()["master"] == "m1"
     assert m1.status()["mastership"] == "passive"
     assert "has not given" in m1.status()["sentence"]
-    mandate(m1).touch()
+    mandate_file(m1).touch()
     assert m1.ok("POST", "/v1/master/activate", {})["changed"] is False  # the database has named it all the time
     assert m1.status()["mastership"] == "active"
 
@@ -130,7 +130,7 @@ def test_master_can_step_down_without_the_database(members: tuple[Server, Server
     """The answer says that the database has not recorded the change. A database that never answers causes only a short delay."""
     m1, m2, _ = members
     with stopped(postgres):
-        mandate(m1).unlink()
+        mandate_file(m1).unlink()
         answer = m1.ok("POST", "/v1/master/deactivate", {})
         assert (answer["changed"], answer["recorded"]) == (True, False)
         assert fitness(m1)["mastership"] == "passive"
@@ -138,13 +138,13 @@ def test_master_can_step_down_without_the_database(members: tuple[Server, Server
         wait_for(lambda: fitness(m2)["score"] == 10, "m2 does not find the database", target=2)
     for server in (m1, m2):
         wait_for(lambda server=server: fitness(server)["score"] == 100, f"{server.name} finds the database")
-    mandate(m2).touch()
+    mandate_file(m2).touch()
     with timed("m2 activates", target=2):
         m2.ok("POST", "/v1/master/activate", {})
 
     postgres.freeze()
     try:
-        mandate(m2).unlink()
+        mandate_file(m2).unlink()
         with timed("m2 deactivates", target=3):
             m2.ok("POST", "/v1/master/deactivate", {})
         with timed("m2 reports its fitness", target=1.5):

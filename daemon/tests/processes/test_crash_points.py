@@ -12,21 +12,21 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from crashing import Fuse
+from crashing import CrashTrigger
 from servers import IDENTITY, Fleet, Server, back_up
 from waiting import LIMIT, wait_for
 
 # The test treats an operation with more state changes than this as endless.
-MOST = 60
+MAX_CRASHES = 60
 CONFIGS = 3
 
-Act = Callable[["Story"], None]
+Operation = Callable[["Story"], None]
 
 
-class Story:
+class CrashTest:
     """A master with a fuse, a standby, a plain server, and every acknowledged value."""
 
-    def __init__(self, fleet: Fleet, fuse: Fuse) -> None:
+    def __init__(self, fleet: Fleet, fuse: CrashTrigger) -> None:
         self.fuse = fuse
         self.master, self.standby, self.plain = fleet["m1"], fleet["m2"], fleet["s1"]
         self.ciphertexts: list[str] = []
@@ -46,7 +46,7 @@ class Story:
         status = self.master.status()
         return status["mastership"] == "active" or status["master"] is None
 
-    def keeps_its_promises(self) -> None:
+    def check_invariants(self) -> None:
         """Every acknowledged value can be decrypted on every server, all servers have the same keyring, and new values are
         accepted.
         """
@@ -66,57 +66,57 @@ class Story:
 
 
 @pytest.fixture
-def story(fleet: Callable[..., Fleet], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Story:
+def crash_test(fleet: Callable[..., Fleet], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> CrashTest:
     directory = tmp_path / "fuse"
     directory.mkdir()
     monkeypatch.setenv("FUSE", str(directory))
-    story = Story(fleet("m1", "m2", "s1"), Fuse(directory))
-    story.master.stop()
-    story.master.program = (str(Path(__file__).parents[1] / "support" / "crashing.py"),)
-    story.master.start()
-    story.keeps_its_promises()
-    return story
+    crash_test = CrashTest(fleet("m1", "m2", "s1"), CrashTrigger(directory))
+    crash_test.master.stop()
+    crash_test.master.program = (str(Path(__file__).parents[1] / "support" / "crashing.py"),)
+    crash_test.master.start()
+    crash_test.check_invariants()
+    return crash_test
 
 
-def carried_through(story: Story, act: Act, before: Act = lambda _: None) -> list[str]:
+def crash_at_each_step(crash_test: CrashTest, operation: Operation, before: Operation = lambda _: None) -> list[str]:
     """Repeat `act` and kill the server one state change later each time, until all have passed. Returns the state changes.
 
     `before` runs at the beginning of each repetition. After each kill the server starts again, `act` is completed, and all promises
     are checked.
     """
-    for count in range(1, MOST):
-        before(story)
-        story.fuse.light(count)
+    for count in range(1, MAX_CRASHES):
+        before(crash_test)
+        crash_test.fuse.arm(count)
         try:
-            act(story)
+            operation(crash_test)
         except (OSError, http.client.HTTPException):
-            assert story.master.process is not None
-            assert story.master.process.wait(LIMIT) == -signal.SIGKILL
-        story.fuse.put_out()
-        passed = story.fuse.passed
-        process = story.master.process
+            assert crash_test.master.process is not None
+            assert crash_test.master.process.wait(LIMIT) == -signal.SIGKILL
+        crash_test.fuse.disarm()
+        passed = crash_test.fuse.changes
+        process = crash_test.master.process
         assert process is not None
         if process.poll() is None:
             assert len(passed) < count, f"passed {passed} without being killed"
-            story.keeps_its_promises()
+            crash_test.check_invariants()
             return passed
-        assert story.plain.decrypt(story.ciphertexts[0]) == b"n0", "decryption goes on without the master"
-        story.master.stop()
-        story.master.start()
-        wait_for(story.is_settled, "it is the master again, unless it has stepped down")
-        act(story)
-        story.keeps_its_promises()
-    raise AssertionError(f"more than {MOST} state changes")
+        assert crash_test.plain.decrypt(crash_test.ciphertexts[0]) == b"n0", "decryption goes on without the master"
+        crash_test.master.stop()
+        crash_test.master.start()
+        wait_for(crash_test.is_settled, "it is the master again, unless it has stepped down")
+        operation(crash_test)
+        crash_test.check_invariants()
+    raise AssertionError(f"more than {MAX_CRASHES} state changes")
 
 
-def rotation(story: Story) -> None:
+def rotation(crash_test: CrashTest) -> None:
     """All steps of a rotation, as rotate_secret.yml does them. Completed steps are skipped."""
-    master = story.master
+    master = crash_test.master
     rotation = master.ok("GET", "/v1/secret/rotation")
     if rotation["left"] == 0 or rotation["next"]:
         master.ok("POST", "/v1/secret/rotation/prepare", {})
         back_up(master)
-        switched(master)
+        switch_secret(master)
     last: Any = None
     while True:
         last = master.ok("POST", "/v1/secret/rotation/renew", {"after": last, "limit": 2})["last"]
@@ -125,15 +125,17 @@ def rotation(story: Story) -> None:
     assert master.ok("GET", "/v1/secret/rotation")["left"] == 0
 
 
-def pruning(story: Story) -> None:
+def pruning(crash_test: CrashTest) -> None:
     """A program must encrypt its own stored values again before their old secrets are deleted."""
-    story.ciphertexts.clear()
-    wait_for(lambda: story.plain.status()["key_id"] == story.master.status()["key_id"], "the server has heard of the rotation")
-    story.write()
-    story.master.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})
+    crash_test.ciphertexts.clear()
+    wait_for(
+        lambda: crash_test.plain.status()["key_id"] == crash_test.master.status()["key_id"], "the server has heard of the rotation"
+    )
+    crash_test.write()
+    crash_test.master.ok("POST", "/v1/secret/prune", {"days": 0, "count": 0})
 
 
-def switched(master: Server) -> None:
+def switch_secret(master: Server) -> None:
     """Wait until all attached servers have the next secret. They fetch it within a second."""
 
     def done() -> bool:
@@ -144,32 +146,32 @@ def switched(master: Server) -> None:
     wait_for(done, "every server holds the next secret")
 
 
-def backup_and_restore(story: Story) -> None:
-    backup = back_up(story.master)
-    story.master.sealed.unlink(missing_ok=True)
+def backup_and_restore(crash_test: CrashTest) -> None:
+    backup = back_up(crash_test.master)
+    crash_test.master.sealed.unlink(missing_ok=True)
     body = {"backup": base64.b64encode(backup).decode(), "identity": str(IDENTITY)}
-    story.master.ok("POST", "/v1/secret/restore", body)
+    crash_test.master.ok("POST", "/v1/secret/restore", body)
 
 
-def activation(story: Story) -> None:
+def activation(crash_test: CrashTest) -> None:
     """Step down, and become the master again."""
-    story.master.ok("POST", "/v1/master/deactivate", {})
-    story.master.ok("POST", "/v1/master/activate", {})
+    crash_test.master.ok("POST", "/v1/master/deactivate", {})
+    crash_test.master.ok("POST", "/v1/master/activate", {})
 
 
 @pytest.mark.slow
-def test_rotation_continues_after_a_crash_at_any_step(story: Story) -> None:
+def test_rotation_continues_after_a_crash_at_any_step(crash_test: CrashTest) -> None:
     """Each rotation kills the server at the next state change. All rotations use the same environment."""
-    passed = carried_through(story, rotation)
+    passed = crash_at_each_step(crash_test, rotation)
     for change in ("INSERT INTO next_key", "UPDATE next_key", "DELETE FROM next_key", "UPDATE config_value"):
         assert any(change in each for each in passed), f"{change} is no state change of {passed}"
-    keys = story.master.ok("GET", "/v1/secret")["keys"]
+    keys = crash_test.master.ok("GET", "/v1/secret")["keys"]
     assert len(keys) > len(passed), "each rotation made a secret"
     assert [key["state"] for key in keys].count("current") == 1
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("act", [backup_and_restore, activation, pruning], ids=lambda act: act.__name__)
-def test_other_operations_can_be_repeated_after_a_crash_at_any_step(story: Story, act: Act) -> None:
+@pytest.mark.parametrize("act", [backup_and_restore, activation, pruning], ids=lambda operation: operation.__name__)
+def test_other_operations_can_be_repeated_after_a_crash_at_any_step(crash_test: CrashTest, operation: Operation) -> None:
     """Each operation runs once for each of its state changes, and each time after a rotation. Each can be repeated."""
-    assert len(carried_through(story, act, before=rotation)) >= 2
+    assert len(crash_at_each_step(crash_test, operation, before=rotation)) >= 2

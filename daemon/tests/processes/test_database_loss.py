@@ -15,7 +15,7 @@ from waiting import wait_for
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 
 # Requests that need the database, and are refused without it.
-NEEDING: list[tuple[str, str, Any]] = [
+NEED_DATABASE: list[tuple[str, str, Any]] = [
     ("GET", "/v1/applications", None),
     ("GET", "/v1/applications/app", None),
     ("PUT", "/v1/applications/new", {}),
@@ -44,13 +44,13 @@ def ready(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
     return made
 
 
-def unreachable(server: Server) -> Any:
+def wait_until_unreachable(server: Server) -> Any:
     """The status, as soon as it reports that the database cannot be reached."""
     status = server.ok("GET", "/v1/status")
     return None if status["database"]["reachable"] else status
 
 
-def check_what_goes_on(server: Server, ciphertext: str) -> None:
+def check_degraded_service(server: Server, ciphertext: str) -> None:
     assert server.decrypt(ciphertext) == b"value"
     assert server.call("GET", "/v1/health")[0] == 200
     for query, properties in (("", {"host": "read"}), ("?reveal=true", {"host": "read", "password": "p"})):
@@ -61,7 +61,7 @@ def check_what_goes_on(server: Server, ciphertext: str) -> None:
     secret = server.ok("GET", "/v1/secret/data/app/read")
     assert secret["data"]["data"] == {"host": "read", "password": "p"}
     assert secret["warnings"] == [f"the SSO database cannot be reached; this was current at {found['cached_at']}"]
-    status = wait_for(lambda: unreachable(server), "the status says that the database cannot be reached")
+    status = wait_for(lambda: wait_until_unreachable(server), "the status says that the database cannot be reached")
     assert status["environment"] is None
     assert status["servers"] is None
 
@@ -75,8 +75,8 @@ def test_known_values_stay_available_without_the_database(ready: Fleet, postgres
     postgres.stop()
     try:
         for server in (m1, s1):
-            check_what_goes_on(server, ciphertext)
-            for method, path, body in NEEDING:
+            check_degraded_service(server, ciphertext)
+            for method, path, body in NEED_DATABASE:
                 refusal = server.refused(method, path, body)
                 assert (refusal["type"], refusal["status"]) == ("database-unavailable", 503), path
         refusal = m1.refused("POST", "/v1/master/activate", {})
@@ -91,7 +91,7 @@ def test_known_values_stay_available_without_the_database(ready: Fleet, postgres
         assert refusal["type"] == "master-lost"
         assert "cannot confirm" in refusal["detail"]
         for server in (m1, s1):
-            check_what_goes_on(server, ciphertext)
+            check_degraded_service(server, ciphertext)
     finally:
         postgres.start()
     for server in (m1, s1):

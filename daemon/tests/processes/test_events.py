@@ -15,11 +15,11 @@ import pytest
 from postgres import Postgres
 from servers import Fleet, Server
 from waiting import report_seconds, wait_for
-from webhook_server import Listener, listening
+from webhook_server import WebhookServer, running_webhook
 
 pytestmark = pytest.mark.slow
 
-Make = Callable[..., Fleet]
+FleetFactory = Callable[..., Fleet]
 
 SCRIPT = """#!/bin/sh
 # Whole files only: one that is read while it is written is none.
@@ -30,12 +30,12 @@ mv "{root}/part.$$" "{root}/told.$$"
 
 
 @pytest.fixture
-def listener() -> Iterator[Listener]:
-    with listening() as listener:
+def listener() -> Iterator[WebhookServer]:
+    with running_webhook() as listener:
         yield listener
 
 
-def hooked(listener: Listener, more: str = "") -> Callable[[Server], None]:
+def with_webhook(listener: WebhookServer, more: str = "") -> Callable[[Server], None]:
     def prepare(server: Server) -> None:
         lines = f'webhook = "{listener.url}"\nenvironment = "prod"\n{more}\n'
         server.config.write_text(f"{server.config.read_text()}[events]\n{lines}")
@@ -43,16 +43,16 @@ def hooked(listener: Listener, more: str = "") -> Callable[[Server], None]:
     return prepare
 
 
-def looks(postgres: Postgres) -> int:
+def count_polls(postgres: Postgres) -> int:
     """How often servers have read the table of reported events."""
     question = "SELECT coalesce(sum(seq_scan + coalesce(idx_scan, 0)), 0) FROM pg_stat_user_tables WHERE relname = 'told_event'"
     return int(str(postgres.value(question)))
 
 
-def wait_for_looks(postgres: Postgres, servers: int) -> None:
+def wait_for_polls(postgres: Postgres, servers: int) -> None:
     """Wait until each of the servers has checked at least once more. All servers check equally often."""
-    before = looks(postgres)
-    wait_for(lambda: looks(postgres) >= before + 2 * servers, "all look again")
+    before = count_polls(postgres)
+    wait_for(lambda: count_polls(postgres) >= before + 2 * servers, "all look again")
 
 
 def metric(server: Server, name: str) -> float:
@@ -61,26 +61,26 @@ def metric(server: Server, name: str) -> float:
 
 
 def test_lost_master_causes_one_alert_and_one_resolution(
-    fleet: Make, postgres: Postgres, listener: Listener, tmp_path: Path
+    fleet: FleetFactory, postgres: Postgres, listener: WebhookServer, tmp_path: Path
 ) -> None:
     """The event goes to the webhook and to the program. The program gets the same message, and no environment variables of ssod."""
     program = tmp_path / "program"
     program.write_text(SCRIPT.format(root=tmp_path))
     program.chmod(0o755)
-    ready = fleet("m1", "m2", "s1", url=postgres.scratch_url(), prepare=hooked(listener, f'program = "{program}"'))
+    ready = fleet("m1", "m2", "s1", url=postgres.scratch_url(), prepare=with_webhook(listener, f'program = "{program}"'))
     m1, m2, s1 = ready.servers
     ciphertext = s1.encrypt(b"value")
     began = time.monotonic()
     m1.stop(signal.SIGKILL)
     firing = listener.wait_for("SsoMasterLost", "firing")
     assert time.monotonic() - began > 10, "a restart, which takes some five seconds, is no event"
-    wait_for_looks(postgres, 2)
+    wait_for_polls(postgres, 2)
     assert s1.decrypt(ciphertext) == b"value"
 
     m2.ok("POST", "/v1/master/activate", {})
     resolved = listener.wait_for("SsoMasterLost", "resolved")
     wait_for(lambda: s1.status()["state"] == "attached", "s1 follows m2")
-    wait_for_looks(postgres, 1)
+    wait_for_polls(postgres, 1)
     assert [(each["status"], each["commonLabels"]["alertname"]) for each in listener.messages] == [
         ("firing", "SsoMasterLost"),
         ("resolved", "SsoMasterLost"),
@@ -102,9 +102,9 @@ def test_lost_master_causes_one_alert_and_one_resolution(
         assert secret.encode() not in b"".join(listener.bodies)
 
 
-def test_hanging_webhook_delays_no_request_and_is_retried(fleet: Make, postgres: Postgres, listener: Listener) -> None:
+def test_hanging_webhook_delays_no_request_and_is_retried(fleet: FleetFactory, postgres: Postgres, listener: WebhookServer) -> None:
     """While the listener does not answer, every decryption is still fast."""
-    ready = fleet("m1", "m2", url=postgres.scratch_url(), prepare=hooked(listener, "master_lost_after = 6"))
+    ready = fleet("m1", "m2", url=postgres.scratch_url(), prepare=with_webhook(listener, "master_lost_after = 6"))
     m1, m2 = ready.servers
     ciphertext = m1.encrypt(b"value")
     listener.released.clear()

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from databases import create_schema
-from external_ca import Issued, issue, named, write
+from external_ca import IssuedCertificate, issue, issue_for_name, write
 from pki import Authority
 from servers import Fleet, Server
 from waiting import wait_for
@@ -20,7 +20,9 @@ ISSUING = issue("Corp Issuing CA", ROOT, ca=True)
 LAYOUTS = {"m1": ([ISSUING], [ROOT]), "m2": ([], [ROOT, ISSUING]), "s1": ([ISSUING], [ISSUING])}
 
 
-def install(server: Server, own: Issued, sent: Sequence[Issued], trusted: Sequence[Issued]) -> None:
+def install(
+    server: Server, own: IssuedCertificate, sent: Sequence[IssuedCertificate], trusted: Sequence[IssuedCertificate]
+) -> None:
     for old, new in zip(server.files, write(server.root / "company", own, sent), strict=True):
         new.replace(old)
     server.ca.write_bytes(b"".join(each.pem for each in trusted))
@@ -49,7 +51,7 @@ def test_servers_and_programs_work_with_an_issuing_ca(fleet: Fleet, tmp_path: Pa
     m2.ok("POST", "/v1/master/activate", {})
     for server in fleet.servers:
         wait_for(lambda server=server: server.status()["master"] == "m2" and server.status()["can_encrypt"], "it follows m2")
-    program = write(tmp_path / "program", named("job", ISSUING), [ISSUING])
+    program = write(tmp_path / "program", issue_for_name("job", ISSUING), [ISSUING])
     asked: Callable[[Server], int] = lambda server: server.call("GET", "/v1/health", files=program)[0]  # noqa: E731
     # The program uses the CA file of m1, which contains only the root.
     assert m1.exchange("GET", "/v1/health", files=program)[0].status == 200
@@ -67,7 +69,7 @@ def test_ca_that_expires_before_its_certificates_is_reported(fleet: Fleet) -> No
 
     def renew(days: float) -> str:
         root = issue("Corp Root 2", ca=True, days=days)
-        install(m1, named("m1", root), [], [root])
+        install(m1, issue_for_name("m1", root), [], [root])
         m1.send(signal.SIGHUP)
         wait_for(lambda: m1.status()["certificate"]["issuer"] in m1.status()["certificate"]["authorities"], "it has an issuer")
         wait_for(lambda: "Corp Root 2" in str(m1.status()["certificate"]["expiring_authority"]), "it is read")

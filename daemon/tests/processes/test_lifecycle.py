@@ -18,7 +18,7 @@ from waiting import LIMIT, wait_for
 
 
 @pytest.fixture(scope="module")
-def lasting(shared_fleet: Callable[..., Fleet]) -> Server:
+def shared_server(shared_fleet: Callable[..., Fleet]) -> Server:
     """A server that the tests must leave unchanged."""
     return shared_fleet("m1").servers[0]
 
@@ -33,7 +33,7 @@ def server(fleet: Callable[..., Fleet]) -> Server:
     return fleet("m1", prepare=prepare).servers[0]
 
 
-class Pressure:
+class LoadGenerator:
     """Sends requests continuously in a thread until it is stopped, and records all failures."""
 
     def __init__(self, ask: Callable[[], bool]) -> None:
@@ -43,7 +43,7 @@ class Pressure:
         self.failures: list[object] = []
         self._thread = threading.Thread(target=self._run)
 
-    def __enter__(self) -> Pressure:
+    def __enter__(self) -> LoadGenerator:
         self._thread.start()
         return self
 
@@ -74,60 +74,60 @@ def served_certificate(server: Server) -> int:
         connection.close()
 
 
-def test_reload_replaces_certificates_without_failed_requests(lasting: Server, tmp_path: Path) -> None:
+def test_reload_replaces_certificates_without_failed_requests(shared_server: Server, tmp_path: Path) -> None:
     """Requests on both interfaces continue through many reloads, and new connections get the new certificate."""
     old = tmp_path / "old"
     old.mkdir()
-    shown = lasting.authority.issue(old, lasting.name)
-    ciphertext = lasting.encrypt(b"value")
-    kept = lasting.connection()
+    shown = shared_server.authority.issue(old, shared_server.name)
+    ciphertext = shared_server.encrypt(b"value")
+    kept = shared_server.connection()
 
     def over_tls() -> bool:
-        return lasting.call("GET", "/v1/health", files=shown)[0] == 200
+        return shared_server.call("GET", "/v1/health", files=shown)[0] == 200
 
     def over_one_unix_connection() -> bool:
         kept.request("GET", "/v1/health")
         response = kept.getresponse()
         return (response.read(), response.status)[1] == 200
 
-    with Pressure(over_tls) as tls, Pressure(over_one_unix_connection) as unix:
+    with LoadGenerator(over_tls) as tls, LoadGenerator(over_one_unix_connection) as unix:
         for turn in range(1, 5):
-            before = served_certificate(lasting)
-            lasting.authority.issue(lasting.root, lasting.name)
-            lasting.send(signal.SIGHUP)
-            wait_for(lambda turn=turn: lasting.log.read_text().count("event='reloaded'") == turn, "reloaded")
-            assert served_certificate(lasting) != before
+            before = served_certificate(shared_server)
+            shared_server.authority.issue(shared_server.root, shared_server.name)
+            shared_server.send(signal.SIGHUP)
+            wait_for(lambda turn=turn: shared_server.log.read_text().count("event='reloaded'") == turn, "reloaded")
+            assert served_certificate(shared_server) != before
             asked = tls.asked + 2
             wait_for(lambda asked=asked: tls.asked > asked, "requests go on")
     kept.close()
     assert tls.failures == []
     assert unix.failures == []
     assert unix.asked > 10
-    assert lasting.decrypt(ciphertext) == b"value"
+    assert shared_server.decrypt(ciphertext) == b"value"
 
 
-def test_reload_with_an_invalid_certificate_changes_nothing(lasting: Server) -> None:
+def test_reload_with_an_invalid_certificate_changes_nothing(shared_server: Server) -> None:
     """An invalid certificate is reported in the log, and the old one stays in use."""
-    before = served_certificate(lasting)
-    right = lasting.files[0].read_bytes()
-    lasting.files[0].write_text("no certificate")
-    lasting.send(signal.SIGHUP)
-    wait_for(lambda: "the reload is refused and nothing was changed" in lasting.log.read_text(), "the refusal")
-    assert lasting.call("GET", "/v1/health")[0] == 200
-    lasting.files[0].write_bytes(right)
-    assert served_certificate(lasting) == before
+    before = served_certificate(shared_server)
+    right = shared_server.files[0].read_bytes()
+    shared_server.files[0].write_text("no certificate")
+    shared_server.send(signal.SIGHUP)
+    wait_for(lambda: "the reload is refused and nothing was changed" in shared_server.log.read_text(), "the refusal")
+    assert shared_server.call("GET", "/v1/health")[0] == 200
+    shared_server.files[0].write_bytes(right)
+    assert served_certificate(shared_server) == before
 
 
-def test_reload_applies_changed_permissions(lasting: Server) -> None:
+def test_reload_applies_changed_permissions(shared_server: Server) -> None:
     """A removed grant takes effect without a restart."""
-    assert lasting.call("GET", "/v1/secret")[0] == 200
-    text = lasting.config.read_text()
-    lasting.config.write_text(text.replace("sso_administrators = [", 'sso_administrators = ["group:nobody-here"] #'))
-    reload(lasting)
-    assert lasting.call("GET", "/v1/secret")[0] == 403
-    lasting.config.write_text(text)
-    reload(lasting)
-    assert lasting.call("GET", "/v1/secret")[0] == 200
+    assert shared_server.call("GET", "/v1/secret")[0] == 200
+    text = shared_server.config.read_text()
+    shared_server.config.write_text(text.replace("sso_administrators = [", 'sso_administrators = ["group:nobody-here"] #'))
+    reload(shared_server)
+    assert shared_server.call("GET", "/v1/secret")[0] == 403
+    shared_server.config.write_text(text)
+    reload(shared_server)
+    assert shared_server.call("GET", "/v1/secret")[0] == 200
 
 
 def reload(server: Server) -> str:
@@ -138,13 +138,13 @@ def reload(server: Server) -> str:
     return server.log.read_text()[began:]
 
 
-def test_each_reload_names_the_sections_that_differ_from_those_in_use(lasting: Server) -> None:
-    text = lasting.config.read_text()
-    lasting.config.write_text(text + '[local_api]\nlisten = "127.0.0.1:8200"\n')
+def test_each_reload_names_the_sections_that_differ_from_those_in_use(shared_server: Server) -> None:
+    text = shared_server.config.read_text()
+    shared_server.config.write_text(text + '[local_api]\nlisten = "127.0.0.1:8200"\n')
     for _ in range(2):
-        assert "need a restart' parts=['local_api']" in reload(lasting)
-    lasting.config.write_text(text)
-    assert "need a restart" not in reload(lasting)
+        assert "need a restart' parts=['local_api']" in reload(shared_server)
+    shared_server.config.write_text(text)
+    assert "need a restart" not in reload(shared_server)
 
 
 @pytest.mark.parametrize("broken", ["ssod.toml", "ca.pem"])
@@ -166,13 +166,13 @@ def test_reload_applies_a_new_certificate_although_the_audit_log_cannot_be_opene
     assert served_certificate(server) != before
 
 
-def test_mistakes_that_an_earlier_version_accepted_are_only_warnings(lasting: Server) -> None:
-    text = lasting.config.read_text()
-    lasting.config.write_text(text.replace("sso_administrators = [", 'sso_administrators = ["group:a,group:b", '))
-    lasting.send(signal.SIGHUP)
+def test_mistakes_that_an_earlier_version_accepted_are_only_warnings(shared_server: Server) -> None:
+    text = shared_server.config.read_text()
+    shared_server.config.write_text(text.replace("sso_administrators = [", 'sso_administrators = ["group:a,group:b", '))
+    shared_server.send(signal.SIGHUP)
     warning = "is 2 principals in one text"
-    wait_for(lambda: "event='reloaded'" in lasting.log.read_text().partition(warning)[2], "the warning and the reload")
-    lasting.config.write_text(text)
+    wait_for(lambda: "event='reloaded'" in shared_server.log.read_text().partition(warning)[2], "the warning and the reload")
+    shared_server.config.write_text(text)
 
 
 def test_stop_finishes_running_requests(server: Server) -> None:
@@ -214,7 +214,7 @@ def test_stop_answers_requests_that_wait_for_a_new_keyring(server: Server) -> No
 
 
 @pytest.fixture
-def stranger(tmp_path: Path, authority: Authority) -> Iterator[Server]:
+def unstarted_server(tmp_path: Path, authority: Authority) -> Iterator[Server]:
     """A server that has not been started."""
     server = Server(tmp_path, authority, "m1", f"sqlite:///{tmp_path}/none.db")
     yield server

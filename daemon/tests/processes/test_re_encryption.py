@@ -13,7 +13,7 @@ from ssod.rotation.worker import NICENESS
 from ssod.rotation.worker_client import IDLE_TIMEOUT
 
 
-def re_encrypts(server: Server) -> list[int]:
+def worker_pids(server: Server) -> list[int]:
     """The process ids of this ssod's re-encryption."""
     assert server.process is not None
     with open(f"/proc/{server.process.pid}/task/{server.process.pid}/children") as children:
@@ -30,13 +30,13 @@ def test_re_encryption_runs_in_its_own_temporary_process(fleet: Callable[..., Fl
     """
     server = fleet("m1")["m1"]
     renew(server)
-    (first,) = re_encrypts(server)
+    (first,) = worker_pids(server)
     assert os.getpriority(os.PRIO_PROCESS, first) == min(os.getpriority(os.PRIO_PROCESS, 0) + NICENESS, 19)
     renew(server)
-    assert re_encrypts(server) == [first]
+    assert worker_pids(server) == [first]
     os.kill(first, signal.SIGKILL)
-    wait_for(lambda: not re_encrypts(server), "it has died")
+    wait_for(lambda: not worker_pids(server), "it has died")
     renew(server)
-    (second,) = re_encrypts(server)
+    (second,) = worker_pids(server)
     assert second != first
-    wait_for(lambda: not re_encrypts(server), "nobody asks any more", IDLE_TIMEOUT + 5)
+    wait_for(lambda: not worker_pids(server), "nobody asks any more", IDLE_TIMEOUT + 5)

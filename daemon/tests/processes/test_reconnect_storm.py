@@ -11,7 +11,7 @@ from servers import Fleet
 from waiting import LIMIT
 
 # More than asyncio's default limit for waiting connections.
-CROWD = 400
+CONNECTIONS = 400
 
 
 def test_busy_master_accepts_400_waiting_connections(fleet: Callable[..., Fleet]) -> None:
@@ -21,7 +21,7 @@ def test_busy_master_accepts_400_waiting_connections(fleet: Callable[..., Fleet]
     server.send(signal.SIGSTOP)
     try:
         with contextlib.ExitStack() as stack:
-            for _ in range(CROWD):
+            for _ in range(CONNECTIONS):
                 stack.enter_context(socket.create_connection((host, int(port)), timeout=LIMIT))
     finally:
         server.send(signal.SIGCONT)

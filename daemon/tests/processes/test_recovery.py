@@ -37,7 +37,7 @@ def ssoctl(*words: str | Path, stdin: bytes = b"") -> subprocess.CompletedProces
     return done
 
 
-class Left:
+class DisasterCopy:
     """An environment with values, and what remains after a disaster: a copy of its database, a backup, and the key for it."""
 
     def __init__(self, root: Path, fleet: Fleet, postgres: Postgres | None) -> None:
@@ -49,7 +49,7 @@ class Left:
         self.identity.chmod(0o600)
         self.copy = ""
 
-    def take(self) -> None:
+    def save(self) -> None:
         """Save the current state. The dump comes first, so that the backup contains every key that the dump needs."""
         dump = self.root / f"dump{len(list(self.root.glob('dump*')))}"
         if self._postgres is None:
@@ -99,99 +99,101 @@ def fill(server: Server) -> None:
 @pytest.fixture(scope="module", params=["sqlite", "postgresql"])
 def environment(
     request: pytest.FixtureRequest, shared_fleet: Callable[..., Fleet], tmp_path_factory: pytest.TempPathFactory
-) -> Left:
+) -> DisasterCopy:
     """One environment for all tests with the same database engine. The tests change only copies of it."""
     postgres = request.getfixturevalue("postgres") if request.param == "postgresql" else None
     made = shared_fleet("m1", url=postgres.url()) if postgres else shared_fleet("m1")
     fill(made["m1"])
-    return Left(tmp_path_factory.mktemp("left"), made, postgres)
+    return DisasterCopy(tmp_path_factory.mktemp("left"), made, postgres)
 
 
 @pytest.fixture
-def left(environment: Left) -> Left:
-    environment.take()
+def disaster(environment: DisasterCopy) -> DisasterCopy:
+    environment.save()
     return environment
 
 
-def test_proof_of_dump_and_backup_contains_counts_but_no_values(left: Left) -> None:
+def test_proof_of_dump_and_backup_contains_counts_but_no_values(disaster: DisasterCopy) -> None:
     """The result lists every application, including those without values, but contains no value."""
-    proof = left.proof()
+    proof = disaster.proof()
     applications = {each["name"]: (each["values"], each["opened"]) for each in proof["applications"]}
     assert applications == {"app": (CONFIGS, CONFIGS), "teams": (2, 2), "empty": (0, 0)}
     assert (proof["values"], proof["opened"], proof["canaries"], proof["servers"]) == (CONFIGS + 2, CONFIGS + 2, 1, 1)
     assert proof["key_ids"] == proof["backup_key_ids"] == [proof["current_key_id"]]
     assert {"group:old-admins", "group:old-users", OWN_GROUP} == set(proof["principals"])
-    told = left.prove("--sample", "2")
+    told = disaster.prove("--sample", "2")
     assert f"4 of {CONFIGS + 2} values" in told.stdout
 
 
-def test_proof_names_a_value_that_does_not_decrypt(left: Left) -> None:
-    left.change("UPDATE config_value SET envelope = (SELECT envelope FROM config_value WHERE name = 'c1') WHERE name = 'c2'")
-    done = left.prove()
+def test_proof_names_a_value_that_does_not_decrypt(disaster: DisasterCopy) -> None:
+    disaster.change("UPDATE config_value SET envelope = (SELECT envelope FROM config_value WHERE name = 'c1') WHERE name = 'c2'")
+    done = disaster.prove()
     assert done.returncode == 1
     assert "do not open under the key that they name: 1 of the sample" in done.stderr
     assert "config/app/c2/password" in done.stderr
 
 
-def test_dump_and_backup_of_different_environments_are_refused(left: Left, authority: Authority, tmp_path: Path) -> None:
-    left.change("UPDATE environment SET id = '00000000-0000-4000-8000-000000000000'")
-    for done in (left.prove(), left.recover()):
+def test_dump_and_backup_of_different_environments_are_refused(
+    disaster: DisasterCopy, authority: Authority, tmp_path: Path
+) -> None:
+    disaster.change("UPDATE environment SET id = '00000000-0000-4000-8000-000000000000'")
+    for done in (disaster.prove(), disaster.recover()):
         assert done.returncode == 1
         assert "do not belong together" in done.stderr
 
 
-def test_backup_with_one_changed_byte_is_refused(left: Left) -> None:
-    content = bytearray(left.backup.read_bytes())
+def test_backup_with_one_changed_byte_is_refused(disaster: DisasterCopy) -> None:
+    content = bytearray(disaster.backup.read_bytes())
     content[-20] ^= 1
-    left.backup.write_bytes(content)
-    done = left.prove()
+    disaster.backup.write_bytes(content)
+    done = disaster.prove()
     assert (done.returncode, "cut off or altered" in done.stderr) == (1, True)
 
 
 @pytest.mark.slow
-def test_passphrase_is_read_from_standard_input(left: Left) -> None:
+def test_passphrase_is_read_from_standard_input(disaster: DisasterCopy) -> None:
     """A wrong passphrase is refused."""
-    keyring = pyrage.decrypt(left.backup.read_bytes(), [IDENTITY])
-    left.backup.write_bytes(pyrage.passphrase.encrypt(keyring, PASSPHRASE))
-    words = ["secret", "prove", left.backup, "--database", left.copy, "--passphrase-file", "-"]
+    keyring = pyrage.decrypt(disaster.backup.read_bytes(), [IDENTITY])
+    disaster.backup.write_bytes(pyrage.passphrase.encrypt(keyring, PASSPHRASE))
+    words = ["secret", "prove", disaster.backup, "--database", disaster.copy, "--passphrase-file", "-"]
     assert ssoctl(*words, stdin=f"{PASSPHRASE}\n".encode()).returncode == 0
     wrong = ssoctl(*words, stdin=b"another passphrase\n")
     assert (wrong.returncode, "does not open with this passphrase" in wrong.stderr) == (1, True)
 
 
-def test_proof_needs_enough_shares(left: Left, tmp_path: Path) -> None:
+def test_proof_needs_enough_shares(disaster: DisasterCopy, tmp_path: Path) -> None:
     shares = [tmp_path / f"share{number}" for number in range(3)]
     for path, content in zip(shares, split(str(IDENTITY).encode(), 2, ["a", "b", "c"]), strict=True):
         path.write_bytes(content)
         path.chmod(0o600)
-    words = ["secret", "prove", left.backup, "--database", left.copy, "--share-file"]
+    words = ["secret", "prove", disaster.backup, "--database", disaster.copy, "--share-file"]
     assert ssoctl(*words, shares[2], "--share-file", shares[0]).returncode == 0
     one = ssoctl(*words, shares[1])
     assert (one.returncode, "2 shares are needed, 1 given" in one.stderr) == (1, True)
 
 
-def test_dump_with_another_schema_version_is_refused(left: Left) -> None:
-    left.change("UPDATE alembic_version SET version_num = '0003'")
-    done = left.prove()
+def test_dump_with_another_schema_version_is_refused(disaster: DisasterCopy) -> None:
+    disaster.change("UPDATE alembic_version SET version_num = '0003'")
+    done = disaster.prove()
     assert done.returncode == 1
     assert "ssoctl database migrate --database" in done.stderr
 
 
-def test_recovered_dump_works_with_new_servers(left: Left, authority: Authority) -> None:
+def test_recovered_dump_works_with_new_servers(disaster: DisasterCopy, authority: Authority) -> None:
     """There is no master and no server, the epoch is higher than any before, and groups have their new names. Their accounts can be
     decrypted with these names.
     """
-    known = left.proof()["epoch"]
-    done = left.recover({"group:old-users": "group:new-users", "group:old-admins": "group:new-admins"})
+    known = disaster.proof()["epoch"]
+    done = disaster.recover({"group:old-users": "group:new-users", "group:old-admins": "group:new-admins"})
     assert done.returncode == 0, done.stderr
     taken = json.loads(done.stdout)
     assert taken["epoch"] == known + EPOCH_GAP
     assert (taken["removed_servers"], taken["moved_mappings"]) == (["m1"], 1)
-    proof = left.proof()
+    proof = disaster.proof()
     assert (proof["servers"], proof["opened"]) == (0, CONFIGS + 2)
     assert set(proof["principals"]) == {"group:new-admins", "group:new-users", OWN_GROUP}
 
-    with new_servers(left) as (n1, s9):
+    with new_servers(disaster) as (n1, s9):
         assert n1.status()["epoch"] > known + EPOCH_GAP
         for server in (n1, s9):
             config = server.ok("GET", "/v1/applications/app/config/c0?reveal=true")
@@ -201,17 +203,17 @@ def test_recovered_dump_works_with_new_servers(left: Left, authority: Authority)
 
 
 @contextmanager
-def new_servers(left: Left) -> Iterator[list[Server]]:
+def new_servers(disaster: DisasterCopy) -> Iterator[list[Server]]:
     """A master and a plain server with another CA, on the recovered database."""
-    with TemporaryDirectory(dir=left.root) as elsewhere:
-        others = Fleet(Path(elsewhere), Authority(), left.copy)
+    with TemporaryDirectory(dir=disaster.root) as elsewhere:
+        others = Fleet(Path(elsewhere), Authority(), disaster.copy)
         try:
             others.add("n1", "s9")
             for server in others.servers:
                 server.start()
             n1, s9 = others.servers
             n1.enrol()
-            restored = {"backup": base64.b64encode(left.backup.read_bytes()).decode(), "identity": str(IDENTITY)}
+            restored = {"backup": base64.b64encode(disaster.backup.read_bytes()).decode(), "identity": str(IDENTITY)}
             n1.ok("POST", "/v1/secret/restore", restored)
             n1.ok("POST", "/v1/master/activate", {})
             s9.enrol()
@@ -222,69 +224,69 @@ def new_servers(left: Left) -> Iterator[list[Server]]:
 
 
 @pytest.mark.parametrize("environment", ["sqlite"], indirect=True)
-def test_dump_of_sqlite_is_recovered_to_postgresql(left: Left, postgres: Postgres) -> None:
+def test_dump_of_sqlite_is_recovered_to_postgresql(disaster: DisasterCopy, postgres: Postgres) -> None:
     """The new servers decrypt the stored values, and ciphertexts that programs have kept themselves."""
     kept = {"application": "app", "context": "before"}
-    ciphertext = left.master.ok("POST", "/v1/encrypt", kept | {"plaintext": "a2VwdA=="})["ciphertext"]
-    dump = Path(left.copy.removeprefix("sqlite:///"))
-    before = left.proof()
+    ciphertext = disaster.master.ok("POST", "/v1/encrypt", kept | {"plaintext": "a2VwdA=="})["ciphertext"]
+    dump = Path(disaster.copy.removeprefix("sqlite:///"))
+    before = disaster.proof()
     content = dump.read_bytes()
-    left.copy = postgres.url()
-    words = ["database", "copy", dump, "--database", left.copy]
+    disaster.copy = postgres.url()
+    words = ["database", "copy", dump, "--database", disaster.copy]
     done = ssoctl(*words)
     assert done.returncode == 0, done.stderr
-    assert (left.proof(), dump.read_bytes()) == (before, content)
+    assert (disaster.proof(), dump.read_bytes()) == (before, content)
     again = ssoctl(*words)
     assert (again.returncode, "there is an SSO database at this URL already" in again.stderr) == (1, True)
-    assert left.recover().returncode == 0
-    with new_servers(left) as servers:
+    assert disaster.recover().returncode == 0
+    with new_servers(disaster) as servers:
         for server in servers:
             assert server.ok("POST", "/v1/decrypt", kept | {"ciphertext": ciphertext})["plaintext"] == "a2VwdA=="
             config = server.ok("GET", "/v1/applications/app/config/c0?reveal=true")
             assert config["properties"] == {"password": PASSWORD}
 
 
-def test_recovery_refuses_to_merge_groups_that_both_have_accounts(left: Left) -> None:
-    left.master.ok("PUT", "/v1/applications/teams/mappings/group:other", {"external_id": "account"})
-    left.take()
-    done = left.recover({"group:old-users": "group:one", "group:other": "group:one"})
+def test_recovery_refuses_to_merge_groups_that_both_have_accounts(disaster: DisasterCopy) -> None:
+    disaster.master.ok("PUT", "/v1/applications/teams/mappings/group:other", {"external_id": "account"})
+    disaster.save()
+    done = disaster.recover({"group:old-users": "group:one", "group:other": "group:one"})
     assert done.returncode == 1
     assert "application teams: group:one" in done.stderr
-    assert left.proof()["servers"] == 1, "and nothing of the copy was changed"
+    assert disaster.proof()["servers"] == 1, "and nothing of the copy was changed"
 
 
-def test_recovery_refuses_to_turn_a_group_into_a_user(left: Left) -> None:
-    done = left.recover({"group:old-users": "user:somebody"})
+def test_recovery_refuses_to_turn_a_group_into_a_user(disaster: DisasterCopy) -> None:
+    done = disaster.recover({"group:old-users": "user:somebody"})
     assert (done.returncode, "cannot become" in done.stderr) == (1, True)
 
 
-def test_a_url_with_a_password_is_refused(left: Left) -> None:
-    left.copy = "postgresql+psycopg://ssod:hunter2@/sso"
-    done = left.prove()
+def test_a_url_with_a_password_is_refused(disaster: DisasterCopy) -> None:
+    disaster.copy = "postgresql+psycopg://ssod:hunter2@/sso"
+    done = disaster.prove()
     assert (done.returncode, "hunter2" in done.stderr) == (2, False)
 
 
-def test_backup_from_before_a_rotation_does_not_open_a_newer_dump(left: Left) -> None:
+def test_backup_from_before_a_rotation_does_not_open_a_newer_dump(disaster: DisasterCopy) -> None:
     """The new backup also opens the old dump. The sample contains values of every key, including those that are still encrypted
     with a retired secret.
     """
-    first, old_backup, old_copy = left.proof()["current_key_id"], left.backup.read_bytes(), left.copy
-    rotate(left.master)
-    left.master.ok("PUT", "/v1/applications/app/config/new", {"properties": {"password": PASSWORD}})
-    left.take()
-    proof = left.proof()
+    first, old_backup, old_copy = disaster.proof()["current_key_id"], disaster.backup.read_bytes(), disaster.copy
+    rotate(disaster.master)
+    disaster.master.ok("PUT", "/v1/applications/app/config/new", {"properties": {"password": PASSWORD}})
+    disaster.save()
+    proof = disaster.proof()
     assert (proof["canaries"], proof["opened"]) == (2, proof["values"])
-    assert f"3 of {proof['values']} values" in left.prove("--sample", "1").stdout
-    new_backup, new_copy = left.backup.read_bytes(), left.copy
-    left.copy = old_copy
-    assert left.proof()["current_key_id"] == first != proof["current_key_id"]
-    left.backup.write_bytes(old_backup)
-    left.copy = new_copy
-    for done in (left.prove(), left.recover()):
+    assert f"3 of {proof['values']} values" in disaster.prove("--sample", "1").stdout
+    new_backup, new_copy = disaster.backup.read_bytes(), disaster.copy
+    disaster.copy = old_copy
+    assert disaster.proof()["current_key_id"] == first != proof["current_key_id"]
+    disaster.backup.write_bytes(old_backup)
+    disaster.copy = new_copy
+    for done in (disaster.prove(), disaster.recover()):
         assert done.returncode == 1
         assert "lacks a key that the database needs" in done.stderr
         assert "which is not in the backup" in done.stderr
-    left.backup.write_bytes(new_backup)
+    disaster.backup.write_bytes(new_backup)
 
 
 def rotate(server: Server) -> None:

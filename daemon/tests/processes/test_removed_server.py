@@ -19,7 +19,7 @@ from postgres import Postgres
 from servers import Fleet, Server
 from waiting import NOTIFIED, wait_for
 
-AT_ONCE = 1.0
+PROPAGATION_SECONDS = 1.0
 
 
 @pytest.fixture
@@ -36,7 +36,7 @@ def fleet(tmp_path: Path, authority: Authority, postgres: Postgres) -> Iterator[
         made.stop()
 
 
-def key_of(certificate: x509.Certificate) -> str:
+def key_fingerprint(certificate: x509.Certificate) -> str:
     return hashlib.sha256(certificate.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest()
 
 
@@ -44,7 +44,7 @@ def processes(servers: list[Server]) -> list[int]:
     return [server.process.pid for server in servers if server.process is not None and server.process.poll() is None]
 
 
-def ask(connection: http.client.HTTPConnection, path: str = "/v1/health") -> tuple[int, str]:
+def send_request(connection: http.client.HTTPConnection, path: str = "/v1/health") -> tuple[int, str]:
     connection.request("GET", path)
     response = connection.getresponse()
     return response.status, str(json.loads(response.read()).get("type", ""))
@@ -62,21 +62,21 @@ def test_a_removed_server_is_refused_everywhere_within_a_second(fleet: Fleet) ->
     m1, others, s2 = fleet["m1"], [fleet["m1"], fleet["m2"], fleet["s1"]], fleet["s2"]
     before = processes(others)
     held = [server.connection(s2.files) for server in others]
-    assert [ask(connection)[0] for connection in held] == [200] * 3
+    assert [send_request(connection)[0] for connection in held] == [200] * 3
     assert m1.call("GET", "/v1/peer/keyring", files=s2.files)[0] == 200
     (revocation,) = m1.ok("DELETE", "/v1/servers/s2")["revoked"]
     assert (revocation["name"], revocation["key"]) == ("s2", s2.status()["certificate"]["key"])
     serial = x509.load_pem_x509_certificate(s2.files[0].read_bytes()).serial_number
     assert revocation["serial"] == f"{serial:x}"
     for server in others:
-        wait_for(lambda server=server: refused(server, s2.files), f"{server.name} refuses s2", NOTIFIED, target=AT_ONCE)
+        wait_for(lambda server=server: refused(server, s2.files), f"{server.name} refuses s2", NOTIFIED, target=PROPAGATION_SECONDS)
         assert refused(server, s2.files, "/v1/peer/keyring")
         assert refused(server, s2.files, "/v1/servers"), "the role that its certificate has counts no more"
         assert server.ok("GET", "/v1/revocations")["revocations"] == [revocation]
     for connection in held:
         with pytest.raises((http.client.HTTPException, ConnectionError)):
-            ask(connection)
-    wait_for(lambda: s2.status()["certificate"]["revoked"], "s2 knows", NOTIFIED, target=AT_ONCE)
+            send_request(connection)
+    wait_for(lambda: s2.status()["certificate"]["revoked"], "s2 knows", NOTIFIED, target=PROPAGATION_SECONDS)
     assert s2.status()["sentence"].startswith("REMOVED: this server's certificate has been revoked since 2")
     assert "ssod_certificate_revoked 1.0" in s2.exchange("GET", "/metrics")[1].decode()
     # The other servers do not answer it, and so it does not consider itself able to encrypt.
@@ -117,7 +117,7 @@ def test_revoked_certificates_stay_refused_without_the_database(fleet: Fleet, po
     m1, m2, s1, s2 = (fleet[name] for name in ("m1", "m2", "s1", "s2"))
     boss = fleet.authority.issue(fleet.root, "boss")
     m1.ok("DELETE", "/v1/servers/s2")
-    wait_for(lambda: refused(s1, s2.files), "s1 refuses s2", NOTIFIED, target=AT_ONCE)
+    wait_for(lambda: refused(s1, s2.files), "s1 refuses s2", NOTIFIED, target=PROPAGATION_SECONDS)
     assert m2.call("GET", "/v1/revocations", files=boss)[0] == 200
     postgres.stop()
     try:
@@ -138,12 +138,12 @@ def test_revocation_of_a_program_certificate_can_be_undone(fleet: Fleet) -> None
     m1, s1 = fleet["m1"], fleet["s1"]
     boss = fleet.authority.issue(fleet.root, "boss")
     shown = x509.load_pem_x509_certificate(boss[0].read_bytes())
-    key = key_of(shown)
+    key = key_fingerprint(shown)
     body = {"name": "boss", "serial": f"{shown.serial_number:x}", "expires_at": f"{shown.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}"}
     m1.ok("PUT", f"/v1/revocations/{key}", body)
-    wait_for(lambda: refused(s1, boss), "s1 refuses it", NOTIFIED, target=AT_ONCE)
+    wait_for(lambda: refused(s1, boss), "s1 refuses it", NOTIFIED, target=PROPAGATION_SECONDS)
     s1.ok("DELETE", f"/v1/revocations/{key}")
-    wait_for(lambda: m1.call("GET", "/v1/servers", files=boss)[0] == 200, "m1 lets it in", NOTIFIED, target=AT_ONCE)
+    wait_for(lambda: m1.call("GET", "/v1/servers", files=boss)[0] == 200, "m1 lets it in", NOTIFIED, target=PROPAGATION_SECONDS)
     assert s1.refused("DELETE", f"/v1/revocations/{key}")["type"] == "revocation-not-found"
     own = m1.status()["certificate"]["key"]
     assert m1.refused("PUT", f"/v1/revocations/{own}", body)["type"] == "last-certificate"
@@ -159,7 +159,7 @@ def test_servers_reject_a_master_with_a_revoked_certificate(fleet: Fleet) -> Non
     m1, s1 = fleet["m1"], fleet["s1"]
     stolen = m1.files
     renewed = fleet.authority.issue(fleet.root, "m1")
-    key = key_of(x509.load_pem_x509_certificate(stolen[0].read_bytes()))
+    key = key_fingerprint(x509.load_pem_x509_certificate(stolen[0].read_bytes()))
     # The master now uses another key, and its previous one is revoked.
     old = [file.read_bytes() for file in stolen]
     for file, new in zip(stolen, renewed, strict=True):

@@ -22,7 +22,7 @@ from ssod.db.migrations import migrate, upgrade
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
 
 
-class Night:
+class Snapshot:
     """A dump of the database, and a copy of each server's state."""
 
     def __init__(self, fleet: Fleet, postgres: Postgres) -> None:
@@ -58,7 +58,7 @@ def restore(server: Server, backup: bytes) -> None:
     server.ok("POST", "/v1/secret/restore", {"backup": base64.b64encode(backup).decode(), "identity": str(IDENTITY)})
 
 
-def lost(server: Server) -> list[str]:
+def reported_losses(server: Server) -> list[str]:
     return list((server.ok("GET", "/v1/status")["rollback"] or {"lost": []})["lost"])
 
 
@@ -71,7 +71,7 @@ def ssoctl(server: Server, *arguments: str) -> tuple[int, str]:
 def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: Callable[..., Fleet], postgres: Postgres) -> None:
     servers = fleet("m1", "m2", "s1", "s2", url=postgres.url())
     m1, m2, s1, s2 = servers.servers
-    night = Night(servers, postgres)
+    snapshot = Snapshot(servers, postgres)
     new, _ = rotate(servers)
     today = s1.encrypt(b"today")
     s2.stop()
@@ -79,13 +79,16 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     wait_for(lambda: '"subject":"s2"' in (m2.root / "ledger.json").read_text(), "m2 has stored the revocation")
     for server in (m2, s1):
         server.stop(signal.SIGKILL)
-    night.restore_disk(m1)
-    night.restore_database()
+    snapshot.restore_disk(m1)
+    snapshot.restore_database()
     for server in (m2, m1, s1, s2):
         server.start()
     expected = [f"the rotation to secret {new}", "the revocation of s2", "the removal of server s2"]
     for server in (m1, m2, s1):
-        wait_for(lambda server=server: lost(server) == expected and server.status()["key_id"] == new, f"{server.name} notices it")
+        wait_for(
+            lambda server=server: reported_losses(server) == expected and server.status()["key_id"] == new,
+            f"{server.name} notices it",
+        )
         assert server.decrypt(today) == b"today"
         assert server.refused("POST", "/v1/encrypt", EMPTY)["type"] == "database-rolled-back"
     assert s2.ok("POST", "/v1/refresh", {})["server"]["held_key_ids"] == []
@@ -96,7 +99,7 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     code, output = ssoctl(m1, "database", "repair")
     assert (code, output.splitlines()[:3]) == (0, [f"wrote back {each}" for each in expected])
     assert [each["name"] for each in m1.ok("GET", "/v1/servers")["servers"]] == ["m1", "m2", "s1"]
-    wait_for(lambda: s1.status()["can_encrypt"] and not lost(s1), "s1 encrypts again")
+    wait_for(lambda: s1.status()["can_encrypt"] and not reported_losses(s1), "s1 encrypts again")
     s1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     assert list(m1.ok("GET", "/v1/secret/rotation")["values"]) == [new]
     assert ssoctl(m1, "database", "repair") == (0, "the SSO database has lost nothing that the servers have seen: unchanged\n")
@@ -107,10 +110,10 @@ def test_backup_that_is_newer_than_everything_else_brings_its_rotation_back(
     fleet: Callable[..., Fleet], postgres: Postgres
 ) -> None:
     servers = fleet("m1", url=postgres.url())
-    m1, night = servers["m1"], Night(servers, postgres)
+    m1, snapshot = servers["m1"], Snapshot(servers, postgres)
     new, backup = rotate(servers)
-    night.restore_disk(m1)
-    night.restore_database()
+    snapshot.restore_disk(m1)
+    snapshot.restore_database()
     m1.start()
     wait_for(lambda: m1.status()["can_encrypt"], "m1 acts, and knows of no rotation")
     restore(m1, backup)
@@ -129,7 +132,7 @@ def test_restore_on_a_standby_undoes_a_prune_everywhere(fleet: Callable[..., Fle
     restore(m2, servers.backup)
     wait_for(lambda: all(len(each.status()["held_key_ids"]) == 2 for each in servers.servers), "every server has it again")
     assert s1.decrypt(kept_by_a_program) == b"old"
-    assert [(each.status()["key_id"], lost(each)) for each in servers.servers] == [(new, [])] * 3
+    assert [(each.status()["key_id"], reported_losses(each)) for each in servers.servers] == [(new, [])] * 3
 
 
 @pytest.mark.slow
@@ -138,11 +141,11 @@ def test_lost_change_of_master_repairs_itself(fleet: Callable[..., Fleet], postg
     """The survivor is the master in the restored database, or the master of the lost epoch."""
     automatic = 'promotion = "automatic"\ntakeover_after = 6'
     servers = fleet("m1", "m2", "s1", url=postgres.url(), prepare=lambda server: server.configure("master", automatic))
-    night, s1 = Night(servers, postgres), servers["s1"]
+    snapshot, s1 = Snapshot(servers, postgres), servers["s1"]
     servers["m2"].ok("POST", "/v1/master/activate", {})
     wait_for(lambda: all(each.status()["epoch"] == 2 for each in servers.servers), "every server has seen epoch 2")
     servers["m1" if survivor == "m2" else "m2"].stop(signal.SIGKILL)
-    night.restore_database()
+    snapshot.restore_database()
     wait_for(lambda: s1.status()["epoch"] == 3 and s1.status()["can_encrypt"], "s1 follows a new master")
     status = s1.ok("GET", "/v1/status")
     assert (status["server"]["master"], status["rollback"]) == (survivor, None)

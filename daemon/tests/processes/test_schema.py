@@ -21,7 +21,7 @@ from ssod.db.engine import connect
 from ssod.db.migrations import upgrade
 from ssod.db.schema import REVISION
 
-Make = Callable[..., Fleet]
+FleetFactory = Callable[..., Fleet]
 
 
 @pytest.fixture(params=["sqlite", "postgresql"])
@@ -31,7 +31,7 @@ def empty_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
     return f"sqlite:///{tmp_path}/sso.db"
 
 
-def told(url: str, revision: str, oldest: str) -> None:
+def upgrade_to_future_schema(url: str, revision: str, oldest: str) -> None:
     """Change the database as a newer ssod (99.1) would. It has an additional column that this version does not use."""
     engine = connect(url)
     try:
@@ -43,27 +43,27 @@ def told(url: str, revision: str, oldest: str) -> None:
         engine.dispose()
 
 
-def started(server: Server) -> None:
+def start_and_wait(server: Server) -> None:
     server.stop()
     server.start()
     wait_for(lambda: server.status()["can_encrypt"], f"{server.name} can encrypt")
 
 
-def test_servers_work_with_a_newer_compatible_schema(fleet: Make, empty_url: str) -> None:
+def test_servers_work_with_a_newer_compatible_schema(fleet: FleetFactory, empty_url: str) -> None:
     """Existing ciphertexts can be decrypted, master and standby restart, and each can decrypt what the other has encrypted."""
     servers = fleet("m1", "s1", url=empty_url)
     m1, s1 = servers["m1"], servers["s1"]
     before = m1.encrypt(b"before")
-    told(empty_url, "9999", REVISION)
+    upgrade_to_future_schema(empty_url, "9999", REVISION)
     assert s1.decrypt(m1.encrypt(b"while they run")) == b"while they run"
-    started(s1)
+    start_and_wait(s1)
     assert s1.decrypt(before) == b"before"
-    started(m1)
+    start_and_wait(m1)
     wait_for(lambda: s1.status()["can_encrypt"], "s1 has its master again")
     assert m1.decrypt(s1.encrypt(b"after")) == b"after"
 
 
-def ends(server: Server) -> str:
+def last_message(server: Server) -> str:
     """The last message of a server that stops during its start."""
     assert server.process is not None
     assert server.process.wait(LIMIT) == 2
@@ -71,38 +71,38 @@ def ends(server: Server) -> str:
     return server.log.read_text()
 
 
-def test_start_fails_with_a_newer_incompatible_schema(fleet: Make, empty_url: str) -> None:
+def test_start_fails_with_a_newer_incompatible_schema(fleet: FleetFactory, empty_url: str) -> None:
     """The message names both versions, and says what to install."""
     m1 = fleet("m1", url=empty_url)["m1"]
     m1.stop()
-    told(empty_url, "9999", "9998")
+    upgrade_to_future_schema(empty_url, "9999", "9998")
     m1.start(wait=False)
-    words = ends(m1)
+    words = last_message(m1)
     assert "by ssod 99.1" in words
     assert f"this is ssod {__version__}" in words
     assert "install ssod 99.1" in words
     assert not Path(m1.socket).exists()
 
 
-def test_server_checks_the_schema_when_the_database_comes_back(fleet: Make, tmp_path: Path) -> None:
+def test_server_checks_the_schema_when_the_database_comes_back(fleet: FleetFactory, tmp_path: Path) -> None:
     """A server starts without the database, because it may have cached values. If the database later turns out to be incompatible,
     the server stops.
     """
     url = f"sqlite:///{tmp_path}/sso.db"
     m1 = fleet("m1", url=url)["m1"]
     m1.stop()
-    told(url, "9999", "9998")
+    upgrade_to_future_schema(url, "9999", "9998")
     there, away = tmp_path / "sso.db", tmp_path / "away.db"
     there.rename(away)
     there.mkdir()
     m1.start()
     there.rmdir()
     away.rename(there)
-    assert "install ssod 99.1" in ends(m1)
+    assert "install ssod 99.1" in last_message(m1)
 
 
 @pytest.fixture
-def strangers(tmp_path: Path, authority: Authority, empty_url: str) -> Iterator[list[Server]]:
+def unstarted_servers(tmp_path: Path, authority: Authority, empty_url: str) -> Iterator[list[Server]]:
     """Three servers of a new environment with an empty database."""
     servers = [Server(tmp_path, authority, name, empty_url) for name in ("m1", "m2", "m3")]
     yield servers

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from crashing import Fuse
+from crashing import CrashTrigger
 from servers import Fleet, Server
 from softhsm import MODULE, PIN, SoftHsm
 from waiting import LIMIT, wait_for
@@ -22,11 +22,11 @@ TPM = 'provider = "systemd-creds"\ncredential = "sealing-key-tpm2"'
 @pytest.fixture
 def hsm(tmp_path: Path) -> SoftHsm:
     made = SoftHsm(tmp_path)
-    made.make("holdfast")
+    made.create_token("holdfast")
     return made
 
 
-def give(server: Server, **credentials: bytes) -> None:
+def write_credentials(server: Server, **credentials: bytes) -> None:
     """Write the files that systemd would put into a service's directory of credentials. `_` stands for `-`."""
     directory = server.root / "credentials"
     directory.mkdir(exist_ok=True)
@@ -35,7 +35,7 @@ def give(server: Server, **credentials: bytes) -> None:
     server.environment["CREDENTIALS_DIRECTORY"] = str(directory)
 
 
-def on_token(server: Server, hsm: SoftHsm, label: str = "holdfast") -> None:
+def use_token(server: Server, hsm: SoftHsm, label: str = "holdfast") -> None:
     """Configure the server to use the token for sealing, and give it the PIN."""
     token = hsm.describe(server.root / "token.toml", label, f"holdfast {server.name}")
     server.configure("sealing", f'provider = "pkcs11"\ntoken = "{token}"')
@@ -44,7 +44,7 @@ def on_token(server: Server, hsm: SoftHsm, label: str = "holdfast") -> None:
         "CREDENTIALS_DIRECTORY" not in server.environment
         or not Path(server.environment["CREDENTIALS_DIRECTORY"], "sealing-pin").exists()
     ):
-        give(server, sealing_pin=PIN.encode() + b"\n")
+        write_credentials(server, sealing_pin=PIN.encode() + b"\n")
 
 
 def restart(server: Server) -> dict[str, object]:
@@ -55,7 +55,7 @@ def restart(server: Server) -> dict[str, object]:
     return sealing
 
 
-def state_of(server: Server) -> tuple[object, object]:
+def sealing_state(server: Server) -> tuple[object, object]:
     sealing = server.status()["sealing"]
     return sealing["key"], sealing["sealed_under"]
 
@@ -66,23 +66,23 @@ def test_sealing_key_changes_with_a_restart(fleet: Callable[..., Fleet], hsm: So
     """
     (m1,) = fleet("m1").servers
     ciphertext = m1.encrypt(b"value")
-    assert state_of(m1) == ("file", "file")
+    assert sealing_state(m1) == ("file", "file")
 
-    give(m1, sealing_key_tpm2=b"t" * 32)
+    write_credentials(m1, sealing_key_tpm2=b"t" * 32)
     m1.configure("sealing", TPM)
     assert restart(m1)["sealed_under"] == "sealing-key-tpm2"
     (m1.root / "sealing.key").unlink()
-    on_token(m1, hsm)
+    use_token(m1, hsm)
     assert restart(m1)["sealed_under"] == "pkcs11"
     (m1.root / "credentials" / "sealing-key-tpm2").unlink()
     assert restart(m1) == {"key": "pkcs11", "sealed_under": "pkcs11", "problem": None, "cache": None}
     assert m1.decrypt(ciphertext) == b"value"
 
-    give(m1, sealing_key=b"h" * 32)
+    write_credentials(m1, sealing_key=b"h" * 32)
     m1.configure("sealing", f'provider = "systemd-creds"\ntoken = "{m1.root}/token.toml"')
     assert restart(m1)["sealed_under"] == "sealing-key"
     (m1.root / "token.toml").unlink()
-    hsm.take_out()
+    hsm.remove_tokens()
     assert restart(m1)["sealed_under"] == "sealing-key"
     wait_for(lambda: m1.status()["can_encrypt"], "m1 is the master again")
     assert m1.decrypt(ciphertext) == b"value"
@@ -94,8 +94,8 @@ def test_interrupted_change_of_the_sealing_completes_at_the_next_start(fleet: Ca
     """
     (m1,) = fleet("m1").servers
     ciphertext = m1.encrypt(b"value")
-    give(m1, sealing_key_tpm2=b"t" * 32)
-    fuse = Fuse(tmp_path)
+    write_credentials(m1, sealing_key_tpm2=b"t" * 32)
+    fuse = CrashTrigger(tmp_path)
     m1.environment["FUSE"] = str(tmp_path)
     m1.program = (str(Path(__file__).parents[1] / "support" / "crashing.py"),)
     file, tpm2 = 'provider = "file"', "sealing-key-tpm2"
@@ -107,16 +107,16 @@ def test_interrupted_change_of_the_sealing_completes_at_the_next_start(fleet: Ca
     ):
         m1.stop()
         m1.configure("sealing", new)
-        fuse.light(1 if moment == "before" else 2)
+        fuse.arm(1 if moment == "before" else 2)
         m1.start(wait=False)
         assert m1.process is not None
         assert m1.process.wait(LIMIT) == -signal.SIGKILL
-        assert fuse.passed[-1] == f"{moment} the sealed copy is written"
-        fuse.put_out()
+        assert fuse.changes[-1] == f"{moment} the sealed copy is written"
+        fuse.disarm()
         m1.stop()
         m1.configure("sealing", next_start)
         m1.start()
-        assert state_of(m1) == (key, key)
+        assert sealing_state(m1) == (key, key)
         assert m1.decrypt(ciphertext) == b"value"
 
 
@@ -125,20 +125,20 @@ def test_copy_keeps_its_old_sealing_while_the_token_is_missing(fleet: Callable[.
     with it.
     """
     m1, m2 = fleet("m1", "m2").servers
-    hsm.take_out()
-    on_token(m2, hsm)
+    hsm.remove_tokens()
+    use_token(m2, hsm)
     sealing = restart(m2)
     assert (sealing["key"], sealing["sealed_under"]) == ("pkcs11", "file")
     assert "the token 'holdfast' is not there" in str(sealing["problem"])
     assert "the token 'holdfast' is not there" in m2.status()["sentence"]
     wait_for(lambda: m2.status()["can_encrypt"], "m2 is attached all the same")
-    hsm.put_back()
-    wait_for(lambda: state_of(m2) == ("pkcs11", "pkcs11"), "m2 has sealed with the token")
+    hsm.restore_tokens()
+    wait_for(lambda: sealing_state(m2) == ("pkcs11", "pkcs11"), "m2 has sealed with the token")
     assert m2.status()["sealing"]["problem"] is None
 
     # If the token is missing at a start, the server has no keyring of its own but gets the master's. It can become the master only
     # with the token.
-    hsm.take_out()
+    hsm.remove_tokens()
     (m2.root / "sealing.key").unlink()
     m1.stop()
     assert "is not there" in str(restart(m2)["problem"])
@@ -146,7 +146,7 @@ def test_copy_keeps_its_old_sealing_while_the_token_is_missing(fleet: Callable[.
     m1.start()
     wait_for(lambda: m2.status()["can_encrypt"], "m2 is attached")
     assert any("the token 'holdfast' is not there" in reason for reason in m2.status()["unfit"])
-    hsm.put_back()
+    hsm.restore_tokens()
     wait_for(lambda: m2.status()["unfit"] == [], "m2 is fit again")
     m1.stop()
     restart(m2)
@@ -156,20 +156,20 @@ def test_copy_keeps_its_old_sealing_while_the_token_is_missing(fleet: Callable[.
 def test_refused_pin_is_reported_and_not_retried(fleet: Callable[..., Fleet], hsm: SoftHsm) -> None:
     """Reading the status tries to seal, but does not use the PIN again. The right PIN is used at the next start."""
     m1, m2 = fleet("m1", "m2").servers
-    give(m2, sealing_pin=b"wrong-pin")
-    on_token(m2, hsm)
+    write_credentials(m2, sealing_pin=b"wrong-pin")
+    use_token(m2, hsm)
     assert "refuses the PIN" in str(restart(m2)["problem"])
     # With another attempt, the reason would change.
-    hsm.take_out()
+    hsm.remove_tokens()
     for _ in range(3):
         assert "refuses the PIN" in m2.status()["sealing"]["problem"]
         m2.ok("POST", "/v1/refresh", {})
     assert m2.status()["sealing"]["sealed_under"] == "file"
     assert m2.status()["can_encrypt"]
-    hsm.put_back()
-    give(m2, sealing_pin=PIN.encode())
+    hsm.restore_tokens()
+    write_credentials(m2, sealing_pin=PIN.encode())
     restart(m2)
-    assert state_of(m2) == ("pkcs11", "pkcs11")
+    assert sealing_state(m2) == ("pkcs11", "pkcs11")
     for log in (m1.log, m2.log):
         assert PIN not in log.read_text()
         assert "wrong-pin" not in log.read_text()
@@ -177,14 +177,14 @@ def test_refused_pin_is_reported_and_not_retried(fleet: Callable[..., Fleet], hs
 
 def test_sealed_copy_does_not_open_without_the_token(fleet: Callable[..., Fleet], hsm: SoftHsm) -> None:
     (m1,) = fleet("m1").servers
-    on_token(m1, hsm)
+    use_token(m1, hsm)
     restart(m1)
     (m1.root / "sealing.key").unlink()
     listed = subprocess.run(
         ["/usr/bin/softhsm2-util", "--show-slots"], env=hsm.environment, capture_output=True, text=True, check=True
     )
     assert "holdfast" in listed.stdout
-    hsm.take_out()
+    hsm.remove_tokens()
     restart(m1)
     assert m1.status()["key_id"] is None
     assert m1.sealed.read_bytes().startswith(b"holdfast sealed keyring 2\npkcs11\n")

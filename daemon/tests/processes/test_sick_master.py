@@ -17,8 +17,8 @@ from ssod.core.ha.state import CONFIRMATION_WINDOW
 from ssod.failover.auto_takeover import SELF_CHECK_INTERVAL
 
 # A standby would have taken over after this time (seconds).
-DUE = 2 * SELF_CHECK_INTERVAL + CONFIRMATION_WINDOW + 3
-ASKS = "asks a standby to take over"
+TAKEOVER_DUE_SECONDS = 2 * SELF_CHECK_INTERVAL + CONFIRMATION_WINDOW + 3
+HANDOVER_MESSAGE = "asks a standby to take over"
 
 
 def automatic(server: Server) -> None:
@@ -64,7 +64,7 @@ def test_fit_standby_replaces_it(
     m1, m2 = servers.servers[:2]
     m2.ok("POST", "/v1/master/pause", {"reason": "the fault is being caused"})
     fault(m1)
-    wait_for(lambda: ASKS in m1.log.read_text(), "m1 notices it")
+    wait_for(lambda: HANDOVER_MESSAGE in m1.log.read_text(), "m1 notices it")
     m2.ok("POST", "/v1/master/resume", {})
     assert reason in takeover_reason(m2)
     wait_for(lambda: all(each.status()["can_encrypt"] for each in servers.servers[1:]), "the others encrypt")
@@ -82,7 +82,7 @@ def test_it_stays_without_a_fit_standby_and_after_it_has_recovered(fleet: Callab
         server.authority.issue(server.root, server.name)
         server.send(signal.SIGHUP)
         wait_for(lambda server=server: "EXPIRED" not in server.status()["sentence"], "the certificate is renewed")
-        time.sleep(SELF_CHECK_INTERVAL if server is m1 else DUE)  # the time in which a wrong takeover would happen
+        time.sleep(SELF_CHECK_INTERVAL if server is m1 else TAKEOVER_DUE_SECONDS)  # the time in which a wrong takeover would happen
     assert (m2.status()["master"], m2.status()["epoch"]) == ("m1", 1)
 
 
@@ -115,5 +115,5 @@ def test_standby_that_is_cut_off_does_not_replace_the_master(fleet: Callable[...
         move(server)
     wait_for(lambda: m1.status()["can_encrypt"] and not m2.status()["can_encrypt"], "neither reaches the other")
     m2.ok("POST", "/v1/master/resume", {})
-    time.sleep(DUE)  # the time in which a wrong takeover would happen
+    time.sleep(TAKEOVER_DUE_SECONDS)  # the time in which a wrong takeover would happen
     assert (m1.status()["mastership"], m1.status()["epoch"]) == ("active", 1)

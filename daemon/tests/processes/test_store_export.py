@@ -39,7 +39,7 @@ SECTIONS = ("applications", "roles", "configs", "mappings", "disabled_by_user", 
 IMPORT, EXPORT = "/v1/import", "/v1/export"
 
 
-def whole(server: Server) -> dict[str, Any]:
+def export_all(server: Server) -> dict[str, Any]:
     """All pages of the export as one document."""
     pages: list[dict[str, Any]] = []
     after: str | None = ""
@@ -50,7 +50,7 @@ def whole(server: Server) -> dict[str, Any]:
     return pages[0] | {section: [entry for page in pages for entry in page[section]] for section in SECTIONS}
 
 
-def empty(server: Server) -> None:
+def delete_all(server: Server) -> None:
     for application in server.ok("GET", "/v1/applications")["applications"]:
         server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
     server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
@@ -86,7 +86,7 @@ def job(fleet: Fleet) -> tuple[Path, Path]:
 def m1(fleet: Fleet, job: tuple[Path, Path]) -> Server:
     """A server with data of every kind."""
     server = fleet["m1"]
-    empty(server)
+    delete_all(server)
     for name, application in APPLICATIONS.items():
         server.ok("PUT", f"/v1/applications/{name}", application)
     server.ok("PUT", "/v1/applications/store/config/in.a", {"properties": {"host": "h", "password": CANARY}})
@@ -101,16 +101,16 @@ def m1(fleet: Fleet, job: tuple[Path, Path]) -> Server:
 
 def test_import_restores_an_exported_store(m1: Server) -> None:
     """This includes values, roles, the settings of users, and the ciphertexts themselves. A second import changes nothing."""
-    exported = whole(m1)
+    exported = export_all(m1)
     assert CANARY not in json.dumps(exported)
     assert sizes(exported) == {"applications": 3, "roles": 1, "configs": 2, "mappings": 3, "unit_credentials": 1}
     assert exported["disabled_by_user"] == [{"application": "gateway", "principal": "certificate:job"}]
-    empty(m1)
+    delete_all(m1)
     foretold = m1.ok("POST", IMPORT + "?dry_run=true", exported)
-    assert sizes(whole(m1))["applications"] == 0
+    assert sizes(export_all(m1))["applications"] == 0
     assert m1.ok("POST", IMPORT, exported) == foretold
     assert foretold == {"created": sizes(exported), "unchanged": dict.fromkeys(sizes(exported), 0)}
-    assert whole(m1) == exported
+    assert export_all(m1) == exported
     assert m1.ok("POST", IMPORT, exported) == {"created": foretold["unchanged"], "unchanged": foretold["created"]}
     config = m1.ok("GET", "/v1/applications/store/config/in.a?reveal=true")
     assert config["properties"] == {"host": "h", "password": CANARY}
@@ -118,8 +118,8 @@ def test_import_restores_an_exported_store(m1: Server) -> None:
 
 def test_audit_log_has_one_line_for_each_imported_entry(m1: Server) -> None:
     """The audit log has one line for each entry, with the id of the secret that encrypts its values. A dry run adds none."""
-    exported = whole(m1)
-    empty(m1)
+    exported = export_all(m1)
+    delete_all(m1)
     before = m1.audit.read_text()
     m1.ok("POST", IMPORT + "?dry_run=true", exported)
     m1.ok("POST", IMPORT, exported)
@@ -168,13 +168,13 @@ def test_invalid_entry_is_reported_and_nothing_is_imported(
     m1: Server, section: str, number: int, members: dict[str, Any], words: str
 ) -> None:
     """A single impossible entry prevents the whole import."""
-    exported = whole(m1)
+    exported = export_all(m1)
     document = altered(exported, section, number, **members)
     document["applications"].append(document["applications"][0] | {"name": "another"})
     refusal = m1.refused("POST", IMPORT, document)
     assert (refusal["status"], refusal["type"]) == (409, "import-refused")
     assert any(condition.startswith(words) for condition in refusal["conditions"]), refusal["conditions"]
-    assert whole(m1) == exported
+    assert export_all(m1) == exported
 
 
 @pytest.mark.parametrize("timeout", [0, -1, 10**12])
@@ -187,7 +187,7 @@ def test_import_refuses_an_invalid_ticket_timeout(m1: Server, timeout: int) -> N
 
 def test_import_lists_100_problems_and_counts_the_rest(m1: Server) -> None:
     """The answer contains a hundred conditions, and the number of the others."""
-    exported = whole(m1)
+    exported = export_all(m1)
     configs = [{"application": "gone", "name": f"c{number}", "ciphertexts": {}} for number in range(150)]
     refusal = m1.refused("POST", IMPORT, exported | {"configs": configs})
     assert len(refusal["conditions"]) == 101
@@ -204,7 +204,7 @@ def test_export_of_many_pages_is_complete(m1: Server) -> None:
     m1.ok("POST", "/v1/applications/gateway/mappings/load", {"mappings": mappings})
     for number in range(40):
         m1.ok("PUT", f"/v1/applications/store/config/large{number}", {"properties": {"host": "x" * 60_000}})
-    exported = whole(m1)
+    exported = export_all(m1)
     assert sizes(exported) == {"applications": 3, "roles": 1, "configs": 42, "mappings": 1003, "unit_credentials": 1}
     assert len({entry["principal"] for entry in exported["mappings"]}) == 1003
     assert m1.ok("GET", EXPORT)["next"] is not None
@@ -222,7 +222,7 @@ def test_single_entry_can_be_restored_from_an_export(m1: Server) -> None:
     """For a configuration and a mapping: if they still exist unchanged, nothing changes. If they were changed, they get their old
     content.
     """
-    exported = whole(m1)
+    exported = export_all(m1)
     config, alice = exported["configs"][0], exported["mappings"][1]
     path, body = "/v1/applications/store/config/in.a", {"ciphertexts": config["ciphertexts"]}
     assert m1.ok("PUT", path, body) == {"version": 1, "changes": {"added": [], "changed": [], "removed": []}}
@@ -250,7 +250,7 @@ def test_entry_with_invalid_ciphertexts_is_refused(m1: Server, path: str, body: 
     it.
     """
     if body == {"ciphertexts": None}:
-        body = {"ciphertexts": whole(m1)["configs"][0]["ciphertexts"]}
+        body = {"ciphertexts": export_all(m1)["configs"][0]["ciphertexts"]}
     application = "store" if path.startswith("config") else "gateway"
     members = {} if application == "store" else {"external_id": "A1"}
     assert m1.refused("PUT", f"/v1/applications/{application}/{path}", members | body)["type"] == problem

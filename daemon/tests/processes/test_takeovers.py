@@ -19,14 +19,14 @@ from ssod.core.ha.state import CONFIRMATION_WINDOW
 from ssod.core.ha.takeover import STAGGER_SECONDS
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
-AFTER = CONFIRMATION_WINDOW
+TAKEOVER_AFTER = CONFIRMATION_WINDOW
 # In seconds. A standby may be this much later, because of the time between two checks and a busy machine.
 SLACK = 10.0
 
 
 def automatic(server: Server) -> None:
     rank = int(server.name[1:])
-    server.configure("master", f'promotion = "automatic"\ntakeover_after = {AFTER}\ntakeover_rank = {rank}')
+    server.configure("master", f'promotion = "automatic"\ntakeover_after = {TAKEOVER_AFTER}\ntakeover_rank = {rank}')
 
 
 @pytest.fixture(scope="module")
@@ -68,7 +68,7 @@ def last_takeover(server: Server) -> Any:
     return last if last is not None and last["acted_at"] is not None else None
 
 
-def acts(server: Server) -> bool:
+def is_master(server: Server) -> bool:
     return bool(server.status()["mastership"] == "active")
 
 
@@ -101,15 +101,15 @@ def test_first_standby_takes_over_from_a_killed_master(ready: Fleet) -> None:
     ciphertext = s1.encrypt(b"value")
     _, epoch = master_seen_by(m1)
     m1.stop(signal.SIGKILL)
-    wait_for(lambda: acts(m2), "m2 acts as the master", target=AFTER + SLACK)
+    wait_for(lambda: is_master(m2), "m2 acts as the master", target=TAKEOVER_AFTER + SLACK)
     wait_for(lambda: s1.status()["can_encrypt"], "s1 can encrypt")
     assert s1.decrypt(ciphertext) == b"value"
     assert master_seen_by(m3) == ("m2", epoch + 1)
     last = wait_for(lambda: last_takeover(m3), "m2 has written down that it acts")
     assert (last["server"], last["earlier"], last["epoch"]) == ("m2", "m1", epoch + 1)
     assert "m1 had not confirmed its mastership for" in last["reason"]
-    assert last["seconds"] >= AFTER
-    report_seconds("the takeover", last["seconds"], target=AFTER + SLACK)
+    assert last["seconds"] >= TAKEOVER_AFTER
+    report_seconds("the takeover", last["seconds"], target=TAKEOVER_AFTER + SLACK)
     wait_for(lambda: '"act":"took over from master"' in m2.audit.read_text(), "the audit log has the takeover")
     wait_for(lambda: "m2 took over from m1" in m2.log.read_text(), "the journal has the takeover")
     m1.start()
@@ -123,7 +123,7 @@ def test_encryption_continues_when_the_master_is_stopped(ready: Fleet) -> None:
     m1, m2, _, s1 = ready.servers
     with encrypting(s1) as refused:
         assert m1.stop() == 0
-        wait_for(lambda: acts(m2), "m2 acts as the master")
+        wait_for(lambda: is_master(m2), "m2 acts as the master")
         wait_for(lambda: s1.status()["master"] == "m2", "s1 follows m2")
     assert refused == []
 
@@ -135,7 +135,7 @@ def test_a_master_that_is_restarted_stays_the_master(ready: Fleet) -> None:
     with encrypting(s1) as refused:
         assert m1.stop() == 0
         m1.start()
-        wait_for(lambda: acts(m1), "m1 acts as the master")
+        wait_for(lambda: is_master(m1), "m1 acts as the master")
         wait_for(lambda: s1.status()["state"] == "attached", "s1 is attached")
     assert refused == []
     assert master_seen_by(m2) == before
@@ -151,9 +151,9 @@ def nobody_takes_over(ready: Fleet, said: str) -> Iterator[None]:
         wait_for(
             lambda standby=standby: said in standby.log.read_text()[offsets[standby.name] :],
             f"{standby.name} says why it does not take over",
-            target=AFTER + STAGGER_SECONDS + SLACK,
+            target=TAKEOVER_AFTER + STAGGER_SECONDS + SLACK,
         )
-        assert not acts(standby)
+        assert not is_master(standby)
 
 
 def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
@@ -166,7 +166,7 @@ def test_nobody_takes_over_during_a_pause(ready: Fleet) -> None:
     assert "new switches" in why
     (ended,) = m2.ok("POST", "/v1/master/resume", {})["ended"]
     assert ended["reason"] == "new switches"
-    wait_for(lambda: acts(m2), "m2 acts as the master", target=AFTER + SLACK)
+    wait_for(lambda: is_master(m2), "m2 acts as the master", target=TAKEOVER_AFTER + SLACK)
 
 
 def test_nobody_takes_over_from_a_master_that_was_deactivated(ready: Fleet) -> None:
@@ -183,11 +183,13 @@ def test_loss_of_the_database_causes_no_takeover(ready: Fleet, postgres: Postgre
     before = master_seen_by(m2)
     postgres.stop()
     try:
-        wait_for(lambda: m1.status()["mastership"] == "unconfirmed", "m1 cannot confirm its mastership", target=AFTER + SLACK)
-        time.sleep(AFTER)  # if a standby counted this time, it would take over as soon as the database is back
+        wait_for(
+            lambda: m1.status()["mastership"] == "unconfirmed", "m1 cannot confirm its mastership", target=TAKEOVER_AFTER + SLACK
+        )
+        time.sleep(TAKEOVER_AFTER)  # if a standby counted this time, it would take over as soon as the database is back
     finally:
         postgres.start()
-    wait_for(lambda: acts(m1), "m1 is confirmed again")
+    wait_for(lambda: is_master(m1), "m1 is confirmed again")
     wait_for(lambda: s1.status()["can_encrypt"], "s1 can encrypt")
     assert master_seen_by(m2) == before
 
@@ -199,7 +201,7 @@ def test_standby_without_a_sealed_copy_does_not_take_over(ready: Fleet) -> None:
     m2.sealed.mkdir()
     try:
         m1.stop(signal.SIGKILL)
-        wait_for(lambda: acts(m3), "m3 acts as the master", target=AFTER + STAGGER_SECONDS + SLACK)
+        wait_for(lambda: is_master(m3), "m3 acts as the master", target=TAKEOVER_AFTER + STAGGER_SECONDS + SLACK)
         found = m3.ok("GET", "/v1/master/candidates")["candidates"]
         assert [(each["name"], each["fit"]) for each in found if each["name"] == "m2"] == [("m2", False)]
     finally:

@@ -21,7 +21,7 @@ from ssod.core.ha import hints
 
 pytestmark = pytest.mark.slow
 
-Make = Callable[..., Fleet]
+FleetFactory = Callable[..., Fleet]
 
 
 def ssoctl(server: Server, *words: str) -> str:
@@ -35,14 +35,14 @@ def health(server: Server) -> str:
     return ssoctl(server, "check-health", "--certificate-days", "0")
 
 
-def shown(server: Server, other: str) -> str:
+def attached_column(server: Server, other: str) -> str:
     """The column `attached` of `other` in the status of `server`."""
     return next(line.split()[3] for line in ssoctl(server, "status").splitlines() if re.match(rf"\s*{other}\s+127", line))
 
 
 def wait_until_healthy(master: Server) -> None:
     """Wait until the master's status has the report of the standby m2. The status may be half a second old."""
-    wait_for(lambda: shown(master, "m2") == "yes", "m2 has reported that it is attached")
+    wait_for(lambda: attached_column(master, "m2") == "yes", "m2 has reported that it is attached")
     wait_for(lambda: health(master).startswith("SSO OK"), "m2 has reported that it is fit")
 
 
@@ -50,7 +50,7 @@ def automatic(server: Server) -> None:
     server.configure("master", 'promotion = "automatic"\ntakeover_after = 6')
 
 
-def test_status_is_true_during_and_after_a_takeover(fleet: Make) -> None:
+def test_status_is_true_during_and_after_a_takeover(fleet: FleetFactory) -> None:
     m1, m2, s1 = fleet("m1", "m2", "s1", prepare=automatic).servers
     wait_until_healthy(m1)
     assert "operator" not in ssoctl(s1, "status") + ssoctl(s1, "master", "show")
@@ -58,10 +58,10 @@ def test_status_is_true_during_and_after_a_takeover(fleet: Make) -> None:
     m1.stop(signal.SIGKILL)
     wait_for(lambda: not s1.status()["can_encrypt"], "s1 has lost the master")
     assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_TAKEOVER
-    assert shown(s1, "m1") == "LOST"
+    assert attached_column(s1, "m1") == "LOST"
     m2.send(signal.SIGCONT)
     wait_for(lambda: s1.status()["can_encrypt"], "m2 has taken over")
-    assert shown(m2, "m1") == shown(s1, "m1") == "BEHIND"
+    assert attached_column(m2, "m1") == attached_column(s1, "m1") == "BEHIND"
     assert [each["attached"] for each in s1.ok("GET", "/v1/servers")["servers"] if each["name"] == "m1"] == [False]
     assert re.match("SSO WARNING - not heard of: m1.*; no standby could be promoted", health(m2))
     assert "NO TAKEOVER" in ssoctl(m2, "status")
@@ -69,7 +69,7 @@ def test_status_is_true_during_and_after_a_takeover(fleet: Make) -> None:
     wait_for(lambda: health(m2).startswith("SSO OK"), "m1 is back as a standby")
 
 
-def test_master_notices_a_killed_standby_long_before_its_report_is_old(fleet: Make) -> None:
+def test_master_notices_a_killed_standby_long_before_its_report_is_old(fleet: FleetFactory) -> None:
     m1, m2 = fleet("m1", "m2").servers
     wait_until_healthy(m1)
     m2.stop(signal.SIGKILL)
@@ -77,7 +77,7 @@ def test_master_notices_a_killed_standby_long_before_its_report_is_old(fleet: Ma
     assert health(m1).startswith("SSO WARNING - not heard of: m2; no standby could be promoted")
 
 
-def test_frozen_master_is_shown_as_lost_and_its_loss_is_dated(fleet: Make) -> None:
+def test_frozen_master_is_shown_as_lost_and_its_loss_is_dated(fleet: FleetFactory) -> None:
     """The loss counts from the freeze, and not from the master's last answer before it."""
     m1, s1 = fleet("m1", "s1").servers
     m1.send(signal.SIGSTOP)
@@ -92,17 +92,17 @@ def test_frozen_master_is_shown_as_lost_and_its_loss_is_dated(fleet: Make) -> No
     assert s1.status()["next"] == hints.HINT_NO_STANDBY
 
 
-def test_locked_table_of_the_servers_makes_nobody_silent(fleet: Make, postgres: Postgres) -> None:
+def test_locked_table_of_the_servers_makes_nobody_silent(fleet: FleetFactory, postgres: Postgres) -> None:
     url = postgres.url()
     m1, _ = fleet("m1", "m2", url=url).servers
     wait_until_healthy(m1)
     with psycopg.connect(url.replace("+psycopg", "")) as connection:
         connection.execute("LOCK TABLE server IN ACCESS EXCLUSIVE MODE")
         wait_for(lambda: "SSO database is locked" in health(m1), "the reports are old")
-        assert shown(m1, "m2") == "yes"
+        assert attached_column(m1, "m2") == "yes"
 
 
-def test_server_with_an_expired_certificate_advises_its_renewal(fleet: Make) -> None:
+def test_server_with_an_expired_certificate_advises_its_renewal(fleet: FleetFactory) -> None:
     _, _, s1 = fleet("m1", "m2", "s1").servers
     s1.authority.issue(s1.root, "s1", days=-1)
     s1.send(signal.SIGHUP)
@@ -111,7 +111,7 @@ def test_server_with_an_expired_certificate_advises_its_renewal(fleet: Make) -> 
     assert f"\nnext: {hints.HINT_RENEW}\n" in ssoctl(s1, "status")
 
 
-def test_server_names_the_expired_certificate_of_its_master(fleet: Make) -> None:
+def test_server_names_the_expired_certificate_of_its_master(fleet: FleetFactory) -> None:
     m1, s1 = fleet("m1", "s1").servers
     m1.stop()
     m1.authority.issue(m1.root, "m1", days=-1)
@@ -119,21 +119,21 @@ def test_server_names_the_expired_certificate_of_its_master(fleet: Make) -> None
     wait_for(lambda: s1.status()["next"] == hints.HINT_RENEW_MASTER, "s1 names the cause")
 
 
-def demand(postgres: Postgres, rule: str) -> None:
+def replace_pg_hba(postgres: Postgres, rule: str) -> None:
     """Replace pg_hba.conf, and restart PostgreSQL. The tests themselves still connect to the database `postgres`."""
     Path(str(postgres.value("SHOW hba_file"))).write_text(f"local postgres all trust\n{rule}\n")
     postgres.stop()
     postgres.start()
 
 
-def test_wrong_password_is_named_and_needs_a_restart(fleet: Make) -> None:
+def test_wrong_password_is_named_and_needs_a_restart(fleet: FleetFactory) -> None:
     """A standby that was restarted has its keyring, but cannot decrypt, because it has not read the applications."""
     with running_postgres() as postgres:
         url = postgres.url()
         _, m2 = fleet("m1", "m2", url=url).servers
         m2.stop()
         postgres.execute(f"ALTER ROLE {SUPERUSER} PASSWORD 'right'")
-        demand(postgres, "local all all scram-sha-256")
+        replace_pg_hba(postgres, "local all all scram-sha-256")
         (m2.root / "password").write_text("wrong")
         m2.configure("database", f'url = "{url}"\npassword_file = "{m2.root}/password"')
         m2.start()
@@ -150,7 +150,7 @@ def test_database_that_refuses_an_expired_certificate_is_not_called_lost(authori
         ca = authority.write(postgres.directory / "ca.pem")
         ca.chmod(0o644)
         postgres.execute(f"ALTER SYSTEM SET ssl_ca_file = '{ca}'")
-        demand(postgres, "hostssl all all all trust clientcert=verify-ca")
+        replace_pg_hba(postgres, "hostssl all all all trust clientcert=verify-ca")
         files = f"sslrootcert={ca}&sslcert={tmp_path}/s1/s1.pem&sslkey={tmp_path}/s1/s1.key"
         url = f"postgresql+psycopg://{SUPERUSER}@127.0.0.1:{postgres.port}/postgres?sslmode=verify-full&{files}"
         s1 = Server(tmp_path, authority, "s1", url, may_become_master=False)

@@ -16,7 +16,7 @@ from waiting import timed, wait_for
 
 pytestmark = pytest.mark.needs("root", "control groups")
 
-HERE = "/v1/applications/app/unit-credentials"
+GRANTS_PATH = "/v1/applications/app/unit-credentials"
 GRANT = {"config": "in", "field": "password"}
 
 
@@ -27,7 +27,7 @@ def ready(shared_fleet: Callable[..., Fleet], postgres: Postgres) -> Fleet:
     m1 = made["m1"]
     m1.ok("PUT", "/v1/applications/app/config/in", {"properties": {"host": "h", "password": CANARY}})
     for unit in ("job.service", "many@.service"):
-        m1.ok("PUT", f"{HERE}/{unit}/password", GRANT)
+        m1.ok("PUT", f"{GRANTS_PATH}/{unit}/password", GRANT)
     return made
 
 
@@ -37,7 +37,7 @@ def s1(ready: Fleet) -> Server:
 
 
 @pytest.fixture
-def told(s1: Server) -> Iterator[Callable[[], str]]:
+def new_log_lines(s1: Server) -> Iterator[Callable[[], str]]:
     """Everything that s1 has logged since the test began."""
     began = s1.log.stat().st_size
     yield lambda: s1.log.read_text()[began:]
@@ -73,24 +73,24 @@ def test_unit_receives_exactly_the_granted_value(s1: Server, unit: str) -> None:
     ],
 )
 def test_unit_without_a_grant_receives_no_credential(
-    s1: Server, told: Callable[[], str], unit: str, credential: str, how: dict[str, str], reason: str
+    s1: Server, new_log_lines: Callable[[], str], unit: str, credential: str, how: dict[str, str], reason: str
 ) -> None:
     """To refuse, ssod sends more bytes than systemd accepts for a credential. So no unit starts with an empty credential. The
     journal contains the reason.
     """
     assert load(s1, unit, credential, **how) is None
-    assert reason in told()
-    assert CANARY not in told()
+    assert reason in new_log_lines()
+    assert CANARY not in new_log_lines()
     line = json.loads(s1.audit.read_text().splitlines()[-1])
     if "address" not in how:
         assert (line["caller"], line["outcome"]) == (f"unit:{how.get('inside', unit)}", "forbidden")
         assert credential in line["subject"]
 
 
-def test_journal_names_the_command_that_creates_a_missing_grant(s1: Server, told: Callable[[], str]) -> None:
+def test_journal_names_the_command_that_creates_a_missing_grant(s1: Server, new_log_lines: Callable[[], str]) -> None:
     """For a unit without a grant, it contains the command that creates one."""
     assert load(s1, "new.service", "key") is None
-    assert "ssoctl unit-credential set APP new.service key NAME FIELD" in told()
+    assert "ssoctl unit-credential set APP new.service key NAME FIELD" in new_log_lines()
 
 
 def test_only_root_can_request_unit_credentials(s1: Server) -> None:
@@ -104,27 +104,27 @@ def test_only_root_can_request_unit_credentials(s1: Server) -> None:
         Path(s1.credentials_socket).chmod(0o600)
 
 
-def test_credential_without_a_stored_value_is_refused(ready: Fleet, told: Callable[[], str]) -> None:
+def test_credential_without_a_stored_value_is_refused(ready: Fleet, new_log_lines: Callable[[], str]) -> None:
     """The configuration does not exist, or it has no value for the field. An empty value is valid."""
     m1, s1 = ready.servers
-    m1.ok("PUT", f"{HERE}/early.service/password", {"config": "later", "field": "password"})
+    m1.ok("PUT", f"{GRANTS_PATH}/early.service/password", {"config": "later", "field": "password"})
     assert load(s1, "early.service") is None
-    assert "app has no configuration 'later'" in told()
+    assert "app has no configuration 'later'" in new_log_lines()
     m1.ok("PUT", "/v1/applications/app/config/later", {"properties": {"password": ""}})
     assert load(s1, "early.service") == b""
     m1.ok("PUT", "/v1/applications/app/config/later", {"properties": {"host": "h"}})
     assert load(s1, "early.service") is None
-    assert "configuration app/later has no value for password" in told()
-    m1.ok("DELETE", f"{HERE}/early.service/password")
+    assert "configuration app/later has no value for password" in new_log_lines()
+    m1.ok("DELETE", f"{GRANTS_PATH}/early.service/password")
 
 
-def test_credential_of_a_disabled_application_is_refused(ready: Fleet, told: Callable[[], str]) -> None:
+def test_credential_of_a_disabled_application_is_refused(ready: Fleet, new_log_lines: Callable[[], str]) -> None:
     m1, s1 = ready.servers
     body = {key: m1.ok("GET", "/v1/applications/app")[key] for key in ("users", "fields")}
     m1.ok("PUT", "/v1/applications/app", body | {"enabled": False})
     try:
         wait_for(lambda: load(s1, "job.service") is None, "s1 refuses")
-        assert "application app is disabled" in told()
+        assert "application app is disabled" in new_log_lines()
     finally:
         m1.ok("PUT", "/v1/applications/app", body | {"enabled": True})
     wait_for(lambda: load(s1, "job.service") == CANARY.encode(), "s1 provides it again")
@@ -133,9 +133,9 @@ def test_credential_of_a_disabled_application_is_refused(ready: Fleet, told: Cal
 def test_removed_grant_ends_at_once(ready: Fleet) -> None:
     """This holds on every server, even if it has provided the value before."""
     m1, s1 = ready.servers
-    m1.ok("PUT", f"{HERE}/short.service/password", GRANT)
+    m1.ok("PUT", f"{GRANTS_PATH}/short.service/password", GRANT)
     assert load(s1, "short.service") == CANARY.encode()
-    m1.ok("DELETE", f"{HERE}/short.service/password")
+    m1.ok("DELETE", f"{GRANTS_PATH}/short.service/password")
     assert load(s1, "short.service") is None
 
 
@@ -157,20 +157,20 @@ def test_unit_receives_its_credential_without_master_and_database(ready: Fleet, 
         wait_for(lambda: s1.status()["can_encrypt"], "s1 is attached again")
 
 
-class TestTheGrantsThemselves:
+class TestGrantManagement:
     """The management of grants through the API."""
 
     def test_grants_can_be_listed_shown_and_deleted(self, ready: Fleet) -> None:
         """The answers contain names, but never a value."""
         m1 = ready["m1"]
         grant = {"unit": "api.service", "credential": "key", "application": "app"} | GRANT
-        path = f"{HERE}/api.service/key"
+        path = f"{GRANTS_PATH}/api.service/key"
         assert m1.ok("PUT", f"{path}?dry_run=true", GRANT) == grant | {"changed": True}
         assert m1.refused("GET", path)["type"] == "unit-credential-not-found"
         assert m1.ok("PUT", path, GRANT) == grant | {"changed": True}
         assert m1.ok("PUT", path, GRANT) == grant | {"changed": False}
         assert m1.ok("GET", path) == grant
-        assert grant in m1.ok("GET", HERE)["unit_credentials"]
+        assert grant in m1.ok("GET", GRANTS_PATH)["unit_credentials"]
         assert m1.ok("DELETE", f"{path}?dry_run=true") == grant
         assert m1.ok("DELETE", path) == grant
         assert m1.refused("DELETE", path)["type"] == "unit-credential-not-found"
@@ -189,6 +189,6 @@ class TestTheGrantsThemselves:
     )
     def test_invalid_grants_are_refused(self, ready: Fleet, unit: str, credential: str, field: str, reason: str) -> None:
         """The server refuses the grant before it stores it, and the error contains the reason."""
-        refusal = ready["m1"].refused("PUT", f"{HERE}/{unit}/{credential}", {"config": "in", "field": field})
+        refusal = ready["m1"].refused("PUT", f"{GRANTS_PATH}/{unit}/{credential}", {"config": "in", "field": field})
         assert refusal["type"] == "invalid-value"
         assert reason in refusal["detail"]

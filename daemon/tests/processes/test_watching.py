@@ -21,7 +21,7 @@ from waiting import LIMIT, report_seconds, wait_for
 APP = {"fields": FIELDS, "users": [OWN_GROUP], "enabled": True}
 CONFIG = "/v1/applications/app/config/in"
 # The target for the notification of a waiting client (seconds). The requests ask to wait for longer than the tests do.
-HEARD_WITHIN = 1.0
+NOTIFIED_WITHIN = 1.0
 
 
 @pytest.fixture(scope="module", params=["postgresql", "sqlite"])
@@ -38,7 +38,7 @@ def host(server: Server) -> Any:
     return server.ok("GET", CONFIG)["properties"].get("host")
 
 
-class Waiting:
+class PendingRequest:
     """A waiting request in its own thread: `status`, `document`, and `at`, the time of its answer."""
 
     def __init__(self, server: Server, path: str, headers: dict[str, str] | None = None) -> None:
@@ -64,16 +64,16 @@ class Waiting:
 
 
 @contextmanager
-def waiting(server: Server, path: str, headers: dict[str, str] | None = None) -> Iterator[Waiting]:
+def waiting(server: Server, path: str, headers: dict[str, str] | None = None) -> Iterator[PendingRequest]:
     """The `with` block ends when the request is answered. A change in the block must cause the answer."""
-    made = Waiting(server, path, headers)
+    made = PendingRequest(server, path, headers)
     began = 0.0
     try:
         yield made
         began = time.monotonic()
     finally:
         made.end()
-    report_seconds("the waiting client is answered", max(0.0, made.at - began), target=HEARD_WITHIN)
+    report_seconds("the waiting client is answered", max(0.0, made.at - began), target=NOTIFIED_WITHIN)
 
 
 def etag(server: Server, query: str = "") -> str:
@@ -88,7 +88,7 @@ def test_new_value_is_readable_on_both_servers_within_a_second(ready: Fleet) -> 
         writer, reader = (m1, s1) if number % 2 else (s1, m1)
         write(writer, f"h{number}")
         assert host(writer) == f"h{number}"
-        wait_for(lambda reader=reader, number=number: host(reader) == f"h{number}", "the other reads it", target=HEARD_WITHIN)
+        wait_for(lambda reader=reader, number=number: host(reader) == f"h{number}", "the other reads it", target=NOTIFIED_WITHIN)
 
 
 @pytest.mark.parametrize("query", ["", "?reveal=true"])
@@ -140,12 +140,12 @@ def test_newly_masked_field_is_hidden_within_a_second(ready: Fleet) -> None:
     before = etag(s1)
     try:
         m1.ok("PUT", "/v1/applications/app", APP | {"fields": [{"name": "host", "masked": True}, FIELDS[1]]})
-        wait_for(lambda: s1.ok("GET", CONFIG)["masked"] == ["host", "password"], "s1 masks it", target=HEARD_WITHIN)
+        wait_for(lambda: s1.ok("GET", CONFIG)["masked"] == ["host", "password"], "s1 masks it", target=NOTIFIED_WITHIN)
         assert s1.ok("GET", CONFIG)["properties"] == {}
         assert etag(s1) != before
     finally:
         m1.ok("PUT", "/v1/applications/app", APP)
-    wait_for(lambda: host(s1) == "h", "s1 shows it again", target=HEARD_WITHIN)
+    wait_for(lambda: host(s1) == "h", "s1 shows it again", target=NOTIFIED_WITHIN)
 
 
 def changed(document: Any, application: str, name: str) -> bool:
@@ -199,13 +199,13 @@ def test_notifications_resume_when_the_database_comes_back(fleet: Callable[..., 
     write(m1, "before")
     wait_for(lambda: host(s1) == "before", "s1 reads it")
     known = {"If-None-Match": etag(s1)}
-    watcher = Waiting(s1, CONFIG + "?wait=120", known)
+    watcher = PendingRequest(s1, CONFIG + "?wait=120", known)
     postgres.stop()
     wait_for(lambda: s1.ok("GET", CONFIG)["cached_at"], "s1 serves its copy")
     postgres.start()
     wait_for(lambda: s1.ok("GET", CONFIG)["cached_at"] is None, "s1 reads the database again", target=5)
     wait_for(lambda: m1.call("PUT", CONFIG, {"properties": {"host": "after"}})[0] == 200, "m1 writes again", target=5)
-    wait_for(lambda: host(s1) == "after", "s1 hears of it", target=2 * HEARD_WITHIN)
+    wait_for(lambda: host(s1) == "after", "s1 hears of it", target=2 * NOTIFIED_WITHIN)
     watcher.end()
     assert watcher.document["properties"] == {"host": "after"}
 

@@ -15,7 +15,7 @@ RELEASES = sorted(path.parent for path in Path(__file__).parent.glob("*/ssod.jso
 
 # Released interfaces that today's code must not offer, in the form that `broken` uses, with the reason why keeping them would be
 # wrong.
-WRONG: dict[str, str] = {}
+WITHDRAWN: dict[str, str] = {}
 
 _NEEDS, _OR = "needs ", " or "
 _NULL = "a caller that expects null for "
@@ -37,7 +37,7 @@ def _is_unknown(line: str, released: list[str]) -> bool:
     return _NULL in line and not any(each.startswith((f"{at}:", f"{at}.", f"{at}[", f"{at} ")) for each in released)
 
 
-def broken(released: Surface, today: Surface) -> list[str]:
+def find_breaks(released: Surface, today: Surface) -> list[str]:
     """Everything that no longer works for callers that were written for the release, one line each."""
     found = []
     for place, lines in released.items():
@@ -49,7 +49,7 @@ def broken(released: Surface, today: Surface) -> list[str]:
         found += [f"{place}: {line}: is gone" for line in lines if not _needed(line) and line not in offered]
         new = [line for line in sorted(offered) if _needed(line) and given.isdisjoint(_needed(line))]
         found += [f"{place}: {line}: is new" for line in new if not _is_unknown(line, lines)]
-    return [line for line in found if line not in WRONG]
+    return [line for line in found if line not in WITHDRAWN]
 
 
 def _needed(line: str) -> list[str]:
@@ -58,18 +58,18 @@ def _needed(line: str) -> list[str]:
 
 def check(recorded: Path, today: Surface) -> None:
     """Fail with a list of everything that is lost, and say what to do about it."""
-    lost = broken(json.loads(recorded.read_text()), today)
+    lost = find_breaks(json.loads(recorded.read_text()), today)
     assert not lost, "\n".join(
         [
             f"Release {recorded.parent.name} offered this, and somebody uses it:",
             *(f"  {line}" for line in lost),
             "Keep a name that is gone as an alias of the new one. Keep a default as it was. Give a new requirement a default.",
-            f"If it was wrong to offer it, say why in WRONG ({Path(__file__).name}) and in the changelog.",
+            f"If it was wrong to offer it, say why in WITHDRAWN ({Path(__file__).name}) and in the changelog.",
         ]
     )
 
 
-def written(surface: Surface) -> str:
+def format_surface(surface: Surface) -> str:
     """The text for a release's file. Each entry has its own line, so that a diff shows additions."""
     ordered = {place: sorted(set(lines)) for place, lines in sorted(surface.items())}
     return json.dumps(ordered, indent=1, ensure_ascii=False) + "\n"

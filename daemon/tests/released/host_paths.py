@@ -5,7 +5,7 @@ from __future__ import annotations
 from servers import OWN_GROUP, Server
 
 
-def _places(server: Server, database: str) -> dict[str, str]:
+def _placeholders(server: Server, database: str) -> dict[str, str]:
     return {
         "<database>": database,
         "<directory>": str(server.root),
@@ -16,13 +16,13 @@ def _places(server: Server, database: str) -> dict[str, str]:
     }
 
 
-def without_places(text: str, server: Server, database: str) -> str:
-    for name, place in _places(server, database).items():
+def to_placeholders(text: str, server: Server, database: str) -> str:
+    for name, place in _placeholders(server, database).items():
         text = text.replace(place, name)
     return text
 
 
-def with_places(text: str, server: Server, database: str) -> str:
-    for name, place in _places(server, database).items():
+def from_placeholders(text: str, server: Server, database: str) -> str:
+    for name, place in _placeholders(server, database).items():
         text = text.replace(name, place)
     return text

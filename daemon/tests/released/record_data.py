@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import pyrage
-from host_paths import without_places
+from host_paths import to_placeholders
 from metric_labels import labels
 from pki import Authority
 from postgres import Postgres, running_postgres
@@ -96,7 +96,7 @@ def fill(server: Server) -> None:
     server.ok("PUT", f"/v1/revocations/{REVOKED}", {"name": "s9", "serial": "1f", "expires_at": "2999-01-01T00:00:00Z"})
 
 
-def encrypted(server: Server, value: bytes) -> dict[str, str]:
+def encrypt_sample(server: Server, value: bytes) -> dict[str, str]:
     """A value that a program stores itself, with everything that is needed to decrypt it."""
     body = {"application": "billing", "context": "row 17", "plaintext": base64.b64encode(value).decode()}
     status, answer = server.call("POST", "/v1/encrypt", body, files=server.authority.issue(server.root, "billing"))
@@ -193,7 +193,7 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     server.ok("POST", "/v1/secret/generate", {})
     back_up(server, kept, "recipients.age", *for_identity)
     fill(server)
-    programs = [encrypted(server, b"under the retired key \x00\xff")]
+    programs = [encrypt_sample(server, b"under the retired key \x00\xff")]
     with rotate_log(server, "20260101").open("rb+") as log:
         (server.root / "audit.log-20260101.gz").write_bytes(gzip.compress(log.read(), mtime=0))
     (server.root / "audit.log-20260101").unlink()
@@ -203,7 +203,7 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     back_up(server, kept, "recipients.age", *for_identity)
     server.ok("POST", "/v1/secret/rotation/switch", {})
     server.ok("POST", "/v1/secret/rotation/renew", {"limit": 3})
-    programs.append(encrypted(server, b"under the current key"))
+    programs.append(encrypt_sample(server, b"under the current key"))
     rotate_log(server, "20260102")
 
     back_up(server, kept, "passphrase.age", {"passphrase": PASSPHRASE, "reminder": "the horse"}, {"passphrase": PASSPHRASE})
@@ -243,7 +243,7 @@ def run(server: Server, database: str, kept: Path) -> dict[str, Any]:
     }
 
 
-def leave(kept: Path, postgres: Postgres | None) -> None:
+def record_environment(kept: Path, postgres: Postgres | None) -> None:
     kept.mkdir()
     with tempfile.TemporaryDirectory(prefix="hf-leave-") as directory:
         root = Path(directory)
@@ -268,7 +268,7 @@ def leave(kept: Path, postgres: Postgres | None) -> None:
         finally:
             server.stop()
         (kept / "contents.json").write_text(json.dumps(contents, indent=1, ensure_ascii=False) + "\n")
-        (kept / "ssod.toml").write_text(without_places(server.config.read_text(), server, database))
+        (kept / "ssod.toml").write_text(to_placeholders(server.config.read_text(), server, database))
         state = kept / "state"
         state.mkdir()
         for pattern in ("audit.anchor", "audit.log*", "instance", "keyring.sealed", "sealing.key"):
@@ -283,6 +283,6 @@ def leave(kept: Path, postgres: Postgres | None) -> None:
 
 if __name__ == "__main__":
     release = Path(sys.argv[1])
-    leave(release / "sqlite", None)
+    record_environment(release / "sqlite", None)
     with running_postgres() as running:
-        leave(release / "postgresql", running)
+        record_environment(release / "postgresql", running)

@@ -21,7 +21,7 @@ from unittest.mock import patch
 
 import msgspec
 import typer
-from comparison import Surface, needs, written
+from comparison import Surface, format_surface, needs
 from openapi_spec import description
 from schemas import Schemas
 
@@ -87,7 +87,7 @@ def _commands() -> Surface:
     # The end of `--help` documents the exit codes.
     codes = re.findall(r"^ *(\d+)  ", root.epilog or "", re.MULTILINE)
     codes += [f"{problem} ends with {exit_code_of(status, problem):d}" for problem, status in _problems()]
-    return {"ssoctl exit codes": codes, **dict(_below(root, "ssoctl"))}
+    return {"ssoctl exit codes": codes, **dict(_command_tree(root, "ssoctl"))}
 
 
 def _problems(kind: type[SsodError] = SsodError) -> Iterator[tuple[str, int]]:
@@ -96,7 +96,7 @@ def _problems(kind: type[SsodError] = SsodError) -> Iterator[tuple[str, int]]:
         yield from _problems(special)
 
 
-def _below(command: Any, name: str) -> Iterator[tuple[str, list[str]]]:
+def _command_tree(command: Any, name: str) -> Iterator[tuple[str, list[str]]]:
     """A command and its subcommands, with the way to call each. Typer has its own copy of click, so its types are not those of
     click.
     """
@@ -109,7 +109,7 @@ def _below(command: Any, name: str) -> Iterator[tuple[str, list[str]]]:
     yield name, lines
     if hasattr(command, "list_commands"):
         for below in command.list_commands(None):
-            yield from _below(command.get_command(None, below), f"{name} {below}")
+            yield from _command_tree(command.get_command(None, below), f"{name} {below}")
 
 
 def _parameter(parameter: Any, *names: str) -> Iterator[str]:
@@ -153,15 +153,15 @@ def _client() -> Surface:
             continue
         for method, function in methods.items():
             if method in {"__init__", "__enter__", "__exit__", "__aenter__", "__aexit__"} or not method.startswith("_"):
-                found[f"ssod.client.{name}.{method}"] = [*_called(function), _awaited(function)]
+                found[f"ssod.client.{name}.{method}"] = [*_describe_arguments(function), _describe_async(function)]
     return found
 
 
-def _awaited(function: Callable[..., Any]) -> str:
+def _describe_async(function: Callable[..., Any]) -> str:
     return "is awaited" if inspect.iscoroutinefunction(function) else "is not awaited"
 
 
-def _called(function: Callable[..., Any]) -> Iterator[str]:
+def _describe_arguments(function: Callable[..., Any]) -> Iterator[str]:
     """The arguments by name, and by position if that is allowed."""
     for number, argument in enumerate(inspect.signature(function).parameters.values()):
         if argument.name == "self":
@@ -174,4 +174,4 @@ def _called(function: Callable[..., Any]) -> Iterator[str]:
 
 
 if __name__ == "__main__":
-    print(written(surface()), end="")
+    print(format_surface(surface()), end="")

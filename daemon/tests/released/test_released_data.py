@@ -17,7 +17,7 @@ import forked
 import pytest
 import yaml
 from comparison import RELEASES
-from host_paths import with_places
+from host_paths import from_placeholders
 from metric_labels import labels
 from servers import Server
 from sqlalchemy import NullPool, create_engine, text
@@ -25,12 +25,12 @@ from waiting import wait_for
 
 from ssod.failover.repository import read_standby_reports
 
-ENVIRONMENTS = [left for release in RELEASES for left in sorted(release.glob("*/"))]
+ENVIRONMENTS = [released for release in RELEASES for released in sorted(release.glob("*/"))]
 # The first release was recorded with one server only.
-WITH_STANDBYS = [left for left in ENVIRONMENTS if left.parent.name != "37b3534"]
+WITH_STANDBYS = [released for released in ENVIRONMENTS if released.parent.name != "37b3534"]
 
 
-def name_of(environment: Path) -> str:
+def environment_id(environment: Path) -> str:
     return f"{environment.parent.name}-{environment.name}"
 
 
@@ -42,7 +42,7 @@ def ssoctl(server: Server, *words: str | Path) -> str:
 
 
 @dataclass(frozen=True)
-class Left:
+class ReleasedEnvironment:
     """The files of a release, a current server that uses them, and the stored values."""
 
     files: Path
@@ -50,7 +50,7 @@ class Left:
     database: str
     contents: dict[str, Any]
 
-    def ask(self, caller: str, method: str, path: str, body: Any = None) -> Any:
+    def request(self, caller: str, method: str, path: str, body: Any = None) -> Any:
         """Send a request as a program with a certificate."""
         status, answer = self.server.call(method, path, body, files=self.server.authority.issue(self.server.root, caller))
         assert status == 200, (caller, path, answer)
@@ -58,7 +58,7 @@ class Left:
 
 
 @contextmanager
-def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> Iterator[Left]:
+def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> Iterator[ReleasedEnvironment]:
     """Start today's ssod with a copy of the files in `environment`."""
     files = shutil.copytree(environment, root / "files")
     for file in files.rglob("*"):
@@ -69,7 +69,7 @@ def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> It
         database = f"sqlite:///{root}/sso.db"
         (root / "sso.db").write_bytes(gzip.decompress((files / "sso.db.gz").read_bytes()))
     server = Server(root, request.getfixturevalue("authority"), "m1", database)
-    server.config.write_text(with_places((files / "ssod.toml").read_text(), server, database))
+    server.config.write_text(from_placeholders((files / "ssod.toml").read_text(), server, database))
     shutil.copytree(files / "state", server.root, dirs_exist_ok=True)
     server.environment["CREDENTIALS_DIRECTORY"] = str(files / "credentials")
     ssoctl(server, "audit", "verify", "--config", server.config)
@@ -82,72 +82,74 @@ def running(environment: Path, root: Path, request: pytest.FixtureRequest) -> It
         try:
             server.start()
             wait_for(lambda: server.status()["can_encrypt"], "the master acts, with the keyring that it had sealed")
-            yield Left(files, server, database, json.loads((files / "contents.json").read_text()))
+            yield ReleasedEnvironment(files, server, database, json.loads((files / "contents.json").read_text()))
         finally:
             server.stop()
 
 
-@pytest.fixture(scope="module", params=ENVIRONMENTS, ids=name_of)
-def left(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Left]:
+@pytest.fixture(scope="module", params=ENVIRONMENTS, ids=environment_id)
+def released(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
     """An environment that several tests share. They must not change its values."""
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
         yield shared
 
 
-@pytest.fixture(scope="module", params=WITH_STANDBYS, ids=name_of)
-def with_standbys(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Left]:
+@pytest.fixture(scope="module", params=WITH_STANDBYS, ids=environment_id)
+def with_standbys(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReleasedEnvironment]:
     with running(request.param, tmp_path_factory.mktemp("released"), request) as shared:
         yield shared
 
 
-@pytest.fixture(params=ENVIRONMENTS, ids=name_of)
-def unshared(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Left]:
+@pytest.fixture(params=ENVIRONMENTS, ids=environment_id)
+def unshared(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[ReleasedEnvironment]:
     with running(request.param, tmp_path, request) as own:
         yield own
 
 
-def test_every_configuration_and_credential_is_what_was_stored(left: Left) -> None:
-    for name, properties in left.contents["configs"].items():
+def test_every_configuration_and_credential_is_what_was_stored(released: ReleasedEnvironment) -> None:
+    for name, properties in released.contents["configs"].items():
         application, _, config = name.partition("/")
-        found = left.ask("billing", "GET", f"/v1/applications/{application}/config/{config}?reveal=true")
+        found = released.request("billing", "GET", f"/v1/applications/{application}/config/{config}?reveal=true")
         assert found["properties"] == properties
-    for name, mapping in left.contents["mappings"].items():
+    for name, mapping in released.contents["mappings"].items():
         application, _, principal = name.partition("/certificate:")
         if "credentials" in mapping:
-            found = left.ask(principal, "GET", f"/v1/applications/{application}/credentials")
+            found = released.request(principal, "GET", f"/v1/applications/{application}/credentials")
             assert (found["external_id"], found["credentials"]) == (mapping["external_id"], mapping["credentials"])
 
 
-def test_what_programs_keep_themselves_decrypts(left: Left) -> None:
+def test_what_programs_keep_themselves_decrypts(released: ReleasedEnvironment) -> None:
     """One value is encrypted with the current key, and one with a retired key."""
-    assert set(left.server.status()["held_key_ids"]) == set(left.contents["key_ids"])
-    assert len(left.contents["programs"]) == len(left.contents["key_ids"]) == 2
-    for kept in left.contents["programs"]:
+    assert set(released.server.status()["held_key_ids"]) == set(released.contents["key_ids"])
+    assert len(released.contents["programs"]) == len(released.contents["key_ids"]) == 2
+    for kept in released.contents["programs"]:
         body = {name: kept[name] for name in ("application", "context", "ciphertext")}
-        assert left.ask("billing", "POST", "/v1/decrypt", body)["plaintext"] == kept["plaintext"]
+        assert released.request("billing", "POST", "/v1/decrypt", body)["plaintext"] == kept["plaintext"]
 
 
-def missing(stored: Any, found: Any, at: str = "") -> list[str]:
+def find_missing(stored: Any, found: Any, at: str = "") -> list[str]:
     """The places in which a stored value is missing or different. Additional values are allowed."""
     if isinstance(stored, dict) and isinstance(found, dict):
-        return [path for key in stored for path in missing(stored[key], found.get(key), f"{at}.{key}")]
+        return [path for key in stored for path in find_missing(stored[key], found.get(key), f"{at}.{key}")]
     if isinstance(stored, list) and isinstance(found, list) and len(stored) == len(found):
-        return [path for number, pair in enumerate(zip(stored, found, strict=True)) for path in missing(*pair, f"{at}[{number}]")]
+        return [
+            path for number, pair in enumerate(zip(stored, found, strict=True)) for path in find_missing(*pair, f"{at}[{number}]")
+        ]
     return [] if stored == found else [at]
 
 
-def test_applications_mappings_roles_and_grants_are_as_they_were(left: Left) -> None:
-    exported = yaml.safe_load((left.files / "store").read_text())
+def test_applications_mappings_roles_and_grants_are_as_they_were(released: ReleasedEnvironment) -> None:
+    exported = yaml.safe_load((released.files / "store").read_text())
     assert all(
         exported[section] for section in ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
     )
-    assert missing(exported, left.server.ok("GET", "/v1/export")) == []
-    revoked = [revocation["key"] for revocation in left.server.ok("GET", "/v1/revocations")["revocations"]]
-    assert revoked == [left.contents["revoked"]]
+    assert find_missing(exported, released.server.ok("GET", "/v1/export")) == []
+    revoked = [revocation["key"] for revocation in released.server.ok("GET", "/v1/revocations")["revocations"]]
+    assert revoked == [released.contents["revoked"]]
 
 
-def test_a_ticket_is_known_and_has_expired(left: Left) -> None:
-    refusal = left.server.refused("POST", "/v1/applications/erp/tickets/redeem", {"ticket": left.contents["ticket"]})
+def test_a_ticket_is_known_and_has_expired(released: ReleasedEnvironment) -> None:
+    refusal = released.server.refused("POST", "/v1/applications/erp/tickets/redeem", {"ticket": released.contents["ticket"]})
     assert refusal["type"] == "ticket-rejected"
     assert "has expired" in refusal["detail"]
 
@@ -160,29 +162,29 @@ def test_a_ticket_is_known_and_has_expired(left: Left) -> None:
         ("shares.age", ["--share-file", "carol.share", "--share-file", "alice.share"]),
     ],
 )
-def test_every_kind_of_backup_fits_the_database(left: Left, backup: str, opened_by: list[str]) -> None:
-    words = [word if word.startswith("--") else left.files / word for word in opened_by]
-    about = json.loads(ssoctl(left.server, "backup", "verify", left.files / backup, *words, "--json"))
-    assert (about["fits"], set(about["key_ids"])) == (True, set(left.contents["key_ids"]))
+def test_every_kind_of_backup_fits_the_database(released: ReleasedEnvironment, backup: str, opened_by: list[str]) -> None:
+    words = [word if word.startswith("--") else released.files / word for word in opened_by]
+    about = json.loads(ssoctl(released.server, "backup", "verify", released.files / backup, *words, "--json"))
+    assert (about["fits"], set(about["key_ids"])) == (True, set(released.contents["key_ids"]))
 
 
-def test_the_audit_log_goes_on_where_it_was(left: Left) -> None:
+def test_the_audit_log_goes_on_where_it_was(released: ReleasedEnvironment) -> None:
     """The chain continues from the compressed file through the rotated one to the lines of today's ssod."""
-    old = left.files / "state" / "audit.log"
-    assert left.server.audit.read_bytes().startswith(old.read_bytes())
-    left.server.ok("POST", "/v1/selftest", {})
-    assert left.server.audit.stat().st_size > old.stat().st_size
-    ssoctl(left.server, "audit", "verify", "--config", left.server.config)
+    old = released.files / "state" / "audit.log"
+    assert released.server.audit.read_bytes().startswith(old.read_bytes())
+    released.server.ok("POST", "/v1/selftest", {})
+    assert released.server.audit.stat().st_size > old.stat().st_size
+    ssoctl(released.server, "audit", "verify", "--config", released.server.config)
 
 
-def test_metrics_keep_their_names(left: Left) -> None:
-    assert left.server.ok("GET", "/v1/secret/rotation")["left"] > 0, "there is something to measure of the rotation"
-    left.server.refused("GET", "/v1/applications/unknown")  # so that there is a refusal to count
-    served = left.server.call("GET", "/metrics")[1].decode().splitlines()
-    assert [name for name in left.contents["metrics"] if f"# TYPE {name}" not in served] == []
+def test_metrics_keep_their_names(released: ReleasedEnvironment) -> None:
+    assert released.server.ok("GET", "/v1/secret/rotation")["left"] > 0, "there is something to measure of the rotation"
+    released.server.refused("GET", "/v1/applications/unknown")  # so that there is a refusal to count
+    served = released.server.call("GET", "/metrics")[1].decode().splitlines()
+    assert [name for name in released.contents["metrics"] if f"# TYPE {name}" not in served] == []
 
 
-def test_metrics_keep_their_labels(with_standbys: Left) -> None:
+def test_metrics_keep_their_labels(with_standbys: ReleasedEnvironment) -> None:
     server = with_standbys.server
     # These two requests add the metrics of a rotation and of refusals.
     server.ok("GET", "/v1/secret/rotation")
@@ -190,24 +192,24 @@ def test_metrics_keep_their_labels(with_standbys: Left) -> None:
     assert set(with_standbys.contents["labels"]) <= set(labels(server.call("GET", "/metrics")[1].decode()))
 
 
-def test_the_master_resumes_its_epoch(with_standbys: Left) -> None:
+def test_the_master_resumes_its_epoch(with_standbys: ReleasedEnvironment) -> None:
     """The database names an earlier run of ssod as the master, and a copy of the master that has ended."""
     status = with_standbys.server.status()
     assert (status["mastership"], status["epoch"]) == ("active", with_standbys.contents["epoch"])
 
 
-def test_takeovers_pauses_and_reports_of_standbys_are_kept(with_standbys: Left) -> None:
+def test_takeovers_pauses_and_reports_of_standbys_are_kept(with_standbys: ReleasedEnvironment) -> None:
     stored = with_standbys.contents["takeovers"]
     found = with_standbys.server.ok("GET", "/v1/status")["takeovers"]
-    assert missing(stored["last"], found["last"]) == []
+    assert find_missing(stored["last"], found["last"]) == []
     (endless,) = (pause for pause in stored["pauses"] if pause["until"] is None)
-    assert missing([endless], [pause for pause in found["pauses"] if pause["until"] is None]) == []
+    assert find_missing([endless], [pause for pause in found["pauses"] if pause["until"] is None]) == []
     with create_engine(with_standbys.database, poolclass=NullPool).connect() as connection:
         reports = {each.server: (each.rank, each.after, each.problems) for each in read_standby_reports(connection)}
     assert reports["m2"] == (2, 6.0, ())
 
 
-def test_a_sealed_cache_opens_and_has_its_age(with_standbys: Left, tmp_path: Path) -> None:
+def test_a_sealed_cache_opens_and_has_its_age(with_standbys: ReleasedEnvironment, tmp_path: Path) -> None:
     """The time of the master's confirmation is encrypted together with the keyring."""
     server = Server(tmp_path, with_standbys.server.authority, "s1", with_standbys.database, may_become_master=False)
     server.configure("sealing", 'provider = "file"\ncache_max_age = 1.0')
@@ -220,10 +222,10 @@ def test_a_sealed_cache_opens_and_has_its_age(with_standbys: Left, tmp_path: Pat
     assert f"confirmed the sealed cache at {with_standbys.contents['cache']['vouched_at']}" in refusal
 
 
-def test_an_export_comes_back_into_an_empty_environment(unshared: Left) -> None:
-    left = unshared
-    for application in left.server.ok("GET", "/v1/applications")["applications"]:
-        left.server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
-    left.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
-    ssoctl(left.server, "import", left.files / "store")
-    test_every_configuration_and_credential_is_what_was_stored(left)
+def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnvironment) -> None:
+    released = unshared
+    for application in released.server.ok("GET", "/v1/applications")["applications"]:
+        released.server.ok("DELETE", f"/v1/applications/{application['name']}?with_data=true")
+    released.server.ok("PUT", "/v1/roles/sso_auditor", {"members": []})
+    ssoctl(released.server, "import", released.files / "store")
+    test_every_configuration_and_credential_is_what_was_stored(released)

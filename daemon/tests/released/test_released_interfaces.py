@@ -6,7 +6,7 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from comparison import RELEASES, Surface, broken, check, needs, needs_null
+from comparison import RELEASES, Surface, check, find_breaks, needs, needs_null
 from ssod_surface import surface
 
 today = cache(surface)
@@ -36,9 +36,9 @@ def test_ssod_still_offers_what_a_release_offered(release: Path) -> None:
     ],
 )
 def test_only_what_breaks_callers_is_reported(released: list[str], now: list[str], message: list[str]) -> None:
-    assert broken({"put": released}, {"put": now, "get": []}) == message
+    assert find_breaks({"put": released}, {"put": now, "get": []}) == message
 
 
 def test_a_place_that_is_gone_is_reported_once() -> None:
     released: Surface = {"GET /v1/status": ["answers 200", "query wait"]}
-    assert broken(released, {}) == ["GET /v1/status: is gone"]
+    assert find_breaks(released, {}) == ["GET /v1/status: is gone"]

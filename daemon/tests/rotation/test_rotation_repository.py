@@ -7,8 +7,8 @@ from datetime import UTC, datetime
 from functools import partial
 
 import pytest
-from concurrently import at_once
-from keys import counting, secret
+from concurrently import run_concurrently
+from keys import counting_random, secret
 from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
@@ -26,7 +26,7 @@ OLD, NEW = secret(1).id, secret(2).id
 
 
 def key(number: int) -> KeyRecord:
-    return KeyRecord(secret(number).id, secret(number).make_canary(counting()), NOW)
+    return KeyRecord(secret(number).id, secret(number).make_canary(counting_random()), NOW)
 
 
 def backup(held: bytes) -> BackupRecord:
@@ -132,7 +132,7 @@ def test_only_one_of_two_simultaneous_switches_succeeds(
     rotation.prepare("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
     both = [RotationRepository(open_database()) for _ in range(2)]
-    outcomes = at_once([partial(each.switch, "m1", 1, OLD, NEW, NOW) for each in both])
+    outcomes = run_concurrently([partial(each.switch, "m1", 1, OLD, NEW, NOW) for each in both])
     assert sorted(type(each).__name__ for each in outcomes) == ["NoneType", "VersionConflict"]
 
 

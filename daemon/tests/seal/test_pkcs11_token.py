@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pkcs11
 import pytest
-from keys import keyring_of
+from keys import make_keyring
 from pkcs11 import Attribute, KeyType
 from softhsm import MODULE, PIN, SoftHsm
 
@@ -30,7 +30,7 @@ def hsm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[SoftHsm]:
     made = SoftHsm(tmp_path)
     for name, value in made.environment.items():
         monkeypatch.setenv(name, value)
-    made.make("holdfast")
+    made.create_token("holdfast")
     pkcs11.lib(MODULE).reinitialize()
     yield made
     pkcs11.lib(MODULE).finalize()
@@ -50,11 +50,11 @@ def session() -> pkcs11.Session:
 
 def test_sealing_key_never_leaves_the_token(hsm: SoftHsm, tmp_path: Path) -> None:
     """The token creates a key of 256 bits that is sensitive and not extractable. After a restart, it opens the copy."""
-    SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(keyring_of(1, 2))
+    SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(make_keyring(1, 2))
     pkcs11.lib(MODULE).reinitialize()  # ends every session, as a restart does
     content = SealedCopy(tmp_path / "keyring.sealed", [token_key()]).read()
     assert content is not None
-    assert content.keyring.to_document() == keyring_of(1, 2).to_document()
+    assert content.keyring.to_document() == make_keyring(1, 2).to_document()
     assert (tmp_path / "keyring.sealed").read_bytes().startswith(MAGIC_2 + b"pkcs11\n")
     (key,) = session().get_objects({Attribute.LABEL: "holdfast m1"})
     assert (key[Attribute.SENSITIVE], key[Attribute.EXTRACTABLE], key[Attribute.VALUE_LEN]) == (True, False, 32)
@@ -77,10 +77,10 @@ def test_data_with_any_altered_part_is_refused(hsm: SoftHsm) -> None:
 
 
 def test_reading_with_another_token_fails_and_creates_no_key(hsm: SoftHsm, tmp_path: Path) -> None:
-    hsm.make("other")
+    hsm.create_token("other")
     pkcs11.lib(MODULE).reinitialize()
     other = TokenConfig(MODULE, "other", "holdfast m1")
-    SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(keyring_of(1))
+    SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(make_keyring(1))
     reading = SealedCopy(tmp_path / "keyring.sealed", [token_key(other)])
     for _ in range(2):
         with pytest.raises(SealUnavailable, match="has no key with the label 'holdfast m1'"):
@@ -94,7 +94,7 @@ def test_missing_token_is_reported_and_used_once_it_is_back(hsm: SoftHsm) -> Non
     away = token_key(TokenConfig(MODULE, "nowhere", "k"))
     with pytest.raises(SealUnavailable, match="the token 'nowhere' is not there"):
         away.seal(b"", b"")
-    hsm.make("nowhere")
+    hsm.create_token("nowhere")
     sealed = away.seal(b"secret", b"")
     assert away.open(sealed, b"") == b"secret"
     pkcs11.lib(MODULE).reinitialize()  # ends every session, as removing a token does
@@ -107,11 +107,11 @@ def test_a_refused_pin_is_not_tried_again(hsm: SoftHsm) -> None:
     with pytest.raises(SealUnavailable, match=r"refuses the PIN .*; it is not tried again before a restart"):
         key.seal(b"", b"")
     # If the PIN were tried again, the error would be about the missing token.
-    hsm.take_out()
+    hsm.remove_tokens()
     for _ in range(3):
         with pytest.raises(SealUnavailable, match="refuses the PIN"):
             key.open(b"x" * 200, b"")
-    hsm.put_back()
+    hsm.restore_tokens()
     pkcs11.lib(MODULE).reinitialize()
     assert token_key().open(token_key().seal(b"secret", b""), b"") == b"secret"
 

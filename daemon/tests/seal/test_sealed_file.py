@@ -6,10 +6,10 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from concurrently import at_once
+from concurrently import run_concurrently
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from keys import counting, keyring_of
+from keys import counting_random, make_keyring
 
 from ssod.core.crypto.aead import Xaes256Gcm
 from ssod.core.crypto.secretbytes import SecretBytes
@@ -26,7 +26,7 @@ CONFIRMED = LastConfirmed(1000.0, 1000.5)
 
 
 def key(name: str = CREDENTIAL, content: SecretBytes = KEY) -> InMemoryKey:
-    return InMemoryKey(name, content, counting())
+    return InMemoryKey(name, content, counting_random())
 
 
 def sealed_copy(directory: Path, *keys: SealingKey) -> SealedCopy:
@@ -49,7 +49,7 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
     """The keyring can be read back. There is only one file, with mode 0600 and without any plain text."""
     copy = sealed_copy(tmp_path)
     assert copy.read() is None
-    keyring = keyring_of(1, 2, epoch=7)
+    keyring = make_keyring(1, 2, epoch=7)
     copy.write(keyring)
     found = copy.read()
     assert found is not None
@@ -65,7 +65,7 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
 
 def test_key_of_another_host_does_not_open_the_copy(tmp_path: Path) -> None:
     """On another host, a stolen disk reveals nothing."""
-    sealed_copy(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(make_keyring(1))
     with pytest.raises(UnsealError, match="does not open with this host's sealing key"):
         sealed_copy(tmp_path, key(content=SecretBytes(b"o" * 32))).read()
 
@@ -78,7 +78,7 @@ def test_altered_or_truncated_copy_is_refused(
 ) -> None:
     """If any part was altered, the whole file is refused. This includes the keyring, its age and the key's name."""
     copy = sealed_copy(tmp_path, key(name), key("sealing-key-tpm3"))
-    copy.write(keyring_of(1), confirmed)
+    copy.write(make_keyring(1), confirmed)
     file = tmp_path / "keyring.sealed"
     content = bytearray(file.read_bytes())
     at = data.draw(st.integers(0, len(content) * 8 - 1))
@@ -94,7 +94,9 @@ def test_simultaneous_writes_leave_one_complete_copy(tmp_path: Path) -> None:
     """For example, a refresh and an activation may write at the same time. Both succeed."""
     copy = sealed_copy(tmp_path)
     for _ in range(5):
-        assert at_once([partial(copy.write, keyring_of(1, epoch=epoch)) for epoch in range(8)]) == [(CREDENTIAL, None)] * 8
+        assert (
+            run_concurrently([partial(copy.write, make_keyring(1, epoch=epoch)) for epoch in range(8)]) == [(CREDENTIAL, None)] * 8
+        )
         content = copy.read()
         assert content is not None
         assert content.keyring.epoch in range(8)
@@ -110,12 +112,12 @@ def test_failed_write_keeps_the_old_copy(tmp_path: Path) -> None:
     def fails(_: int) -> bytes:
         raise NoChance
 
-    sealed_copy(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(make_keyring(1))
     with pytest.raises(NoChance):
-        sealed_copy(tmp_path, InMemoryKey(CREDENTIAL, KEY, fails)).write(keyring_of(2))
+        sealed_copy(tmp_path, InMemoryKey(CREDENTIAL, KEY, fails)).write(make_keyring(2))
     content = sealed_copy(tmp_path).read()
     assert content is not None
-    assert content.keyring.current.id == keyring_of(1).current.id
+    assert content.keyring.current.id == make_keyring(1).current.id
     assert len(list(tmp_path.iterdir())) == 1
 
 
@@ -130,20 +132,20 @@ def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
         (TPM, None, MAGIC_2),
         (CREDENTIAL, CONFIRMED, MAGIC_CACHE),
     ):
-        sealed_copy(tmp_path, key(name)).write(keyring_of(1), confirmed)
+        sealed_copy(tmp_path, key(name)).write(make_keyring(1), confirmed)
         assert file.read_bytes().startswith(magic)
         assert is_cache(file) is (confirmed is not None)
         found = sealed_copy(tmp_path, key(name)).read()
         assert found is not None
         assert (found.key_name, found.confirmed) == (name, confirmed)
-    sealed_copy(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(make_keyring(1))
     content = file.read_bytes().removeprefix(MAGIC)
-    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == keyring_of(1).to_document()
+    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == make_keyring(1).to_document()
 
 
 def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Path) -> None:
     old, new = key(), key(TPM, SecretBytes(b"n" * 32))
-    sealed_copy(tmp_path, old).write(keyring_of(1))
+    sealed_copy(tmp_path, old).write(make_keyring(1))
     changing = sealed_copy(tmp_path, new, old)
     content = changing.read()
     assert content is not None
@@ -160,12 +162,12 @@ def test_copy_keeps_the_old_key_while_the_new_one_is_unavailable(tmp_path: Path)
     """The sealing is changed to a token that is missing. Meanwhile, changes are sealed with the old key, and the reason is
     reported.
     """
-    sealed_copy(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(make_keyring(1))
     changing = sealed_copy(tmp_path, UnavailableKey(), key())
-    assert changing.write(keyring_of(2)) == (CREDENTIAL, "the token is not there")
+    assert changing.write(make_keyring(2)) == (CREDENTIAL, "the token is not there")
     content = sealed_copy(tmp_path).read()
     assert content is not None
-    assert content.keyring.current.id == keyring_of(2).current.id
+    assert content.keyring.current.id == make_keyring(2).current.id
 
 
 def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
@@ -174,17 +176,17 @@ def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
     class Token(InMemoryKey):
         pass
 
-    sealed_copy(tmp_path, Token("pkcs11", KEY, counting())).write(keyring_of(1))
+    sealed_copy(tmp_path, Token("pkcs11", KEY, counting_random())).write(make_keyring(1))
     before = (tmp_path / "keyring.sealed").read_bytes()
     with pytest.raises(SealUnavailable, match="the token is not there"):
-        sealed_copy(tmp_path, UnavailableKey(), key()).write(keyring_of(2))
+        sealed_copy(tmp_path, UnavailableKey(), key()).write(make_keyring(2))
     assert (tmp_path / "keyring.sealed").read_bytes() == before
 
 
 def test_destroyed_file_is_overwritten_first(tmp_path: Path) -> None:
     """The test reads the overwritten content through a hard link. A missing file is not an error."""
     file, other = tmp_path / "keyring.sealed", tmp_path / "other"
-    sealed_copy(tmp_path).write(keyring_of(1))
+    sealed_copy(tmp_path).write(make_keyring(1))
     size = file.stat().st_size
     other.hardlink_to(file)
     destroy(file)
@@ -198,11 +200,11 @@ def test_sealing_key_file_is_created_only_once(tmp_path: Path) -> None:
     created.
     """
     path = tmp_path / "sealing.key"
-    assert key_from_file(path, counting(1), create=False) is None
-    assert key_from_file(path, counting(1), create=True) is not None
+    assert key_from_file(path, counting_random(1), create=False) is None
+    assert key_from_file(path, counting_random(1), create=True) is not None
     made = path.read_bytes()
     assert len(made) == 32
-    assert key_from_file(path, counting(2), create=True) is not None
+    assert key_from_file(path, counting_random(2), create=True) is not None
     assert path.read_bytes() == made
     assert path.stat().st_mode & 0o777 == 0o600
 
@@ -214,7 +216,7 @@ def test_missing_or_invalid_sealing_credential_is_refused(tmp_path: Path, conten
         (tmp_path / TPM).write_bytes(content)
     for directory in (str(tmp_path), None):
         with pytest.raises(ConfigurationRefused) as refusal:
-            keys_from_credentials(directory, TPM, counting())
+            keys_from_credentials(directory, TPM, counting_random())
         hint = "ssoctl sealing create" if content is not None and directory is not None else f"LoadCredentialEncrypted={TPM}"
         assert hint in refusal.value.conditions[0]
 
@@ -227,7 +229,7 @@ def test_configured_sealing_key_comes_before_all_others(tmp_path: Path) -> None:
     none = tmp_path / "token.toml"
 
     def names(provider: str, credential: str = CREDENTIAL) -> list[str]:
-        return [each.name for each in load_sealing_keys(provider, credential, none, tmp_path, str(tmp_path), counting())]
+        return [each.name for each in load_sealing_keys(provider, credential, none, tmp_path, str(tmp_path), counting_random())]
 
     assert names("systemd-creds", TPM) == [TPM, CREDENTIAL, "file"]
     assert names("systemd-creds") == [CREDENTIAL, TPM, "file"]

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 
 import pytest
-from cheap_age import ITS_PASSPHRASE, SEALED
+from cheap_age import ENCRYPTED_FILE, PASSPHRASE_OF_FILE
 
 from ssod.secret.age_process import AgeRequest, _decrypt, encrypt_strongest
 
 
 def with_work_factor(factor: int) -> bytes:
-    return re.sub(rb"(-> scrypt \S+) \d+", rb"\1 %d" % factor, SEALED, count=1)
+    return re.sub(rb"(-> scrypt \S+) \d+", rb"\1 %d" % factor, ENCRYPTED_FILE, count=1)
 
 
 # A backup from a much faster machine.
@@ -32,10 +32,10 @@ def test_backup_with_a_low_work_factor_is_made_again(chosen: list[int], kept: in
 @pytest.mark.parametrize(
     ("content", "passphrase", "failure"),
     [
-        (SEALED, ITS_PASSPHRASE, None),
-        (SEALED, "another", "wrong-passphrase"),
-        (SEALED[:-1], ITS_PASSPHRASE, "damaged"),
-        (FASTER, ITS_PASSPHRASE, "too-slow"),
+        (ENCRYPTED_FILE, PASSPHRASE_OF_FILE, None),
+        (ENCRYPTED_FILE, "another", "wrong-passphrase"),
+        (ENCRYPTED_FILE[:-1], PASSPHRASE_OF_FILE, "damaged"),
+        (FASTER, PASSPHRASE_OF_FILE, "too-slow"),
     ],
     ids=["right", "wrong", "cut off", "too much work for this machine"],
 )

@@ -15,7 +15,7 @@ from servers import Fleet, Server
 
 
 @pytest.fixture(scope="module")
-def edge_fleet(
+def api_fleet(
     tmp_path_factory: pytest.TempPathFactory, authority: Authority, any_database: Callable[[Path], str]
 ) -> Iterator[Fleet]:
     """The master `m1`. Its administrators are the tests' own group and `certificate:admin`. They may use both applications, `app`
@@ -38,20 +38,20 @@ def edge_fleet(
 
 
 @pytest.fixture
-def m1(edge_fleet: Fleet) -> Server:
-    return edge_fleet["m1"]
+def m1(api_fleet: Fleet) -> Server:
+    return api_fleet["m1"]
 
 
 @pytest.fixture(scope="module")
-def issued(edge_fleet: Fleet) -> Callable[..., Files]:
+def issued(api_fleet: Fleet) -> Callable[..., Files]:
     """Creates a certificate for a name, issued by the environment's CA."""
     known: dict[str, Files] = {}
 
     def issue(name: str) -> Files:
         if name not in known:
-            directory = edge_fleet.root / f"files-of-{name}"
+            directory = api_fleet.root / f"files-of-{name}"
             directory.mkdir()
-            known[name] = edge_fleet.authority.issue(directory, name)
+            known[name] = api_fleet.authority.issue(directory, name)
         return known[name]
 
     return issue
@@ -63,7 +63,7 @@ def admin_files(request: pytest.FixtureRequest, issued: Callable[..., Files]) ->
     return issued("admin") if request.param == "tls" else None
 
 
-class Dump:
+class DatabaseDump:
     """The content of a database as text, without the rows that a server regularly writes about itself."""
 
     def __init__(self, url: str, postgres: Postgres) -> None:
@@ -75,26 +75,26 @@ class Dump:
         self._query = " UNION ALL ".join(
             each.format(table).replace("{{", "{").replace("}}", "}") for (table,) in tables if table != "takeover_standby"
         )
-        self.last = self.now()
+        self.last = self.read()
 
-    def now(self) -> list[object]:
+    def read(self) -> list[object]:
         return sorted(self.connection.execute(self._query).fetchall())  # type: ignore[call-overload]
 
 
 @pytest.fixture(scope="module")
-def dump(edge_fleet: Fleet, postgres: Postgres) -> Iterator[Dump]:
-    made = Dump(edge_fleet.url, postgres)
+def dump(api_fleet: Fleet, postgres: Postgres) -> Iterator[DatabaseDump]:
+    made = DatabaseDump(api_fleet.url, postgres)
     yield made
     made.connection.close()
 
 
 @pytest.fixture
-def without_a_trace(edge_fleet: Fleet, dump: Dump) -> Iterator[None]:
+def no_side_effects(api_fleet: Fleet, dump: DatabaseDump) -> Iterator[None]:
     """A test fails if it changes the database, or if the log or the audit log contains the text CANARY."""
-    m1 = edge_fleet["m1"]
+    m1 = api_fleet["m1"]
     read = {file: file.stat().st_size for file in (m1.log, m1.audit)}
     yield
-    before, dump.last = dump.last, dump.now()
+    before, dump.last = dump.last, dump.read()
     assert dump.last == before
     for file, size in read.items():
         assert CANARY.encode() not in file.read_bytes()[size:]

@@ -26,14 +26,14 @@ _TABLE = re.compile(r"(<!-- (routes|objects|problems) ?(.*) -->\n)(?:.*\n)*?(<!-
 _FEW_FIELDS, _MANY_FIELDS = 2, 13
 
 
-def written(page: str) -> str:
+def render_page(page: str) -> str:
     """The page with its tables up to date."""
     tables = _Tables([pattern for _, kind, pattern, _ in _TABLE.findall(page) if kind == "routes"])
     made = {"routes": tables.routes, "objects": tables.objects, "problems": problems}
     return _TABLE.sub(lambda found: "".join([found[1], *(f"{row}\n" for row in made[found[2]](found[3])), found[4]]), page)
 
 
-def documented() -> set[tuple[str, str]]:
+def documented_operations() -> set[tuple[str, str]]:
     """Method and path of each operation on the page, with `*` for a name in the path."""
     found = re.findall(r"`(GET|PUT|POST|PATCH|DELETE) (/[^`?\[ ]*)", API.read_text())
     return {(method, re.sub(r"/([A-Z]+\b|\{\w+\})", "/*", path)) for method, path in found}
@@ -42,17 +42,17 @@ def documented() -> set[tuple[str, str]]:
 def problems(_: str = "") -> Iterator[str]:
     """Each problem with its status, except for internal errors."""
     by_status: dict[int, list[str]] = {}
-    for kind in _below(SsodError):
+    for kind in _subclasses(SsodError):
         if kind.problem != "internal" and kind.status != 500:
             by_status.setdefault(kind.status, []).append(kind.problem)
     yield from ("| status | NAME |", "|---|---|")
     yield from (f"| {status} | {', '.join(sorted(set(names)))} |" for status, names in sorted(by_status.items()))
 
 
-def _below(kind: type[SsodError]) -> Iterator[type[SsodError]]:
+def _subclasses(kind: type[SsodError]) -> Iterator[type[SsodError]]:
     yield kind
     for special in kind.__subclasses__():
-        yield from _below(special)
+        yield from _subclasses(special)
 
 
 class _Tables:
@@ -68,7 +68,7 @@ class _Tables:
         }
         uses: Counter[str] = Counter()
         for operation in self._operations.values():
-            for schema in (_body(operation), _answer(operation)):
+            for schema in (_body_schema(operation), _response_schema(operation)):
                 self._count(schema, uses)
         most = {name: _FEW_FIELDS if count > 1 else _MANY_FIELDS - 1 for name, count in uses.items()}
         self._named = {name for name in uses if len(self._fields(name)) > most[name]}
@@ -79,8 +79,8 @@ class _Tables:
             if re.fullmatch(pattern, path):
                 query = "&".join(each["name"] for each in operation["parameters"] if each["in"] == "query")
                 asked = f"`{method} {path}{'?' if query else ''}{query}`"
-                text = f"{operation['summary']}. {_for(operation['description'])}"
-                yield f"| {asked} | {text} | {self._cell(_body(operation))} | {self._cell(_answer(operation))} |"
+                text = f"{operation['summary']}. {_short_roles(operation['description'])}"
+                yield f"| {asked} | {text} | {self._cell(_body_schema(operation))} | {self._cell(_response_schema(operation))} |"
 
     def objects(self, _: str) -> Iterator[str]:
         yield from ("| | |", "|---|---|")
@@ -127,11 +127,11 @@ class _Tables:
         return "{}" if schema.get("type") == "object" else ""
 
 
-def _body(operation: dict[str, Any]) -> dict[str, Any] | None:
+def _body_schema(operation: dict[str, Any]) -> dict[str, Any] | None:
     return _schema(operation.get("requestBody", {}))
 
 
-def _answer(operation: dict[str, Any]) -> dict[str, Any] | None:
+def _response_schema(operation: dict[str, Any]) -> dict[str, Any] | None:
     return _schema(operation["responses"].get("200", {}))
 
 
@@ -140,7 +140,7 @@ def _schema(message: dict[str, Any]) -> dict[str, Any] | None:
     return found
 
 
-def _for(text: str) -> str:
+def _short_roles(text: str) -> str:
     """The roles in short form. Each role includes the rights of the next one, except for the auditor."""
     roles = text.removeprefix("For ").removesuffix(".").split(", ")
     auditor = [role for role in roles if role == "SSO Auditor"]
@@ -151,7 +151,7 @@ def _for(text: str) -> str:
 
 def main() -> int:
     page = API.read_text()
-    if (today := written(page)) == page:
+    if (today := render_page(page)) == page:
         return 0
     if "--check" in sys.argv:
         print(f"{API} is stale: run `python tests/support/api_tables.py` in daemon/", file=sys.stderr)

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import base64
 
-ITS_PASSPHRASE = "correct horse 42"
-SEALED = base64.b64decode(
+PASSPHRASE_OF_FILE = "correct horse 42"
+ENCRYPTED_FILE = base64.b64decode(
     "YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlwdCBEbUk5RTRYTUkrQWJuS051akp1cmNnIDQKVHdjT2ZDWE1z"
     "eDJZNWFyNDRzd3NEaXZHR2p3VVdPS21uV2FwZmpGdi96awotLS0gUmQ1cTNLY2RMOUYzdEpaSlhWWkdZOU05Rlp0"
     "WmF1WHdKUGFPYm11WUFzMAosOx5Ck23IdSr5PLGcTe3YJ6siLPPHIUykqybQrDg3Tuh7RTy4Pn1B8A=="

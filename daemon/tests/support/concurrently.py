@@ -10,7 +10,7 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-def at_once(calls: Sequence[Callable[[], T]]) -> list[T | Exception]:
+def run_concurrently(calls: Sequence[Callable[[], T]]) -> list[T | Exception]:
     """The results or exceptions of all calls. No call begins before all threads are ready."""
     barrier = threading.Barrier(len(calls))
 

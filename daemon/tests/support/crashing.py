@@ -24,43 +24,43 @@ from ssod.rotation.worker_client import ReEncryptionWorker
 from ssod.seal.sealed_file import SealedCopy, WriteResult
 
 # With this argument, the process is the one that re-encrypts for an ssod.
-RE_ENCRYPTS = "--re-encrypts"
+WORKER_FLAG = "--re-encrypts"
 # Parts of the SQL statements that a server runs by itself every few seconds. These statements are not steps of an operation.
-BY_ITSELF = ("SET confirmed_at", "UPDATE server SET", "certificate")
+PERIODIC_STATEMENTS = ("SET confirmed_at", "UPDATE server SET", "certificate")
 
 
-class Fuse:
+class CrashTrigger:
     """A directory with two files. `count` is the number of state changes until the process kills itself. Without this file, it
     never does. `passed` has a line for each state change since `count` was set.
     """
 
     def __init__(self, directory: Path) -> None:
         self._count = directory / "count"
-        self._passed = directory / "passed"
+        self._changes = directory / "passed"
 
-    def light(self, count: int) -> None:
-        self._passed.write_text("")
+    def arm(self, count: int) -> None:
+        self._changes.write_text("")
         self._count.write_text(str(count))
 
-    def put_out(self) -> None:
+    def disarm(self) -> None:
         self._count.unlink(missing_ok=True)
 
     @property
-    def passed(self) -> list[str]:
-        return self._passed.read_text().splitlines()
+    def changes(self) -> list[str]:
+        return self._changes.read_text().splitlines()
 
-    def burn(self, change: str) -> None:
+    def count_change(self, change: str) -> None:
         if not self._count.exists():
             return
-        with self._passed.open("a") as passed:
+        with self._changes.open("a") as passed:
             passed.write(f"{change}\n")
-        if len(self.passed) >= int(self._count.read_text()):
-            if RE_ENCRYPTS in sys.argv:
+        if len(self.changes) >= int(self._count.read_text()):
+            if WORKER_FLAG in sys.argv:
                 os.kill(os.getppid(), signal.SIGKILL)  # also kill the daemon that started this process
             os.kill(os.getpid(), signal.SIGKILL)
 
 
-def lay(fuse: Fuse) -> None:
+def install_trigger(fuse: CrashTrigger) -> None:
     """Add the fuse to the code."""
     use, write = Database.use, SealedCopy.write
 
@@ -71,18 +71,18 @@ def lay(fuse: Fuse) -> None:
             yield connection
             writes = connection.info.pop("writes", None)
             if writes:
-                fuse.burn(f"before the commit of {writes}")
+                fuse.count_change(f"before the commit of {writes}")
         if writes:
-            fuse.burn(f"after the commit of {writes}")
+            fuse.count_change(f"after the commit of {writes}")
 
     def written(copy: SealedCopy, keyring: Keyring, vouched: LastConfirmed | None = None) -> WriteResult:
-        fuse.burn("before the sealed copy is written")
+        fuse.count_change("before the sealed copy is written")
         done = write(copy, keyring, vouched)
-        fuse.burn("after the sealed copy is written")
+        fuse.count_change("after the sealed copy is written")
         return done
 
     def note(connection: Connection, _cursor: Any, statement: str, *_: Any) -> None:
-        if statement.startswith(("INSERT", "UPDATE", "DELETE")) and not any(each in statement for each in BY_ITSELF):
+        if statement.startswith(("INSERT", "UPDATE", "DELETE")) and not any(each in statement for each in PERIODIC_STATEMENTS):
             connection.info["writes"] = " ".join(statement.split()[:3])
 
     Database.use = watched  # type: ignore[method-assign]
@@ -91,11 +91,11 @@ def lay(fuse: Fuse) -> None:
 
 
 if __name__ == "__main__":
-    lay(Fuse(Path(os.environ["FUSE"])))
-    if RE_ENCRYPTS in sys.argv:
+    install_trigger(CrashTrigger(Path(os.environ["FUSE"])))
+    if WORKER_FLAG in sys.argv:
         worker.main()
     else:
         from ssod.daemon.main import main  # the other process does not need it, and starts often
 
-        ReEncryptionWorker.program = (sys.executable, __file__, RE_ENCRYPTS)
+        ReEncryptionWorker.program = (sys.executable, __file__, WORKER_FLAG)
         main()

@@ -24,25 +24,25 @@ def create_schema(url: str) -> None:
     engine = url.partition(":")[0]
     if engine not in _migrated:
         assert migrate(url), "the database is not new"
-        _migrated[engine] = content(url)
+        _migrated[engine] = dump_database(url)
         return
     copy = UUID.sub(str(uuid.uuid4()).encode(), _migrated[engine])
     if url.startswith(SQLITE):
         with Path(url.removeprefix(SQLITE)).open("xb") as file:
             file.write(copy)
     else:
-        with psycopg.connect(_libpq(url), autocommit=True) as connection:
+        with psycopg.connect(_libpq_url(url), autocommit=True) as connection:
             connection.execute(copy)
 
 
-def _libpq(url: str) -> str:
+def _libpq_url(url: str) -> str:
     return url.replace("+psycopg", "", 1)
 
 
-def content(url: str) -> bytes:
+def dump_database(url: str) -> bytes:
     """Everything in a database: the file of SQLite, or statements that create it."""
     if url.startswith(SQLITE):
         return Path(url.removeprefix(SQLITE)).read_bytes()
-    command = [str(binaries() / "pg_dump"), "--inserts", "--no-comments", _libpq(url)]
+    command = [str(binaries() / "pg_dump"), "--inserts", "--no-comments", _libpq_url(url)]
     lines = subprocess.run(command, capture_output=True, check=True).stdout.splitlines()
     return b"\n".join(line for line in lines if not line.startswith(b"\\"))  # these are for psql

@@ -22,7 +22,7 @@ def _lengthen_limits(dialect: Dialect, _record: object, _arguments: object, para
         parameters["options"] = re.sub(r"_timeout=\d+", f"_timeout={int(LIMIT) * 1000}", parameters["options"])
 
 
-def connect_patiently(url: str) -> Engine:
+def connect_with_long_timeouts(url: str) -> Engine:
     engine = connect(url)
     event.listen(engine, "do_connect", _lengthen_limits)
     return engine

@@ -32,14 +32,14 @@ def url(empty_url: str) -> str:
 @pytest.fixture
 def open_database(url: str) -> Iterator[Callable[[], Database]]:
     """Opens the database again, as another server would."""
-    from db_connect import connect_patiently
+    from db_connect import connect_with_long_timeouts
 
     from ssod.db.database import Database
 
     with ExitStack() as stack:
 
         def another() -> Database:
-            database = Database(connect_patiently(url))
+            database = Database(connect_with_long_timeouts(url))
             stack.callback(database.dispose)
             return database
 

@@ -24,7 +24,7 @@ def small_disk(place: Path, size: str = "512k") -> Iterator[Path]:
         _run("umount", "--lazy", str(place))
 
 
-def fill(disk: Path) -> Path:
+def fill_disk(disk: Path) -> Path:
     """Fill the disk completely. Returns the file that uses the space."""
     filler = disk / "filler"
     with suppress(OSError), filler.open("ab", buffering=0) as file:

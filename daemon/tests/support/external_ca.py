@@ -17,7 +17,7 @@ Key = ec.EllipticCurvePrivateKey | rsa.RSAPrivateKey | ed25519.Ed25519PrivateKey
 SERVER, CLIENT = ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH
 
 
-class Issued(NamedTuple):
+class IssuedCertificate(NamedTuple):
     certificate: x509.Certificate
     key: Key
 
@@ -41,7 +41,7 @@ class Profile(NamedTuple):
     extension: x509.ExtensionType | None = None
 
 
-def issue(subject: str, issuer: Issued | None = None, *, key: Key | None = None, **options: Any) -> Issued:
+def issue(subject: str, issuer: IssuedCertificate | None = None, *, key: Key | None = None, **options: Any) -> IssuedCertificate:
     """With `issuer` None, the certificate is self-signed. `options` are the fields of Profile."""
     profile = Profile(**options)
     key = key or ec.generate_private_key(ec.SECP256R1())
@@ -69,15 +69,17 @@ def issue(subject: str, issuer: Issued | None = None, *, key: Key | None = None,
         builder = builder.add_extension(x509.ExtendedKeyUsage(profile.usages), critical=False)
     if profile.extension is not None:
         builder = builder.add_extension(profile.extension, critical=False)
-    return Issued(builder.sign(signing, None if isinstance(signing, ed25519.Ed25519PrivateKey) else hashes.SHA256()), key)
+    return IssuedCertificate(
+        builder.sign(signing, None if isinstance(signing, ed25519.Ed25519PrivateKey) else hashes.SHA256()), key
+    )
 
 
-def named(name: str, issuer: Issued, **more: Any) -> Issued:
+def issue_for_name(name: str, issuer: IssuedCertificate, **more: Any) -> IssuedCertificate:
     """A certificate for a DNS name."""
     return issue(name, issuer, names=[x509.DNSName(name)], **more)
 
 
-def write(directory: Path, own: Issued, sent: Sequence[Issued] = ()) -> tuple[Path, Path]:
+def write(directory: Path, own: IssuedCertificate, sent: Sequence[IssuedCertificate] = ()) -> tuple[Path, Path]:
     """Write the files (certificate, key). The first contains the certificate and those that are sent with it, like
     `fullchain.pem`.
     """

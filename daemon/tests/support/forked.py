@@ -27,11 +27,11 @@ from ssod.cli.main import COMMANDS
 # The modules that ssod and ssoctl import, at their start or later. Importing them must not start a thread or open a file.
 MODULES = ("ssod.daemon.main", "ssod.recovery.service", "sqlalchemy.dialects.postgresql.psycopg", "psycopg")
 MODULES += tuple(f"ssod.cli.{module}" for module, _attribute in COMMANDS.values())
-LONGEST = 1 << 17  # of a request, with the environment (bytes)
+MAX_MESSAGE_BYTES = 1 << 17  # of a request, with the environment (bytes)
 # From <linux/prctl.h>
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 
-_one_at_a_time = threading.Lock()
+_fork_lock = threading.Lock()
 
 
 def _prctl(option: int, value: int) -> None:
@@ -62,11 +62,11 @@ class Popen(subprocess.Popen[Any]):
         streams = [given if given != -1 else own for own, given in enumerate((stdin, stdout, stderr))]
         environment = dict(os.environ if variables is None else variables)
         request = json.dumps([[str(each) for each in args[1:]], str(directory or os.getcwd()), environment])
-        with _one_at_a_time:
+        with _fork_lock:
             _prctl(PR_SET_CHILD_SUBREAPER, 1)  # so that the new process becomes our child
             try:
                 socket.send_fds(_fork_server(), [request.encode()], streams)
-                self.pid = int(_fork_server().recv(LONGEST))
+                self.pid = int(_fork_server().recv(MAX_MESSAGE_BYTES))
             finally:
                 _prctl(PR_SET_CHILD_SUBREAPER, 0)
         self._child_created = True
@@ -80,11 +80,11 @@ def run(command: list[str], stdin: bytes = b"", env: dict[str, str] | None = Non
     return subprocess.CompletedProcess(command, process.returncode, out.decode(), err.decode())
 
 
-def _forked() -> list[str]:
+def _serve_forks() -> list[str]:
     """Fork for each request. Returns only in the new processes, with the program and its arguments."""
     tests = socket.socket(fileno=0)
     while True:
-        request, streams, _, _ = socket.recv_fds(tests, LONGEST, 3)
+        request, streams, _, _ = socket.recv_fds(tests, MAX_MESSAGE_BYTES, 3)
         if not request:
             sys.exit()
         adopted, adopt = os.pipe()
@@ -112,7 +112,7 @@ def _forked() -> list[str]:
     return command
 
 
-class Nested(subprocess.Popen[Any]):
+class NestedPopen(subprocess.Popen[Any]):
     """Replaces `subprocess.Popen` in a forked process. It forks for `[sys.executable, "-I", "-m", MODULE]`, as ssoctl starts its
     own processes.
     """
@@ -145,7 +145,7 @@ def _run_nested(command: list[str], streams: tuple[int, ...]) -> NoReturn:
         try:
             runpy.run_module(command[0], run_name="__main__", alter_sys=True)
         except SystemExit as end:
-            code = _code(end)
+            code = _exit_code(end)
         if not sys.stdout.closed:
             sys.stdout.flush()
         os._exit(code)
@@ -158,7 +158,7 @@ def _run_nested(command: list[str], streams: tuple[int, ...]) -> NoReturn:
 _status: int | None = None
 
 
-def _code(end: SystemExit) -> int:
+def _exit_code(end: SystemExit) -> int:
     """The exit code of a program that ends like this."""
     if end.code is None or isinstance(end.code, int):
         return (end.code or 0) & 0xFF
@@ -166,7 +166,7 @@ def _code(end: SystemExit) -> int:
     return 1
 
 
-def _end() -> None:
+def _exit_quickly() -> None:
     """End without destroying the imported modules, which takes most of the time of a short program. This runs after all else that
     Python does at exit. If the output cannot be written, or after another exception, Python ends as usual.
     """
@@ -182,9 +182,9 @@ if __name__ == "__main__":
         import_module(name)
     sys.modules.pop("ssod.daemon.main", None)  # it runs again as __main__
     gc.freeze()  # so that a garbage collection does not copy the memory of these modules
-    program, *sys.argv[1:] = _forked()
-    atexit.register(_end)
-    subprocess.Popen = Nested  # type: ignore[misc]
+    program, *sys.argv[1:] = _serve_forks()
+    atexit.register(_exit_quickly)
+    subprocess.Popen = NestedPopen  # type: ignore[misc]
     try:
         if program == "-m":
             program = sys.argv.pop(1)
@@ -195,5 +195,5 @@ if __name__ == "__main__":
             runpy.run_path(program, run_name="__main__")
         _status = 0
     except SystemExit as end:
-        _status = _code(end)
+        _status = _exit_code(end)
     sys.exit(_status)

@@ -11,7 +11,7 @@ from ssod.core.crypto.secretbytes import SecretBytes
 CREATED = "2026-01-02T03:04:05Z"
 
 
-def counting(start: int = 0) -> Callable[[int], bytes]:
+def counting_random(start: int = 0) -> Callable[[int], bytes]:
     """A source of random bytes. They differ between calls, but are the same in every run."""
     calls = start
 
@@ -23,15 +23,15 @@ def counting(start: int = 0) -> Callable[[int], bytes]:
     return random
 
 
-def secret_of(key: bytes) -> MasterSecret:
+def secret_from_bytes(key: bytes) -> MasterSecret:
     return MasterSecret(SecretBytes(key), CREATED)
 
 
 def secret(number: int) -> MasterSecret:
-    return secret_of(hashlib.sha256(b"secret %d" % number).digest())
+    return secret_from_bytes(hashlib.sha256(b"secret %d" % number).digest())
 
 
-def keyring_of(*numbers: int, epoch: int = 1, environment: str = "environment", backed_up: bool = True) -> Keyring:
+def make_keyring(*numbers: int, epoch: int = 1, environment: str = "environment", backed_up: bool = True) -> Keyring:
     """A keyring. The first number gives the current secret, the others the retired ones."""
     current, *retired = (secret(number) for number in numbers)
     return Keyring(environment, epoch, current, retired, backed_up=backed_up)

@@ -39,7 +39,7 @@ _documents = st.recursive(
 
 
 @st.composite
-def _edited(draw: st.DrawFn, right: Sequence[bytes]) -> bytes:
+def _with_edits(draw: st.DrawFn, right: Sequence[bytes]) -> bytes:
     content = draw(st.sampled_from(right))
     for _ in range(draw(st.integers(1, 3))):
         begin = draw(st.integers(0, len(content)))
@@ -50,7 +50,7 @@ def _edited(draw: st.DrawFn, right: Sequence[bytes]) -> bytes:
 
 
 @st.composite
-def _members_exchanged(draw: st.DrawFn, right: Sequence[bytes]) -> bytes:
+def _with_changed_member(draw: st.DrawFn, right: Sequence[bytes]) -> bytes:
     """A JSON object in which one value is replaced by anything, is missing, or is added."""
     document = json.loads(draw(st.sampled_from(right)))
     if not isinstance(document, dict) or not document:
@@ -66,8 +66,8 @@ def _members_exchanged(draw: st.DrawFn, right: Sequence[bytes]) -> bytes:
 
 def mutated(*right: bytes) -> st.SearchStrategy[bytes]:
     """Any bytes, and changed versions of the valid input `right`."""
-    return st.binary(max_size=60) | _documents.map(lambda document: json.dumps(document).encode()) | _edited(right)
+    return st.binary(max_size=60) | _documents.map(lambda document: json.dumps(document).encode()) | _with_edits(right)
 
 
 def mutated_json(*right: bytes) -> st.SearchStrategy[bytes]:
-    return mutated(*right) | _members_exchanged(right)
+    return mutated(*right) | _with_changed_member(right)

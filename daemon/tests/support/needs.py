@@ -87,7 +87,7 @@ def require(*needs: str) -> None:
             pytest.skip(f"needs {need}: {advice}")
 
 
-def _needs_of(item: pytest.Item) -> list[str]:
+def _item_needs(item: pytest.Item) -> list[str]:
     return [need for mark in item.iter_markers("needs") for need in mark.args]
 
 
@@ -109,13 +109,13 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """A test that needs root is slow, so that the quick tests are the same for every user."""
-    if "root" in _needs_of(item):
+    if "root" in _item_needs(item):
         item.add_marker("slow")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    require(*_needs_of(item))
+    require(*_item_needs(item))
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

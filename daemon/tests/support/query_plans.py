@@ -12,12 +12,12 @@ from sqlalchemy import event
 from ssod.db.database import Database
 
 # These operations read a whole table or index, or sort what was read.
-_GROWS = re.compile(r"Seq Scan on (\w+)|Bitmap Heap Scan on (\w+)|\bSort\b|^SCAN (\w+)$|TEMP B-TREE", re.MULTILINE)
+_FULL_SCAN = re.compile(r"Seq Scan on (\w+)|Bitmap Heap Scan on (\w+)|\bSort\b|^SCAN (\w+)$|TEMP B-TREE", re.MULTILINE)
 # These tables have only a few rows, however large the store is.
-_SMALL = {"environment", "master_key", "next_key", "backup", "role_member"}
+_SMALL_TABLES = {"environment", "master_key", "next_key", "backup", "role_member"}
 
 
-class Plans:
+class QueryPlans:
     """`growing` contains the statements that take longer with more data, each with the part of the plan that shows it."""
 
     def __init__(self) -> None:
@@ -26,9 +26,9 @@ class Plans:
 
 
 @contextmanager
-def planned(database: Database) -> Iterator[Plans]:
+def record_plans(database: Database) -> Iterator[QueryPlans]:
     """Reads the plan of each reading statement just before the statement runs."""
-    plans = Plans()
+    plans = QueryPlans()
     explain = "EXPLAIN " if database.kind == "postgresql" else "EXPLAIN QUERY PLAN "
 
     def look(_connection: Any, cursor: Any, statement: str, parameters: Any, *_: object) -> None:
@@ -38,8 +38,8 @@ def planned(database: Database) -> Iterator[Plans]:
         with cursor.connection.cursor() if database.kind == "postgresql" else _closing(cursor.connection.cursor()) as another:
             another.execute(explain + statement, parameters)
             plan = "\n".join(str(row[-1]) for row in another.fetchall())
-        for found in _GROWS.finditer(plan):
-            if not set(found.groups()) & _SMALL:
+        for found in _FULL_SCAN.finditer(plan):
+            if not set(found.groups()) & _SMALL_TABLES:
                 plans.growing.append((statement, plan))
                 break
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from databases import create_schema
-from keys import counting
+from keys import counting_random
 from sqlalchemy import Connection, Engine
 from waiting import LIMIT
 
@@ -293,7 +293,7 @@ class Host(Services):
         )
         self.environment, self.servers = self.ha.environment, self.ha.servers
         self.ha.ledger_store.load()
-        random = counting(next(world.starts) * 1000)
+        random = counting_random(next(world.starts) * 1000)
         self.feed = ChangeFeed(lambda: name)
         self.context = Context(
             node=self.node,
@@ -360,7 +360,7 @@ class World:
             await host.authorizer.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:
-        return SealedCopy(self.root / f"{name}.sealed", [InMemoryKey(CREDENTIAL, SecretBytes(bytes(32)), counting(10_000))])
+        return SealedCopy(self.root / f"{name}.sealed", [InMemoryKey(CREDENTIAL, SecretBytes(bytes(32)), counting_random(10_000))])
 
     def sealed(self, name: str) -> Keyring | None:
         """The keyring that is sealed on a server's disk."""

@@ -23,14 +23,14 @@ class SoftHsm:
         self.configuration.write_text(f"directories.tokendir = {self.tokens}\nobjectstore.backend = file\nlog.level = ERROR\n")
         self.environment = {"SOFTHSM2_CONF": str(self.configuration)}
 
-    def make(self, label: str) -> None:
+    def create_token(self, label: str) -> None:
         self._tool("--init-token", "--free", "--label", label, "--pin", PIN, "--so-pin", PIN)
 
-    def take_out(self) -> None:
+    def remove_tokens(self) -> None:
         self.tokens.rename(self.tokens.with_name("taken-out"))
         self.tokens.mkdir()
 
-    def put_back(self) -> None:
+    def restore_tokens(self) -> None:
         self.tokens.rmdir()
         self.tokens.with_name("taken-out").rename(self.tokens)
 

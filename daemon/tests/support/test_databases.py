@@ -18,6 +18,6 @@ def test_copied_schema_is_the_migrated_one(engine: str, postgres: Postgres, tmp_
     migrate(urls[0])
     for url in urls[1:]:
         databases.create_schema(url)
-    contents = [databases.content(url) for url in urls]
+    contents = [databases.dump_database(url) for url in urls]
     assert len({databases.UUID.sub(b"", content) for content in contents}) == 1
     assert len({databases.UUID.search(content)[0] for content in contents}) == 3

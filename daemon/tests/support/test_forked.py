@@ -11,7 +11,7 @@ from pathlib import Path
 import forked
 from waiting import LIMIT
 
-LOOK = """
+INSPECT_PROGRAM = """
 import json, os, random, signal, ssl, sys
 
 print(json.dumps({
@@ -33,7 +33,7 @@ sys.exit(7)
 def test_forked_process_looks_like_an_ordinary_one(tmp_path: Path) -> None:
     """Only its random numbers are different each time."""
     script = tmp_path / "look.py"
-    script.write_text(LOOK)
+    script.write_text(INSPECT_PROGRAM)
     command, environment = [sys.executable, str(script), "x"], os.environ | {"ONLY": "here"}
     ordinary = subprocess.run(command, input="in", env=environment, capture_output=True, text=True, check=False)
     first, second = (forked.run(command, b"in", environment) for _ in range(2))
@@ -42,7 +42,7 @@ def test_forked_process_looks_like_an_ordinary_one(tmp_path: Path) -> None:
     assert not set(first.stderr.split()) & set(second.stderr.split())
 
 
-NESTED = """
+NESTED_PROGRAM = """
 import subprocess, sys
 
 print("first")
@@ -53,7 +53,7 @@ for given in (b"[1]", b"{"):
 
 def test_process_started_by_a_forked_one_works_like_an_ordinary_one(tmp_path: Path) -> None:
     script = tmp_path / "nested.py"
-    script.write_text(NESTED)
+    script.write_text(NESTED_PROGRAM)
     ordinary = subprocess.run([sys.executable, str(script)], capture_output=True, text=True, check=False)
     nested = forked.run([sys.executable, str(script)])
     assert (nested.stdout, nested.stderr) == (ordinary.stdout, ordinary.stderr)

@@ -13,7 +13,7 @@ from typing import Any
 from waiting import wait_for
 
 
-class Listener:
+class WebhookServer:
     """`statuses` are the status codes of its next answers. After them, it answers 200. While it is `held`, it does not answer."""
 
     def __init__(self, server: ThreadingHTTPServer, scheme: str) -> None:
@@ -29,15 +29,15 @@ class Listener:
     def messages(self) -> list[Any]:
         return [json.loads(body) for body in self.bodies]
 
-    def told(self, event: str, status: str) -> list[Any]:
+    def received(self, event: str, status: str) -> list[Any]:
         return [each for each in self.messages if (each["commonLabels"]["alertname"], each["status"]) == (event, status)]
 
     def wait_for(self, event: str, status: str, seconds: float = 60.0) -> Any:
-        return wait_for(lambda: self.told(event, status), f"{event} is {status}", seconds)[0]
+        return wait_for(lambda: self.received(event, status), f"{event} is {status}", seconds)[0]
 
 
 @contextmanager
-def listening(context: ssl.SSLContext | None = None) -> Iterator[Listener]:
+def running_webhook(context: ssl.SSLContext | None = None) -> Iterator[WebhookServer]:
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             body = self.rfile.read(int(self.headers["content-length"]))
@@ -61,7 +61,7 @@ def listening(context: ssl.SSLContext | None = None) -> Iterator[Listener]:
     server.daemon_threads = True
     if context is not None:
         server.socket = context.wrap_socket(server.socket, server_side=True)
-    listener = Listener(server, "http" if context is None else "https")
+    listener = WebhookServer(server, "http" if context is None else "https")
     thread = threading.Thread(target=server.serve_forever, daemon=True)
     thread.start()
     try:

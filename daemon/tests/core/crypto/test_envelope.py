@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from hypothesis import assume, example, given
 from hypothesis import strategies as st
-from keys import counting, keyring_of, secret_of
+from keys import counting_random, make_keyring, secret_from_bytes
 
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import Place
@@ -19,7 +19,7 @@ from ssod.errors import CiphertextRejected, Rejected, UnknownKeyId
 VECTORS = Path(__file__).parents[2] / "vectors"
 FILES = sorted((VECTORS / "envelope").iterdir())
 
-KEYRING = keyring_of(1)
+KEYRING = make_keyring(1)
 PLACE = Place("sftp", "config", "inbound", "password")
 
 parts = st.text(st.characters(exclude_categories=["Cs"]), max_size=20)
@@ -35,7 +35,7 @@ def read(path: Path) -> dict[str, str]:
 def test_vector_files_give_the_expected_result(path: Path) -> None:
     """Each file can be decrypted to its plaintext, or is refused with exactly the expected problem."""
     vector = read(path)
-    secret = secret_of(bytes.fromhex(vector["key"]))
+    secret = secret_from_bytes(bytes.fromhex(vector["key"]))
     keyring = Keyring("environment", 1, secret, backed_up=True)
     place = Place(*json.loads(vector["place"]))
 
@@ -61,24 +61,24 @@ def test_vector_files_match_the_output_of_their_script(monkeypatch: pytest.Monke
 
 def test_an_envelope_is_laid_out_as_specified() -> None:
     """An envelope contains version, key id, nonce, ciphertext and tag, in this order and at these positions."""
-    sealed = KEYRING.seal(PLACE, b"value", counting())
+    sealed = KEYRING.seal(PLACE, b"value", counting_random())
     assert sealed[0] == 1
     assert sealed[1:17] == KEYRING.current.id == envelope.read_key_id(sealed)
-    assert sealed[17:41] == counting()(24)
+    assert sealed[17:41] == counting_random()(24)
     assert len(sealed) == 41 + len(b"value") + 16
 
 
 @given(values, places)
 def test_encrypted_value_can_be_decrypted_from_its_text_form(value: bytes, place: Place) -> None:
     """Every value can be decrypted in its place, from its text form."""
-    text = envelope.to_text(KEYRING.seal(place, value, counting()))
+    text = envelope.to_text(KEYRING.seal(place, value, counting_random()))
     assert KEYRING.open(place, envelope.from_text(text)) == value
 
 
 @given(st.lists(values, min_size=1, max_size=20), places)
 def test_batch_can_be_decrypted_together_or_one_by_one(batch: list[bytes], place: Place) -> None:
     """A batch can be decrypted as a whole, and each of its ciphertexts alone. No nonce is used twice."""
-    sealed = KEYRING.seal_many(place, batch, counting())
+    sealed = KEYRING.seal_many(place, batch, counting_random())
     assert KEYRING.open_many(place, sealed) == batch
     assert [KEYRING.open(place, each) for each in sealed] == batch
     assert len({each[17:41] for each in sealed}) == len(batch)
@@ -86,7 +86,7 @@ def test_batch_can_be_decrypted_together_or_one_by_one(batch: list[bytes], place
 
 @given(values, st.data())
 def test_envelope_with_a_flipped_bit_is_refused(value: bytes, data: st.DataObject) -> None:
-    sealed = bytearray(KEYRING.seal(PLACE, value, counting()))
+    sealed = bytearray(KEYRING.seal(PLACE, value, counting_random()))
     at = data.draw(st.integers(0, len(sealed) * 8 - 1))
     sealed[at // 8] ^= 1 << at % 8
     with pytest.raises(Rejected):
@@ -95,7 +95,7 @@ def test_envelope_with_a_flipped_bit_is_refused(value: bytes, data: st.DataObjec
 
 def test_every_single_bit_of_an_envelope_is_protected() -> None:
     """The test flips each bit of one envelope in turn."""
-    sealed = KEYRING.seal(PLACE, b"x", counting())
+    sealed = KEYRING.seal(PLACE, b"x", counting_random())
     for at in range(len(sealed) * 8):
         altered = bytearray(sealed)
         altered[at // 8] ^= 1 << at % 8
@@ -106,7 +106,7 @@ def test_every_single_bit_of_an_envelope_is_protected() -> None:
 @given(values, st.data())
 def test_truncated_envelope_is_refused(value: bytes, data: st.DataObject) -> None:
     """An envelope that was cut at either end cannot be decrypted."""
-    sealed = KEYRING.seal(PLACE, value, counting())
+    sealed = KEYRING.seal(PLACE, value, counting_random())
     at = data.draw(st.integers(0, len(sealed) - 1))
     for rest in (sealed[:at], sealed[at + 1 :]):
         with pytest.raises(Rejected):
@@ -119,7 +119,7 @@ def test_truncated_envelope_is_refused(value: bytes, data: st.DataObject) -> Non
 def test_ciphertext_is_refused_in_another_place(here: Place, there: Place) -> None:
     """A ciphertext can be decrypted only in the place for which it was encrypted."""
     assume(here != there)
-    sealed = KEYRING.seal(here, b"value", counting())
+    sealed = KEYRING.seal(here, b"value", counting_random())
     with pytest.raises(CiphertextRejected):
         KEYRING.open(there, sealed)
 
@@ -127,9 +127,9 @@ def test_ciphertext_is_refused_in_another_place(here: Place, there: Place) -> No
 @given(st.binary(min_size=32, max_size=32))
 def test_ciphertext_is_refused_with_another_key(key: bytes) -> None:
     """The envelope contains the id of its key, which the other keyring does not know. Replacing this id does not help."""
-    other = secret_of(key)
+    other = secret_from_bytes(key)
     assume(other.id != KEYRING.current.id)
-    sealed = KEYRING.seal(PLACE, b"value", counting())
+    sealed = KEYRING.seal(PLACE, b"value", counting_random())
     stranger = Keyring("environment", 1, other, backed_up=True)
     with pytest.raises(UnknownKeyId):
         stranger.open(PLACE, sealed)
@@ -165,6 +165,6 @@ def test_random_bytes_are_refused(content: bytes) -> None:
 
 def test_batch_with_one_bad_ciphertext_returns_no_plaintext() -> None:
     """The result contains all plaintexts or none."""
-    sealed = KEYRING.seal_many(PLACE, [b"a", b"b", b"c"], counting())
+    sealed = KEYRING.seal_many(PLACE, [b"a", b"b", b"c"], counting_random())
     with pytest.raises(CiphertextRejected):
         KEYRING.open_many(PLACE, [sealed[0], sealed[1][:-1], sealed[2]])

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from keys import CREATED, counting, keyring_of, secret, secret_of
+from keys import CREATED, counting_random, make_keyring, secret, secret_from_bytes
 
 from ssod.core.crypto.envelope import Place
 from ssod.core.crypto.keyring import CANARY_TEXT, InvalidKeyring, Keyring, generate, key_id
@@ -33,7 +33,7 @@ def test_a_key_id_is_the_hkdf_of_the_secret(key: bytes) -> None:
 @given(KEYS, st.integers(0, 1 << 40), st.booleans(), st.text(max_size=40))
 def test_keyring_can_be_restored_from_its_document(keys: list[bytes], epoch: int, backed_up: bool, environment: str) -> None:
     """The document contains every part of a keyring, and all can be read back."""
-    current, *retired = (secret_of(key) for key in keys)
+    current, *retired = (secret_from_bytes(key) for key in keys)
     keyring = Keyring(environment, epoch, current, retired, backed_up=backed_up)
     again = Keyring.from_document(keyring.to_document())
     assert again.to_document() == keyring.to_document()
@@ -44,7 +44,7 @@ def test_keyring_can_be_restored_from_its_document(keys: list[bytes], epoch: int
 
 
 def altered_document(change: Callable[[dict[str, Any]], object]) -> bytes:
-    document = json.loads(keyring_of(1, 2).to_document())
+    document = json.loads(make_keyring(1, 2).to_document())
     change(document)
     return json.dumps(document).encode()
 
@@ -86,7 +86,7 @@ def test_faulty_document_is_refused_without_revealing_secrets(change: Callable[[
 @given(st.data())
 def test_truncated_document_is_refused(data: st.DataObject) -> None:
     """The beginning of a document is not a valid keyring."""
-    document = keyring_of(1, 2).to_document()
+    document = make_keyring(1, 2).to_document()
     with pytest.raises(InvalidKeyring):
         Keyring.from_document(document[: data.draw(st.integers(0, len(document) - 1))])
 
@@ -102,46 +102,46 @@ def test_random_bytes_are_refused(content: bytes) -> None:
 def test_master_secret_with_wrong_length_is_refused(length: int) -> None:
     """A master secret must have 32 bytes."""
     with pytest.raises(ValueError, match="32 bytes"):
-        secret_of(bytes(length))
+        secret_from_bytes(bytes(length))
 
 
 def test_generated_secret_comes_from_the_random_source() -> None:
     """The secret has 32 bytes."""
-    created = generate(counting(7), CREATED)
-    assert created.secret.reveal() == counting(7)(32)
+    created = generate(counting_random(7), CREATED)
+    assert created.secret.reveal() == counting_random(7)(32)
     assert created.created_at == CREATED
 
 
 def test_retired_secrets_decrypt_and_only_the_current_one_encrypts() -> None:
     """After the secret has changed, old ciphertexts can still be decrypted, and new ones contain the new key id."""
     place = Place("a", "value", "b", "")
-    old = keyring_of(1).seal(place, b"value", counting())
-    keyring = keyring_of(2, 1)
+    old = make_keyring(1).seal(place, b"value", counting_random())
+    keyring = make_keyring(2, 1)
     assert keyring.open(place, old) == b"value"
-    assert keyring.seal(place, b"value", counting())[1:17] == secret(2).id
+    assert keyring.seal(place, b"value", counting_random())[1:17] == secret(2).id
     with pytest.raises(UnknownKeyId) as refusal:
-        keyring_of(2).open(place, old)
+        make_keyring(2).open(place, old)
     assert secret(1).id.hex() in refusal.value.detail
 
 
 def test_canary_opens_only_with_its_own_secret() -> None:
     """The canary of another secret, an altered canary and an ordinary value are all refused."""
     mine, other = secret(1), secret(2)
-    canary = mine.make_canary(counting())
+    canary = mine.make_canary(counting_random())
     assert mine.can_open_canary(canary)
     assert not other.can_open_canary(canary)
     assert not mine.can_open_canary(canary[:-1])
     assert not mine.can_open_canary(canary[:1] + other.id + canary[17:])
-    assert not mine.can_open_canary(keyring_of(1).seal(Place("a", "value", "b", ""), CANARY_TEXT, counting()))
+    assert not mine.can_open_canary(make_keyring(1).seal(Place("a", "value", "b", ""), CANARY_TEXT, counting_random()))
     assert not mine.can_open_canary(b"")
 
 
 def test_failed_canaries_names_every_key_that_is_missing_or_wrong() -> None:
     """The keyring is compared with all canaries in the database. Each failure gets a message."""
-    good, wrong = secret(1).make_canary(counting()), secret(2).make_canary(counting())[:-1] + b"\0"
-    canaries = {secret(1).id: good, secret(2).id: wrong, secret(3).id: secret(3).make_canary(counting())}
-    assert keyring_of(1, 2).failed_canaries({secret(1).id: good}) == []
-    assert keyring_of(1, 2).failed_canaries(canaries) == [
+    good, wrong = secret(1).make_canary(counting_random()), secret(2).make_canary(counting_random())[:-1] + b"\0"
+    canaries = {secret(1).id: good, secret(2).id: wrong, secret(3).id: secret(3).make_canary(counting_random())}
+    assert make_keyring(1, 2).failed_canaries({secret(1).id: good}) == []
+    assert make_keyring(1, 2).failed_canaries(canaries) == [
         f"the canary of key id {secret(2).id.hex()} does not open",
         f"key id {secret(3).id.hex()} is in the database and not in the keyring",
     ]
@@ -149,28 +149,28 @@ def test_failed_canaries_names_every_key_that_is_missing_or_wrong() -> None:
 
 def test_etag_changes_with_every_part_of_the_keyring() -> None:
     """These are the epoch, the current key, the retired keys, the state of the backup, and the environment."""
-    keyring = keyring_of(1, 2)
+    keyring = make_keyring(1, 2)
     others = [
         keyring.with_epoch(2),
         keyring.with_backup(False),
-        keyring_of(2, 1),
-        keyring_of(1, 2, 3),
-        keyring_of(1),
-        keyring_of(1, 2, environment="another"),
+        make_keyring(2, 1),
+        make_keyring(1, 2, 3),
+        make_keyring(1),
+        make_keyring(1, 2, environment="another"),
     ]
     assert len({keyring.etag, *(other.etag for other in others)}) == len(others) + 1
-    assert keyring_of(1, 2).etag == keyring.etag
+    assert make_keyring(1, 2).etag == keyring.etag
 
 
 def test_no_representation_shows_a_secret() -> None:
     """The text form of a secret, a keyring or an error about them contains only key ids. Pickling is refused."""
     key = b"k" * 32
-    keyring = Keyring("environment", 1, secret_of(key), backed_up=True)
+    keyring = Keyring("environment", 1, secret_from_bytes(key), backed_up=True)
     holder = SecretBytes(key)
     with pytest.raises(UnknownKeyId) as unknown:
         keyring.find(bytes(16))
     with pytest.raises(ValueError, match="32 bytes") as short:
-        secret_of(key[:-1])
+        secret_from_bytes(key[:-1])
     errors = (repr(unknown.value), repr(short.value))
     forms = (repr(holder), str(holder), f"{holder}", repr(keyring), str(keyring), repr(keyring.current), f"{keyring.keys}")
     for shown in (*forms, *errors):

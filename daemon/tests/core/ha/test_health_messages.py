@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from keys import keyring_of, secret
+from keys import make_keyring, secret
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha import hints
@@ -44,7 +44,7 @@ PAUSED = replace(MASTER, last_seen=at(100), database_error="no route")
 UNCONFIRMED_MASTER = replace(PAUSED, mastership=Mastership.UNCONFIRMED, attachment=Attachment.DETACHED)
 STARTING = State("s1", 60, since=at(170))
 
-GOOD, YOUNG = keyring_of(1), keyring_of(1, backed_up=False)
+GOOD, YOUNG = make_keyring(1), make_keyring(1, backed_up=False)
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from keys import counting, keyring_of, secret
+from keys import counting_random, make_keyring, secret
 
 from ssod.core.ha.ledger import (
     CANCEL_PRUNE,
@@ -71,19 +71,19 @@ def test_revocation_ends_with_its_certificate_and_is_forgotten_later() -> None:
 def test_tag_has_the_specified_format() -> None:
     """docs/reference/formats.md specifies the place. Records are stored for years, so this tag must stay valid."""
     tag = "013ffaddbd8ec6be982cfdabe908bc6cb3f9fcdd9f9a6b212b9e1a79ec15dcb29f069d4aaf54aae541550642edad463d51e0b7f3362c6f3914"
-    assert sign_records([RECORD], keyring_of(2, 1), counting())[RECORD].hex() == tag
-    assert is_authentic(RECORD, bytes.fromhex(tag), keyring_of(2, 1), frozenset({KEY}))
+    assert sign_records([RECORD], make_keyring(2, 1), counting_random())[RECORD].hex() == tag
+    assert is_authentic(RECORD, bytes.fromhex(tag), make_keyring(2, 1), frozenset({KEY}))
 
 
 @pytest.mark.parametrize("field", ["kind", "subject", "at"])
 def test_tag_authenticates_only_its_own_record(field: str) -> None:
-    tag = sign_records([RECORD], keyring_of(2), counting())[RECORD]
+    tag = sign_records([RECORD], make_keyring(2), counting_random())[RECORD]
     other = LedgerRecord(**{"kind": RECORD.kind, "subject": RECORD.subject, "at": RECORD.at, field: "other"})
-    assert not is_authentic(other, tag, keyring_of(2), frozenset())
+    assert not is_authentic(other, tag, make_keyring(2), frozenset())
 
 
 @pytest.mark.parametrize(
-    "tag", [b"", b"x" * 57, *(sign_records([RECORD], keyring_of(number), counting())[RECORD] for number in (1, 9))]
+    "tag", [b"", b"x" * 57, *(sign_records([RECORD], make_keyring(number), counting_random())[RECORD] for number in (1, 9))]
 )
 def test_garbage_and_retired_or_unknown_secrets_authenticate_nothing(tag: bytes) -> None:
-    assert not is_authentic(RECORD, tag, keyring_of(2, 1), frozenset({KEY}))
+    assert not is_authentic(RECORD, tag, make_keyring(2, 1), frozenset({KEY}))

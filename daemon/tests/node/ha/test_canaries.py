@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import pytest
-from keys import counting, secret
+from keys import counting_random, secret
 from servers import IDENTITY
 from simulation import ADMIN, START_TIME, Host, World
 from sqlalchemy import insert, select, update
@@ -31,7 +31,12 @@ def damage_the_canary(host: Host) -> None:
 
 def add_a_retired_secret(host: Host) -> None:
     """The database needs it, but no keyring has it."""
-    row = {"key_id": RETIRED.id, "canary": RETIRED.make_canary(counting()), "created_at": START_TIME, "retired_at": START_TIME}
+    row = {
+        "key_id": RETIRED.id,
+        "canary": RETIRED.make_canary(counting_random()),
+        "created_at": START_TIME,
+        "retired_at": START_TIME,
+    }
     with host.database.transaction() as connection:
         connection.execute(insert(t.master_key).values(row))
 

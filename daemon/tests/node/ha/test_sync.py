@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
-from keys import keyring_of, secret
+from keys import make_keyring, secret
 from simulation import ADMIN, APP, START_TIME, BlockedCall, World
 from sqlalchemy import event, text
 from waiting import LIMIT
@@ -76,7 +76,7 @@ def test_a_keyring_that_does_not_fit_the_database_is_refused(run: Run, how: str,
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         held, environment = s1.node.keyring, m1.environment.read()
-        stranger = keyring_of(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
+        stranger = make_keyring(9) if how == "another environment" else Keyring(environment.id, 1, secret(9), backed_up=True)
         world.network.answer = KeyringResponse(1, stranger)
         s1.database.lost = database == "lost"
         await s1.ha.fetcher.refresh()
