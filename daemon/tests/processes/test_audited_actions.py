@@ -65,10 +65,10 @@ def assert_audited(server: Server, action: str, method: str, path: str, body: An
     assert action in actions(server)[before:], f"{method} {path}"
 
 
-@pytest.mark.parametrize("story", SEQUENCES)
-def test_each_request_is_audited(fleet: Callable[..., Fleet], story: str) -> None:
+@pytest.mark.parametrize("sequence", SEQUENCES)
+def test_each_request_is_audited(fleet: Callable[..., Fleet], sequence: str) -> None:
     m1 = fleet("m1")["m1"]
-    for step in SEQUENCES[story]:
+    for step in SEQUENCES[sequence]:
         assert_audited(m1, *step)
 
 

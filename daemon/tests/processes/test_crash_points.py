@@ -20,7 +20,7 @@ from waiting import LIMIT, wait_for
 MAX_CRASHES = 60
 CONFIGS = 3
 
-Operation = Callable[["Story"], None]
+Operation = Callable[["CrashTest"], None]
 
 
 class CrashTest:
