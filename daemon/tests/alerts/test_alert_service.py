@@ -250,7 +250,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
         asked: list[str] = []
         event.listen(s1.host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: asked.append(statement))
 
-        async def look(seconds: float) -> int:
+        async def check_after(seconds: float) -> int:
             world.clock.seconds += seconds
             for host in (m1.host, s1.host):
                 await host.ha.fetcher.refresh()
@@ -258,28 +258,28 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
             await s1.events.check()
             return len(asked)
 
-        assert await look(0) == 0
+        assert await check_after(0) == 0
         expires = world.clock.now().utc + timedelta(days=3, hours=1)
         s1.host.node.certificate.set_expiry(expires)
-        await look(0)
-        assert await look(299) == 0
-        assert await look(1) > 0
+        await check_after(0)
+        assert await check_after(299) == 0
+        assert await check_after(1) > 0
         assert [(each.event, each.subject, each.value) for each in s1.news] == [("SsoCertificateExpires", "s1", "3")]
-        await look(0)
-        assert await look(0) == 0
+        await check_after(0)
+        assert await check_after(0) == 0
         s1.host.node.certificate.set_expiry(expires + timedelta(days=300))
-        assert await look(0) > 0
+        assert await check_after(0) > 0
         assert s1.sent_alerts == [("SsoCertificateExpires", "s1", True), ("SsoCertificateExpires", "s1", False)]
         assert s1.news[1].value == "3", "what is over is the same that was told"
-        await look(0)
-        assert await look(0) == 0
+        await check_after(0)
+        assert await check_after(0) == 0
         s1.host.node.certificate.set_expiry(expires)
         for seconds in (0, 300, 5):
-            await look(seconds)
+            await check_after(seconds)
         assert len(s1.sent_alerts) == 2, "it is held off"
         with s1.host.database.transaction() as connection:
             connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
-        assert await look(5) > 0, "and not forgotten"
+        assert await check_after(5) > 0, "and not forgotten"
         assert len(s1.sent_alerts) == 3
         assert m1.sent_alerts == []
 

@@ -31,7 +31,7 @@ def record_plans(database: Database) -> Iterator[QueryPlans]:
     plans = QueryPlans()
     explain = "EXPLAIN " if database.kind == "postgresql" else "EXPLAIN QUERY PLAN "
 
-    def look(_connection: Any, cursor: Any, statement: str, parameters: Any, *_: object) -> None:
+    def record_plan(_connection: Any, cursor: Any, statement: str, parameters: Any, *_: object) -> None:
         if not statement.startswith(("SELECT", "DELETE", "UPDATE")) or " FROM " not in statement.replace("\n", " "):
             return
         plans.seen += 1
@@ -43,11 +43,11 @@ def record_plans(database: Database) -> Iterator[QueryPlans]:
                 plans.growing.append((statement, plan))
                 break
 
-    event.listen(database.engine, "before_cursor_execute", look)
+    event.listen(database.engine, "before_cursor_execute", record_plan)
     try:
         yield plans
     finally:
-        event.remove(database.engine, "before_cursor_execute", look)
+        event.remove(database.engine, "before_cursor_execute", record_plan)
 
 
 @contextmanager
