@@ -25,7 +25,7 @@ NAME = "holdfast.sso."
 AGENT = PROJECT / "roles/cluster_master/files/sso-master"
 sys.path.append(str(PROJECT / "daemon/tests/released"))
 
-from comparison import Surface, needs, written
+from comparison import Surface, format_surface, needs
 
 
 def surface() -> Surface:
@@ -186,4 +186,4 @@ def _agent_interface() -> Iterator[str]:
 
 
 if __name__ == "__main__":
-    print(written(surface()), end="")
+    print(format_surface(surface()), end="")

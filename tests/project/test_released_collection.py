@@ -11,7 +11,7 @@ import pytest
 sys.path.append(str(Path(__file__).parent))
 
 import collection_surface
-from comparison import RELEASES, broken, check
+from comparison import RELEASES, check, find_breaks
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
@@ -40,7 +40,7 @@ RELEASED = filter_surface(lambda host, port, brackets=True: None)
     ],
 )
 def test_only_incompatible_arguments_of_a_filter_are_reported(function: t.Callable[..., t.Any], expected_error: str | None) -> None:
-    errors = broken(RELEASED, filter_surface(function))
+    errors = find_breaks(RELEASED, filter_surface(function))
     assert (f"filter join: {expected_error}" in errors) if expected_error else (errors == [])
 
 
@@ -56,4 +56,4 @@ def test_only_incompatible_arguments_of_a_filter_are_reported(function: t.Callab
 def test_a_renamed_filter_is_kept_only_by_a_redirect(redirects: dict[str, str], expected_error: list[str]) -> None:
     renamed = filter_surface(lambda host, port, brackets=True: None, "host_port")
     routing = {"filter": {name: {"redirect": f"holdfast.sso.{target}"} for name, target in redirects.items()}}
-    assert broken(RELEASED, collection_surface.with_redirects(renamed, routing)) == expected_error
+    assert find_breaks(RELEASED, collection_surface.with_redirects(renamed, routing)) == expected_error
