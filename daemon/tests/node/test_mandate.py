@@ -70,12 +70,17 @@ def test_reading_the_mastership_changes_nothing(run: Run) -> None:
     run(scenario)
 
 
-@pytest.mark.parametrize("how", ["stop", "status", "score"])
+@pytest.mark.parametrize("how", ["stop", "status", "score", "peer status"])
 def test_master_without_its_mandate_steps_down_before_it_reports_or_stops(run: Run, how: str) -> None:
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         m1.mandate.gone = True
-        await {"stop": m1.ha.lease.release, "status": m1.ha.node_sync.sync_if_stale, "score": m1.eligibility.cluster_score}[how]()
+        await {
+            "stop": m1.ha.lease.release,
+            "status": m1.ha.node_sync.sync_if_stale,
+            "score": m1.eligibility.cluster_score,
+            "peer status": lambda: m1.peer_status.get_local(ADMIN, selftest=False),
+        }[how]()
         assert m1.node.state.mastership is Mastership.PASSIVE
         if how == "stop":
             assert not await must_wait_for_old_master(world, m2)

@@ -67,11 +67,13 @@ def mounts() -> Iterator[ExitStack]:
 
 
 @pytest.mark.needs("root")
-def test_full_disk_is_reported_before_requests_fail(mounts: ExitStack, tmp_path: Path, log_on: Callable[[Path], Server]) -> None:
+def test_full_disk_is_reported_before_requests_fail(
+    mounts: ExitStack, tmp_path: Path, master_with_log_on: Callable[[Path], Server]
+) -> None:
     """There is a warning while the reserved space lasts. Then the health check reports the problem before requests are refused.
     When there is space again, everything works.
     """
-    server = log_on(mounts.enter_context(small_disk(tmp_path / "disk", "17M")))
+    server = master_with_log_on(mounts.enter_context(small_disk(tmp_path / "disk", "17M")))
     ciphertext = server.encrypt(b"value")
     assert reported_health(server) == HEALTHY
     filler = fill_disk(server.audit.parent)
@@ -89,9 +91,11 @@ def test_full_disk_is_reported_before_requests_fail(mounts: ExitStack, tmp_path:
 
 
 @pytest.mark.needs("root", "mkfs.ext4")
-def test_frozen_disk_stops_only_audited_requests(mounts: ExitStack, tmp_path: Path, log_on: Callable[[Path], Server]) -> None:
+def test_frozen_disk_stops_only_audited_requests(
+    mounts: ExitStack, tmp_path: Path, master_with_log_on: Callable[[Path], Server]
+) -> None:
     """Requests that need no audit line are still answered, and quickly. Afterwards everything continues, and no line is missing."""
-    server = log_on(mounts.enter_context(ext4_disk(tmp_path / "disk")))
+    server = master_with_log_on(mounts.enter_context(ext4_disk(tmp_path / "disk")))
     ciphertext = server.encrypt(b"value")
     with frozen(server.audit.parent), ThreadPoolExecutor(1) as pool:
         body = {"application": "app", "context": "context", "ciphertext": ciphertext}
@@ -120,12 +124,12 @@ def test_deleted_audit_log_is_recreated_and_reported(fleet: Callable[..., Fleet]
 
 @pytest.mark.parametrize("headers", [{}, {"Connection": "close"}], ids=["answered at once", "in its own task"])
 def test_nothing_is_decrypted_if_the_audit_line_cannot_be_written(
-    tmp_path: Path, log_on: Callable[[Path], Server], headers: dict[str, str]
+    tmp_path: Path, master_with_log_on: Callable[[Path], Server], headers: dict[str, str]
 ) -> None:
     """The directory of the log is gone. The very first request is refused, although the server does not know of the problem yet."""
     directory = tmp_path / "log"
     directory.mkdir()
-    server = log_on(directory)
+    server = master_with_log_on(directory)
     body = json.dumps({"application": "app", "context": "context", "ciphertext": server.encrypt(b"value")})
     directory.rename(tmp_path / "moved")
     (tmp_path / "moved" / "audit.log").unlink()

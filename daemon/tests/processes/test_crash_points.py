@@ -171,7 +171,7 @@ def test_rotation_continues_after_a_crash_at_any_step(crash_test: CrashTest) -> 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("act", [backup_and_restore, activation, pruning], ids=lambda operation: operation.__name__)
+@pytest.mark.parametrize("operation", [backup_and_restore, activation, pruning], ids=lambda operation: operation.__name__)
 def test_other_operations_can_be_repeated_after_a_crash_at_any_step(crash_test: CrashTest, operation: Operation) -> None:
     """Each operation runs once for each of its state changes, and each time after a rotation. Each can be repeated."""
     assert len(crash_at_each_step(crash_test, operation, before=rotation)) >= 2

@@ -221,20 +221,20 @@ def unstarted_server(tmp_path: Path, authority: Authority) -> Iterator[Server]:
     server.stop(signal.SIGKILL)
 
 
-def test_start_fails_if_the_database_has_no_schema(stranger: Server) -> None:
+def test_start_fails_if_the_database_has_no_schema(unstarted_server: Server) -> None:
     """The message names the required schema and the command that creates it. No socket is left."""
-    stranger.start(wait=False)
-    assert stranger.process is not None
-    assert stranger.process.wait(LIMIT) == 2
-    assert "ssoctl database migrate" in stranger.log.read_text()
-    assert not Path(stranger.socket).exists()
+    unstarted_server.start(wait=False)
+    assert unstarted_server.process is not None
+    assert unstarted_server.process.wait(LIMIT) == 2
+    assert "ssoctl database migrate" in unstarted_server.log.read_text()
+    assert not Path(unstarted_server.socket).exists()
 
 
-def test_start_fails_with_an_invalid_configuration(stranger: Server) -> None:
+def test_start_fails_with_an_invalid_configuration(unstarted_server: Server) -> None:
     """The log names the file and its fault."""
-    stranger.config.write_text(stranger.config.read_text() + "\n[nonsense]\nx = 1\n")
-    stranger.start(wait=False)
-    assert stranger.process is not None
-    assert stranger.process.wait(LIMIT) == 2
-    assert f"{stranger.config} is refused" in stranger.log.read_text()
-    assert "nonsense" in stranger.log.read_text()
+    unstarted_server.config.write_text(unstarted_server.config.read_text() + "\n[nonsense]\nx = 1\n")
+    unstarted_server.start(wait=False)
+    assert unstarted_server.process is not None
+    assert unstarted_server.process.wait(LIMIT) == 2
+    assert f"{unstarted_server.config} is refused" in unstarted_server.log.read_text()
+    assert "nonsense" in unstarted_server.log.read_text()

@@ -111,7 +111,9 @@ def unstarted_servers(tmp_path: Path, authority: Authority, empty_url: str) -> I
 
 
 @pytest.mark.parametrize("before", [None, f"{int(REVISION) - 1:04}"])
-def test_simultaneous_migrations_change_the_schema_once(strangers: list[Server], empty_url: str, before: str | None) -> None:
+def test_simultaneous_migrations_change_the_schema_once(
+    unstarted_servers: list[Server], empty_url: str, before: str | None
+) -> None:
     """Each runs `ssoctl database migrate` before it starts, as the role does. One of them changes the database, and all start."""
     if before is not None:
         engine = connect(empty_url)
@@ -120,14 +122,14 @@ def test_simultaneous_migrations_change_the_schema_once(strangers: list[Server],
         finally:
             engine.dispose()
     command = [sys.executable, "-m", "ssod.cli", "database", "migrate", "--config"]
-    running = [forked.Popen([*command, str(server.config)], stdout=subprocess.PIPE, text=True) for server in strangers]
+    running = [forked.Popen([*command, str(server.config)], stdout=subprocess.PIPE, text=True) for server in unstarted_servers]
     words = []
     for process in running:
         out, _ = process.communicate(timeout=60)
         assert process.returncode == 0
         words.append(out.split()[-1])
     assert sorted(words) == ["changed", "unchanged", "unchanged"]
-    for server in strangers:
+    for server in unstarted_servers:
         server.start(wait=False)
-    for server in strangers:
+    for server in unstarted_servers:
         server.wait_until_it_answers()

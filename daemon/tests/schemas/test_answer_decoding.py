@@ -21,6 +21,12 @@ def test_application_may_have_a_new_type_and_new_members() -> None:
     assert isinstance(application.fields[0], Field)
 
 
+def test_application_may_exceed_the_limits_of_this_version() -> None:
+    newer = APPLICATION | {"fields": [{"name": "f", "label": "x" * 1000}], "flags": {"ticket_timeout": 10**6}}
+    (application,) = decode_answer(msgspec.json.encode({"applications": [newer]}), Applications).applications
+    assert (len(application.fields[0].label), application.flags.ticket_timeout) == (1000, 10**6)
+
+
 def test_change_may_have_a_new_kind() -> None:
     content = b'{"cursor": "c", "lost": false, "changes": [{"kind": "new", "application": "a", "name": ""}]}'
     assert decode_answer(content, Watched).changes[0].kind == "new"

@@ -46,9 +46,6 @@ class Request(Generic[T]):
             raise NotUnderstood(f"an unexpected answer with HTTP status {response.status}") from None
 
 
-Question = Request  # its name in earlier releases
-
-
 def _path(*segments: str) -> str:
     return "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
 

@@ -31,10 +31,10 @@ def decode_partial(content: bytes | str, answer_type: type[T], **defaults: objec
 
 
 def _lenient(hint: Any) -> Any:
-    """The same type, with subclasses of its structs that ignore unknown members, and with any text for EXTENSIBLE words."""
+    """The same type without limits, with structs that ignore unknown members, and with any text for EXTENSIBLE words."""
     origin, arguments = get_origin(hint), get_args(hint)
-    if origin is Annotated and EXTENSIBLE in arguments:
-        return str
+    if origin is Annotated:
+        return str if EXTENSIBLE in arguments else _lenient(arguments[0])
     if origin is list:
         return origin[_lenient(arguments[0])]
     if origin in {Union, UnionType}:

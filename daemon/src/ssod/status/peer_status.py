@@ -33,9 +33,10 @@ class PeerStatusCollector(Component):
             except SsodError as error:
                 proved, problem = False, error.detail
         node = self._node
+        mastership = node.check_mastership()
         return PeerLook(
             node.attachment,
-            node.mastership,
+            mastership,
             node.state.epoch,
             node.key_id,
             __version__,

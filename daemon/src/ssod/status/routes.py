@@ -54,11 +54,12 @@ class StatusRoutes(Component, RouteGroup):
     @route("GET", "/v1/master", "What this server knows of the master", ANYBODY)
     def master(self, _request: Request) -> Master:
         node = self._node
+        mastership = node.check_mastership()
         return Master(
             this_server=node.state.server,
             master=node.state.master,
             epoch=node.state.epoch,
-            mastership=node.mastership,
+            mastership=mastership,
             managed_by=node.settings.mandate.managed_by,
             promotion=promotion_mode(node),
             may_become_master=node.settings.may_become_master,

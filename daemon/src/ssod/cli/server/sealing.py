@@ -128,15 +128,20 @@ def _write_encrypted(
     temporary = temporary_path(output)
     try:
         _encrypt(program, name, with_key, content, temporary)
+        _install(temporary, output, install)
+    finally:
+        temporary.unlink(missing_ok=True)
+
+
+def _install(temporary: Path, output: Path, move: Callable[[Path, Path], None]) -> None:
+    try:
         os.chmod(temporary, 0o600)
         fsync_path(temporary)
-        install(temporary, output)
+        move(temporary, output)
     except FileExistsError:
         raise _already_exists_error(output) from None
     except OSError as error:
         raise UsageError(f"cannot write {output}: {error.strerror}", next_step="nothing was changed") from None
-    finally:
-        temporary.unlink(missing_ok=True)
 
 
 def _link(temporary: Path, output: Path) -> None:
