@@ -14,16 +14,16 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
-def _now() -> datetime.datetime:
+def _utc_now() -> datetime.datetime:
     return datetime.datetime.now(datetime.UTC)
 
 
-class ActionModule(LocalAction):
+class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("pki_dir",)
     SPEC = {
         "act": {"type": "str", "choices": ["make", "issue", "revoke"], "required": True},
@@ -49,69 +49,69 @@ class ActionModule(LocalAction):
         ]
     }
 
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         stem = f"{options['pki_dir']}/{options['name']}"
         try:
             return getattr(self, f"_{options['act']}")(options, files, stem)
         except ca.CaError as error:
-            raise ControlFileError(f"{stem}: {error}") from None
+            raise ControlNodeFileError(f"{stem}: {error}") from None
 
-    def _make(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
+    def _make(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Make a CA. Never change the files of a valid CA, because every host of the environment depends on that CA."""
         certificate, key, crl = f"{stem}.pem", f"{stem}.key", f"{stem}.crl"
-        if os.path.exists(certificate) and not (options["replace_expired"] and ca.is_expired(files.read(certificate), _now())):
+        if os.path.exists(certificate) and not (options["replace_expired"] and ca.is_ca_expired(files.read(certificate), _utc_now())):
             return {}
         is_replaced, like = os.path.exists(certificate), f"{options['pki_dir']}/ca.key"
         needs_key = is_replaced or not os.path.exists(key)
         if needs_key:
-            files.check_secret(key, like)  # before the old certificate is moved away
+            files.require_encryptable(key, like)  # before the old certificate is moved away
         if not self._task.check_mode:
             if is_replaced:
-                _archive_certificate(files, certificate, f"{options['pki_dir']}/former.pem")
+                _archive_ca_certificate(files, certificate, f"{options['pki_dir']}/former.pem")
             if needs_key:
-                files.write_secret(key, ca.generate_key(), like)
-            new_certificate = ca.create_ca_certificate(files.read(key), options["environment"], options["days"], _now())
+                files.write_secret(key, ca.generate_private_key_pem(), like)
+            new_certificate = ca.create_ca_certificate(files.read(key), options["environment"], options["days"], _utc_now())
             if os.path.exists(crl):  # if PostgreSQL has a list for one CA, it needs a list for every CA
-                files.write_public(crl, ca.update_crl(ca.load(new_certificate, files.read(key)), None, [], _now()) or b"")
+                files.write_public(crl, ca.update_crl(ca.load_ca(new_certificate, files.read(key)), None, [], _utc_now()) or b"")
             files.write_public(certificate, new_certificate)
         return {"changed": True, "certificate": certificate, "key": key}
 
-    def _issue(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
+    def _issue(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Return the files that the host needs. Empty if it has them already. While the CA's key is lost, the host keeps its
         certificate.
 
         Without a signing request, issue nothing, and only check whether the host has all files. The host's public key in `found` is
         enough for that.
         """
-        now, request, directory = _now(), (options["request"] or "").encode(), options["found_in"]
+        now, request, directory = _utc_now(), (options["request"] or "").encode(), options["found_in"]
         authority = load_certificates(files.read(f"{stem}.pem"))[0]
-        spec = ca.CertificateSpec(options["host"], ca.alternative_names(options["names"]), options["days"])
+        spec = ca.CertificateSpec(options["host"], ca.subject_alternative_names(options["names"]), options["days"])
         host_files = ownership.parse_host_files(options["found"])
         before = {name: host_files.get(f"{directory}/{name}", ownership.HostFile("", b"")) for name in ("server.pem", "ca.pem", "server.key")}
-        if not request and not ca.is_host_key(before["server.key"].content):
+        if not request and not ca.is_host_public_key(before["server.key"].content):
             return {"complete": False}
         current = next(iter(load_certificates(before["server.pem"].content)), None)
-        is_due = ca.needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
+        is_due = ca.certificate_needs_renewal(current, authority, request or before["server.key"].content, spec, options["renew_days"], now)
         keeps_certificate = is_due and current is not None and not os.path.exists(f"{stem}.key")
         is_due = is_due and not keeps_certificate
         if is_due and request and not self._task.check_mode:
-            current = ca.issue(ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
-        certificate = ca.to_pem(current) if current else ""
+            current = ca.issue_certificate(ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
+        certificate = ca.certificate_to_pem(current) if current else ""
         install = _files_to_install(before, {"server.pem": "" if keeps_certificate else certificate, "ca.pem": options["trusted"]})
         is_complete = not (is_due or install)
         if not is_complete and not request:
             return {"complete": False}
-        warning = ca.expiry_warning(authority, options["days"], now)
+        warning = ca.ca_expiry_warning(authority, options["days"], now)
         return {"changed": is_due, "complete": is_complete, "certificate": certificate, "install": install, **({"warnings": [warning]} if warning else {})}
 
-    def _revoke(self, options: dict[str, t.Any], files: ControlFiles, stem: str) -> dict[str, t.Any]:
+    def _revoke(self, options: dict[str, t.Any], files: ControlNodeFiles, stem: str) -> dict[str, t.Any]:
         """Add certificates to the list of revoked ones."""
         path = f"{stem}.crl"
-        revoked = [ca.Revocation(int(each["serial"], 16), _parse_time(each["revoked_at"])) for each in options["revoked"]]
+        revoked = [ca.Revocation(int(each["serial"], 16), _parse_ssod_time(each["revoked_at"])) for each in options["revoked"]]
         if self._task.check_mode and not os.path.exists(f"{stem}.pem"):
             return {"changed": True}  # in a real run, an earlier task makes the CA
-        authority = ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
-        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, revoked, _now())
+        authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
+        crl = ca.update_crl(authority, files.read(path) if os.path.exists(path) else None, revoked, _utc_now())
         if crl is not None and not self._task.check_mode:
             files.write_public(path, crl)
         return {"changed": crl is not None}
@@ -126,12 +126,12 @@ def _files_to_install(before: t.Mapping[str, ownership.HostFile], contents: t.Ma
     ]
 
 
-def _archive_certificate(files: ControlFiles, certificate: str, former: str) -> None:
+def _archive_ca_certificate(files: ControlNodeFiles, certificate: str, former: str) -> None:
     """Move the certificate of a CA to the file of former CAs, which is used to recognize hosts."""
     files.write_public(former, (files.read(former) if os.path.exists(former) else b"") + files.read(certificate))
     os.unlink(certificate)
 
 
-def _parse_time(text: str) -> datetime.datetime:
+def _parse_ssod_time(text: str) -> datetime.datetime:
     """Parse a time that ssod has written, and convert it to UTC."""
     return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).astimezone(datetime.UTC)

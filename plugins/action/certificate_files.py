@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.modules.certificate_files import SPEC, check_files
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.modules.certificate_files import SPEC, check_certificate_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 
 
-class ActionModule(LocalAction):
+class ActionModule(ControlNodeAction):
     _requires_connection = True
     SPEC = SPEC
 
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         if options["remote"]:
             return dict(self._execute_module("holdfast.sso.certificate_files", module_args=options, task_vars=self._task_vars))
         paths = {name: self._find_needle("files", options[name]) for name in ("certificate", "key", "ca")}
-        return check_files(options | paths, files.read)
+        return check_certificate_files(options | paths, files.read)

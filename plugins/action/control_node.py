@@ -12,20 +12,20 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 try:
     from cryptography import x509
-except ImportError:  # LocalAction reports the missing package
+except ImportError:  # ControlNodeAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
 # How the note begins that the role pki (tasks/moved.yml) writes in place of a CA's certificate. The path of the CA follows.
-MOVED_NOTE = b"This is no certificate. The CA of this environment is in "
+CA_MOVED_NOTE = b"This is no certificate. The CA of this environment is in "
 
 
-class ActionModule(LocalAction):
+class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("control_dir", "pki_dir", "passphrase_file")
     SPEC = {
         "environment": {"type": "str", "required": True},
@@ -43,36 +43,36 @@ class ActionModule(LocalAction):
         "is_new": {"type": "bool", "default": False},
     }
 
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         directory = options["control_dir"]
         if ownership.is_read_as_inventory(directory, filter(os.path.isdir, self._task_vars.get("ansible_inventory_sources") or [])):
-            raise ControlFileError(
+            raise ControlNodeFileError(
                 f"Ansible reads {directory} as a part of the inventory, with the passphrase in it: move it to a hidden folder, such as"
                 f" {os.path.join(os.path.dirname(directory), '.holdfast')}, and set sso_control_dir to that"
             )
-        _refuse_if_moved(files, f"{options['pki_dir']}/ca.pem", options["environment"])
+        _refuse_if_ca_moved(files, f"{options['pki_dir']}/ca.pem", options["environment"])
         node = self._inspect_control_node(options, files)
         results = {name: self._task_vars["hostvars"][name].get("__sso_found") for name in options["hosts"]}
         results.update({each["item"]: each for each in options["left_out"] if "item" in each})
         hosts = [
-            _parse_host(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"])
+            _parse_host_result(name, each, is_monitoring_only=name in options["watching"], is_first=name in options["first"])
             for name, each in results.items()
             if each is not None
         ]
-        verdict = ownership.check_ownership(node, hosts)
+        verdict = ownership.check_host_ownership(node, hosts)
         if verdict.refusals:
             return {"failed": True, "msg": list(verdict.refusals)}
         return {"known": list(verdict.known)}
 
     @staticmethod
-    def _inspect_control_node(options: dict[str, t.Any], files: ControlFiles) -> ownership.ControlNode:
+    def _inspect_control_node(options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.ControlNodePki:
         directory, passphrase = options["pki_dir"], options["passphrase_file"]
         required = [f"{directory}/{name}.{kind}" for name in options["authorities"] for kind in ("pem", "key")]
-        known = {digest for name in ("ca", "ca-new", "former") for digest in _read_fingerprints(files, f"{directory}/{name}.pem")} | set(options["known"])
-        unusable = [error for name in options["authorities"] for error in _ca_errors(files, f"{directory}/{name}", options["needs_keys"])]
+        known = {digest for name in ("ca", "ca-new", "former") for digest in _read_ca_fingerprints(files, f"{directory}/{name}.pem")} | set(options["known"])
+        unusable = [error for name in options["authorities"] for error in _unusable_ca_errors(files, f"{directory}/{name}", options["needs_keys"])]
         if options["needs_passphrase"]:
-            unusable += _read_errors(files, passphrase)
-        return ownership.ControlNode(
+            unusable += _unreadable_file_errors(files, passphrase)
+        return ownership.ControlNodePki(
             environment=options["environment"],
             directory=directory,
             known=known,
@@ -84,51 +84,51 @@ class ActionModule(LocalAction):
         )
 
 
-def _refuse_if_moved(files: ControlFiles, path: str, environment: str) -> None:
+def _refuse_if_ca_moved(files: ControlNodeFiles, path: str, environment: str) -> None:
     content = files.read(path) if os.path.exists(path) else b""
-    if content.startswith(MOVED_NOTE):
-        folder = os.path.dirname(os.fsdecode(content.splitlines()[0][len(MOVED_NOTE) :]))
-        raise ControlFileError(
+    if content.startswith(CA_MOVED_NOTE):
+        folder = os.path.dirname(os.fsdecode(content.splitlines()[0][len(CA_MOVED_NOTE) :]))
+        raise ControlNodeFileError(
             f"refused, and nothing was changed: the files of environment {environment} were moved to {folder}. Next: set sso_control_dir to that"
             f" folder. If these hosts are another environment, give it another name in sso_environment. If the old one is gone, delete {path}"
         )
 
 
-def _parse_host(name: str, result: t.Mapping[str, t.Any], **flags: bool) -> ownership.Host:
-    """Create a `Host` from the registered result of the task that has read the host's files."""
+def _parse_host_result(name: str, result: t.Mapping[str, t.Any], **flags: bool) -> ownership.HostTrust:
+    """Create a `HostTrust` from the registered result of the task that has read the host's files."""
     if result.get("rc") != 0:
-        return ownership.Host(name, unreachable_reason=str(result.get("msg") or "it does not answer").strip(), **flags)
-    return ownership.Host.from_output(name, str(result["stdout"]), **flags)
+        return ownership.HostTrust(name, unreachable_reason=str(result.get("msg") or "it does not answer").strip(), **flags)
+    return ownership.HostTrust.from_output(name, str(result["stdout"]), **flags)
 
 
-def _read_fingerprints(files: ControlFiles, path: str) -> list[str]:
+def _read_ca_fingerprints(files: ControlNodeFiles, path: str) -> list[str]:
     """The fingerprints of the CAs in a file. Empty if the file is missing."""
     if not os.path.exists(path):
         return []
     try:
-        return [ownership.fingerprint(each) for each in load_certificates(files.read(path))]
+        return [ownership.certificate_fingerprint(each) for each in load_certificates(files.read(path))]
     except ValueError:
-        raise ControlFileError(f"{path} is damaged: put back the right version. If it is in git, see whether a conflict was left in it") from None
+        raise ControlNodeFileError(f"{path} is damaged: put back the right version. If it is in git, see whether a conflict was left in it") from None
 
 
-def _ca_errors(files: ControlFiles, stem: str, needs_key: bool) -> list[str]:
+def _unusable_ca_errors(files: ControlNodeFiles, stem: str, needs_key: bool) -> list[str]:
     """Why this run cannot issue certificates with a CA."""
-    errors = _read_errors(files, f"{stem}.pem") + (_read_errors(files, f"{stem}.key") if needs_key else [])
+    errors = _unreadable_file_errors(files, f"{stem}.pem") + (_unreadable_file_errors(files, f"{stem}.key") if needs_key else [])
     if not errors and needs_key:
         try:
-            ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
+            ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
         except ca.CaError as error:
             errors = [f"{stem}.key: {error}"]
     return errors + _crl_errors(files, f"{stem}.crl")
 
 
-def _crl_errors(files: ControlFiles, path: str) -> list[str]:
+def _crl_errors(files: ControlNodeFiles, path: str) -> list[str]:
     """Why PostgreSQL could not read a list of revoked certificates. With such a list, PostgreSQL would let nobody in."""
     if not os.path.exists(path):
         return []
     try:
         x509.load_pem_x509_crl(files.read(path))
-    except ControlFileError as error:
+    except ControlNodeFileError as error:
         return [str(error)]
     except ValueError:
         return [
@@ -138,24 +138,24 @@ def _crl_errors(files: ControlFiles, path: str) -> list[str]:
     return []
 
 
-def _read_errors(files: ControlFiles, path: str) -> list[str]:
+def _unreadable_file_errors(files: ControlNodeFiles, path: str) -> list[str]:
     if not os.path.exists(path):
         return [f"missing on this control node: {path}"]
     try:
         files.read(path)
-    except ControlFileError as error:
+    except ControlNodeFileError as error:
         return [str(error)]
     return []
 
 
-def _other_environments_cas(files: ControlFiles, control_dir: str, known: t.Collection[str]) -> dict[str, str]:
+def _other_environments_cas(files: ControlNodeFiles, control_dir: str, known: t.Collection[str]) -> dict[str, str]:
     """The CAs of this control node's other environments, each with its directory."""
     directories = {}
     for parent in dict.fromkeys((os.path.dirname(control_dir), os.path.expanduser("~/.config/holdfast"))):
         for path in glob.glob(f"{glob.escape(parent)}/*/pki/ca*.pem"):
             try:
-                digests = _read_fingerprints(files, path)
-            except (ControlFileError, ValueError):
+                digests = _read_ca_fingerprints(files, path)
+            except (ControlNodeFileError, ValueError):
                 continue  # it belongs to another environment, and does not matter here
             directories.update({digest: os.path.dirname(os.path.dirname(path)) for digest in digests if digest not in known})
     return directories

@@ -13,18 +13,18 @@ import re
 import typing as t
 
 from ansible.errors import AnsibleError
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates, not_after
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 # The names that ssod accepts when it revokes a certificate (VALID_NAME in its core/names.py).
-PROGRAM_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
+PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
 # Matches the host variables whose names and addresses may be in the host's certificate.
-ADDRESS_VARIABLES = re.compile(r"ansible_host|sso_(.*_)?(address|host|names)")
+ADDRESS_VARIABLE_PATTERN = re.compile(r"ansible_host|sso_(.*_)?(address|host|names)")
 
 
-class ActionModule(LocalAction):
+class ActionModule(ControlNodeAction):
     SPEC = {
         "program": {"type": "str", "required": True},
         "servers": {"type": "list", "elements": "str", "required": True},
@@ -37,43 +37,43 @@ class ActionModule(LocalAction):
         "renew_days": {"type": "int", "required": True},
     }
 
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         name, stem = options["program"].lower(), f"{options['pki_dir']}/{options['issuer']}"
-        if not PROGRAM_NAME.fullmatch(name):
-            raise ControlFileError(f"{name!r} cannot be the name of a program: use a DNS name of 1 to 128 letters, digits, and . _ - inside")
+        if not PROGRAM_NAME_PATTERN.fullmatch(name):
+            raise ControlNodeFileError(f"{name!r} cannot be the name of a program: use a DNS name of 1 to 128 letters, digits, and . _ - inside")
         for server in options["servers"]:
-            if name == server.lower() or _is_mentioned(name, self._task_vars["hostvars"][server]):
-                raise ControlFileError(
+            if name == server.lower() or _is_name_of_host(name, self._task_vars["hostvars"][server]):
+                raise ControlNodeFileError(
                     f"refused: {name} is a name of the host {server}, and with a certificate for it, a program could act as that host. Choose another name"
                 )
         missing = [path for path in (f"{stem}.pem", f"{stem}.key") if not os.path.exists(path)]
         if missing:
-            raise ControlFileError(
+            raise ControlNodeFileError(
                 f"this control node does not have the environment's CA (missing: {', '.join(missing)}). Bring the folder from the control node that made"
                 " the environment, or set sso_control_dir to the folder that your team shares (docs/operations/control-node.md)"
             )
         try:
-            return self._issue(name, stem, options, files)
+            return self._issue_certificate(name, stem, options, files)
         except ca.CaError as error:
-            raise ControlFileError(f"{name}: {error}") from None
+            raise ControlNodeFileError(f"{name}: {error}") from None
 
-    def _issue(self, name: str, stem: str, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def _issue_certificate(self, name: str, stem: str, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         """Write the files that are missing, outdated or about to expire. The key stays the same."""
         now = datetime.datetime.now(datetime.UTC)
         key_file, certificate_file, ca_file = (f"{options['directory']}/{each}" for each in ("client.key", "client.pem", "ca.pem"))
-        authority = ca.load(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
+        authority = ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key"))
         new_key = None
         if options["request"]:
             request = files.read(options["request"])
         else:
-            new_key = None if os.path.exists(key_file) else ca.generate_key()
+            new_key = None if os.path.exists(key_file) else ca.generate_private_key_pem()
             request = ca.create_csr(new_key or files.read(key_file))
-        spec = ca.CertificateSpec(name, ca.alternative_names([f"DNS:{name}"]), options["days"], ca.client_usages())
+        spec = ca.CertificateSpec(name, ca.subject_alternative_names([f"DNS:{name}"]), options["days"], ca.client_key_usages())
         current = _read_certificate(certificate_file, files)
-        if current is None or ca.needs_renewal(current, authority.certificate, request, spec, options["renew_days"], now):
-            current = ca.issue(authority, request, spec, now)
+        if current is None or ca.certificate_needs_renewal(current, authority.certificate, request, spec, options["renew_days"], now):
+            current = ca.issue_certificate(authority, request, spec, now)
         trusted = b"\n".join(files.read(f"{options['pki_dir']}/{each}.pem").strip() for each in options["authorities"]) + b"\n"
-        contents = {certificate_file: ca.to_pem(current).encode(), ca_file: trusted}
+        contents = {certificate_file: ca.certificate_to_pem(current).encode(), ca_file: trusted}
         changed = {path: content for path, content in contents.items() if not os.path.exists(path) or files.read(path) != content}
         if not self._task.check_mode:
             if new_key:
@@ -81,29 +81,29 @@ class ActionModule(LocalAction):
             for path, content in changed.items():
                 files.write_public(path, content)
         elif new_key:
-            files.check_secret(key_file, like=f"{stem}.key")
-        warning = ca.expiry_warning(authority.certificate, options["days"], now)
+            files.require_encryptable(key_file, like=f"{stem}.key")
+        warning = ca.ca_expiry_warning(authority.certificate, options["days"], now)
         return {
             "changed": bool(new_key or changed),
             "files": [*([] if options["request"] else [key_file]), *contents],
             "principal": f"certificate:{name}",
-            "expires_on": f"{not_after(current):%Y-%m-%d}",
+            "expires_on": f"{certificate_expiry(current):%Y-%m-%d}",
             "encrypted": not options["request"] and (files.has_password if new_key else files.is_encrypted(key_file)),
             **({"warnings": [warning]} if warning else {}),
         }
 
 
-def _is_mentioned(name: str, variables: t.Mapping[str, t.Any]) -> bool:
-    """Whether one of the host's `ADDRESS_VARIABLES` contains the name. The names in the host's certificate come from these variables."""
+def _is_name_of_host(name: str, variables: t.Mapping[str, t.Any]) -> bool:
+    """Whether one of the host's `ADDRESS_VARIABLE_PATTERN` contains the name. The names in the host's certificate come from these variables."""
     pattern = re.compile(rf"(?<![\w.-]){re.escape(name)}(?![\w.-])", re.IGNORECASE)
-    for variable in filter(ADDRESS_VARIABLES.fullmatch, variables):
+    for variable in filter(ADDRESS_VARIABLE_PATTERN.fullmatch, variables):
         with contextlib.suppress(AnsibleError):  # the value needs facts, which were not gathered
             if pattern.search(str(variables[variable])):
                 return True
     return False
 
 
-def _read_certificate(path: str, files: ControlFiles) -> t.Any:
+def _read_certificate(path: str, files: ControlNodeFiles) -> t.Any:
     """The certificate in a file. None if there is none, or if it is damaged."""
     with contextlib.suppress(ValueError):
         return next(iter(load_certificates(files.read(path))), None) if os.path.exists(path) else None

@@ -13,56 +13,56 @@ import typing as t
 import yaml
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
     FileReader,
-    check_number_variable,
-    check_spelling,
-    check_text_variable,
+    misspelled_name_errors,
+    number_variable_yaml_errors,
+    text_variable_yaml_errors,
 )
 
-ROLES = pathlib.Path(__file__).resolve().parents[2] / "roles"
-TEXT_TYPES = {"str", "path"}
+ROLES_DIR = pathlib.Path(__file__).resolve().parents[2] / "roles"
+TEXT_OPTION_TYPES = {"str", "path"}
 # The values of these variables are yes and no. YAML may read them as true and false, which is no error.
 YES_NO_VARIABLES = {"sso_rotate"}
 # If one of these is empty, the role uses its default.
-MAY_BE_EMPTY = {"sso_cluster_link_address", "sso_database_host"}
+NULLABLE_VARIABLES = {"sso_cluster_link_address", "sso_database_host"}
 # Here, an empty text has a meaning of its own.
-MAY_BE_EMPTY_TEXT = {"sso_alert_runbooks", "sso_backup_passphrase_file", "sso_backup_reminder", "sso_cluster_database_address_resource"}
+EMPTY_TEXT_VARIABLES = {"sso_alert_runbooks", "sso_backup_passphrase_file", "sso_backup_reminder", "sso_cluster_database_address_resource"}
 
-DAY = 86400  # seconds
-CENTURY = 36500  # days
-PORTS = (1, 65535)
+SECONDS_PER_DAY = 86400  # seconds
+DAYS_PER_CENTURY = 36500  # days
+PORT_RANGE = (1, 65535)
 # Variables that only a playbook or a lookup reads.
 NON_ROLE_VARIABLES = {"sso_drill_host", "sso_lookup_socket", "sso_store_host"}
 # The minimum and the maximum of each number.
-LIMITS = {
+VARIABLE_RANGES = {
     "sso_alert_certificate_days": (0, 3650),
-    "sso_alert_master_lost_seconds": (1, DAY),
-    "sso_alert_secret_days": (1, CENTURY),
-    "sso_audit_keep_days": (1, CENTURY),
-    "sso_ca_days": (1, CENTURY),
-    "sso_ca_renew_days": (0, CENTURY),
-    "sso_certificate_days": (1, CENTURY),
-    "sso_certificate_renew_days": (0, CENTURY),
-    "sso_cluster_clock_tolerance": (0, DAY),
-    "sso_cluster_promotion_timeout": (1, DAY),
-    "sso_cluster_start_timeout": (1, DAY),
+    "sso_alert_master_lost_seconds": (1, SECONDS_PER_DAY),
+    "sso_alert_secret_days": (1, DAYS_PER_CENTURY),
+    "sso_audit_keep_days": (1, DAYS_PER_CENTURY),
+    "sso_ca_days": (1, DAYS_PER_CENTURY),
+    "sso_ca_renew_days": (0, DAYS_PER_CENTURY),
+    "sso_certificate_days": (1, DAYS_PER_CENTURY),
+    "sso_certificate_renew_days": (0, DAYS_PER_CENTURY),
+    "sso_cluster_clock_tolerance": (0, SECONDS_PER_DAY),
+    "sso_cluster_promotion_timeout": (1, SECONDS_PER_DAY),
+    "sso_cluster_start_timeout": (1, SECONDS_PER_DAY),
     "sso_cluster_token": (306, 30000),
     "sso_database_max_connections": (4, 262143),  # PostgreSQL reserves three, and accepts no more
-    "sso_database_port": PORTS,
+    "sso_database_port": PORT_RANGE,
     "sso_distribution_timeout": (1, 60),  # as in the API of ssod
     "sso_drill_sample": (1, 2**31 - 1),
-    "sso_event_grace": (0, DAY),
-    "sso_event_port": PORTS,
+    "sso_event_grace": (0, SECONDS_PER_DAY),
+    "sso_event_port": PORT_RANGE,
     "sso_expected_epoch": (0, 2**63 - 1),
     "sso_monitoring_scrape_seconds": (1, 150),  # the alert rules look back for 150 s
-    "sso_port": PORTS,
+    "sso_port": PORT_RANGE,
     "sso_refresh_interval": (1, 3600),
-    "sso_rotate_max_age": (0, CENTURY),
+    "sso_rotate_max_age": (0, DAYS_PER_CENTURY),
     "sso_rotate_rate": (0, 2**31 - 1),
-    "sso_takeover_after": (6, DAY),  # a lost master can act for 6 s
+    "sso_takeover_after": (6, SECONDS_PER_DAY),  # a lost master can act for 6 s
 }
 
 # A function that returns the errors in a variable. It gets the variable's name and value.
@@ -72,7 +72,7 @@ Check = t.Callable[[str, t.Any, FileReader], list[str]]
 def load_variable_specs() -> dict[str, dict[str, t.Any]]:
     """The specification of each variable."""
     specs: dict[str, dict[str, t.Any]] = {}
-    for path in ROLES.glob("*/meta/argument_specs.yml"):
+    for path in ROLES_DIR.glob("*/meta/argument_specs.yml"):
         specification = yaml.load(path.read_text(encoding="utf-8"), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506
         for entry in specification["argument_specs"].values():
             specs.update(entry.get("options") or {})
@@ -81,14 +81,14 @@ def load_variable_specs() -> dict[str, dict[str, t.Any]]:
 
 def choose_yaml_check(option: t.Mapping[str, t.Any]) -> Check | None:
     """Choose the check for a variable by its type. One check is for text, including text in lists and dictionaries. The other is for numbers."""
-    if option["type"] in {*TEXT_TYPES, "dict"} or option.get("elements") in TEXT_TYPES:
-        return check_text_variable
-    return check_number_variable if option["type"] in ("int", "float") else None
+    if option["type"] in {*TEXT_OPTION_TYPES, "dict"} or option.get("elements") in TEXT_OPTION_TYPES:
+        return text_variable_yaml_errors
+    return number_variable_yaml_errors if option["type"] in ("int", "float") else None
 
 
-def range_errors(name: str, value: t.Any) -> list[str]:
+def variable_range_errors(name: str, value: t.Any) -> list[str]:
     """An error for a number that is outside its limits. If the value is not a number, the role's specification refuses it."""
-    minimum, maximum = LIMITS[name]
+    minimum, maximum = VARIABLE_RANGES[name]
     try:
         is_allowed = minimum <= int(value) <= maximum
     except (TypeError, ValueError, OverflowError):
@@ -96,18 +96,18 @@ def range_errors(name: str, value: t.Any) -> list[str]:
     return [] if is_allowed else [f"{name} is {value}: use {minimum} to {maximum}"]
 
 
-def unknown_key_errors(name: str, value: t.Any, known: t.Collection[str]) -> list[str]:
+def unknown_dict_key_errors(name: str, value: t.Any, known: t.Collection[str]) -> list[str]:
     """An error for each key that the role would ignore. `value` is a dictionary, or a list of dictionaries."""
     errors = []
     for each in value if isinstance(value, list) else [value]:
         try:
-            errors += check_spelling(check_type_dict(each), known, f"{name}.")
+            errors += misspelled_name_errors(check_type_dict(each), known, f"{name}.")
         except TypeError:
             continue  # the role's specification refuses it
     return errors
 
 
-def typo_warnings(variables: t.Iterable[str], known: t.Collection[str]) -> list[str]:
+def variable_typo_warnings(variables: t.Iterable[str], known: t.Collection[str]) -> list[str]:
     """A warning for each variable whose name is close to one of ours. This is not an error, because people may have variables of their own."""
     warnings = []
     for name in variables:
@@ -118,22 +118,22 @@ def typo_warnings(variables: t.Iterable[str], known: t.Collection[str]) -> list[
 
 def variables_with_default() -> set[str]:
     """The variables with a default that is not empty. In YAML, `sso_port:` without a value replaces the default with nothing."""
-    defaults = [yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.SafeLoader) for path in ROLES.glob("*/defaults/main.yml")]
-    return {name for each in defaults for name, value in each.items() if value not in ("", [], {})} - MAY_BE_EMPTY
+    defaults = [yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.SafeLoader) for path in ROLES_DIR.glob("*/defaults/main.yml")]
+    return {name for each in defaults for name, value in each.items() if value not in ("", [], {})} - NULLABLE_VARIABLES
 
 
-class ActionModule(LocalAction):
+class ActionModule(ControlNodeAction):
     SPEC = {"hosts": {"type": "list", "elements": "str", "required": True}}
     REQUIRED_PACKAGES = ()
 
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         self._specs, self._with_default = load_variable_specs(), variables_with_default()
         self._empty, self._changed, self._refused = dict[str, None](), dict[str, None](), dict[str, None]()
         self._similar = dict[str, None]()
         # Check the task's own variables too, because `hostvars` lacks the variables that the play sets.
-        self._check(self._task_vars, self._templar.template)
+        self._check_variables(self._task_vars, self._templar.template)
         for host in options["hosts"]:
-            self._check(self._task_vars["hostvars"][host], lambda value: value)
+            self._check_variables(self._task_vars["hostvars"][host], lambda value: value)
         errors = []
         if self._empty:
             names = ", ".join(sorted(self._empty))
@@ -144,21 +144,21 @@ class ActionModule(LocalAction):
             errors.append(f"These variables cannot be used: {'; '.join(self._refused)}. Next: correct them.")
         return {"failed": True, "msg": " ".join(errors)} if errors else {"warnings": list(self._similar)}
 
-    def _check(self, variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> None:
-        self._similar.update(dict.fromkeys(typo_warnings(variables, self._specs.keys() | NON_ROLE_VARIABLES)))
+    def _check_variables(self, variables: t.Mapping[str, t.Any], evaluate: t.Callable[[t.Any], t.Any]) -> None:
+        self._similar.update(dict.fromkeys(variable_typo_warnings(variables, self._specs.keys() | NON_ROLE_VARIABLES)))
         for name in sorted(self._specs.keys() & set(variables)):
             try:
                 value = evaluate(variables[name])
             except AnsibleError:
                 continue  # the value needs the result of a later task
             option = self._specs[name]
-            if name in self._with_default and (value is None or (value == "" and name not in MAY_BE_EMPTY_TEXT)):
+            if name in self._with_default and (value is None or (value == "" and name not in EMPTY_TEXT_VARIABLES)):
                 self._empty[name] = None
                 continue
             check = choose_yaml_check(option)
             if check and name not in YES_NO_VARIABLES:
                 self._changed.update(dict.fromkeys(check(name, value, self._loader.get_text_file_contents)))
-            if name in LIMITS:
-                self._refused.update(dict.fromkeys(range_errors(name, value)))
+            if name in VARIABLE_RANGES:
+                self._refused.update(dict.fromkeys(variable_range_errors(name, value)))
             if option.get("options") and value:
-                self._refused.update(dict.fromkeys(unknown_key_errors(name, value, option["options"])))
+                self._refused.update(dict.fromkeys(unknown_dict_key_errors(name, value, option["options"])))

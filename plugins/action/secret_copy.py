@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._files import mode_error
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import LocalAction
+from ansible_collections.holdfast.sso.plugins.module_utils._files import file_mode_error
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 
 
-class ActionModule(LocalAction):
+class ActionModule(ControlNodeAction):
     """Works like ansible.builtin.copy, but decrypts files differently."""
 
     TRANSFERS_FILES = True
@@ -26,8 +26,8 @@ class ActionModule(LocalAction):
         "mode": {"type": "raw", "default": "0600"},  # not "str": YAML reads 0640 as the number 416, which would become the mode "416"
     }
 
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
-        error = mode_error(options["mode"])
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        error = file_mode_error(options["mode"])
         if error:
             return {"failed": True, "msg": error}
         with files.decrypted_path(self._find_needle("files", options["src"])) as path:

@@ -20,16 +20,16 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
 
-def failed_to_start(result: t.Mapping[str, t.Any]) -> bool:
+def module_failed_to_start(result: t.Mapping[str, t.Any]) -> bool:
     """Whether the module gave no result, because it never started. Ansible then returns what the host has printed."""
     return bool(result.get("failed")) and "module_stderr" in result
 
 
-def add_failure_cause(result: dict[str, t.Any]) -> dict[str, t.Any]:
+def add_start_failure_cause(result: dict[str, t.Any]) -> dict[str, t.Any]:
     """If the module never started, add the reason to Ansible's message: the first line that the host printed."""
     lines = f"{result.get('module_stderr', '')}\n{result.get('module_stdout', '')}".split("\n")
     cause = next((line.strip() for line in lines if line.strip() and "Shared connection to" not in line), "")
-    return {**result, "msg": f"{result.get('msg', 'the module did not start')}: {cause}"} if failed_to_start(result) and cause else result
+    return {**result, "msg": f"{result.get('msg', 'the module did not start')}: {cause}"} if module_failed_to_start(result) and cause else result
 
 
 class ActionModule(ActionBase):
@@ -46,10 +46,10 @@ class ActionModule(ActionBase):
 
     def _run_module(self, task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
         if not self._connection.is_pipelining_enabled():
-            return add_failure_cause(self._execute_module(task_vars=task_vars))
+            return add_start_failure_cause(self._execute_module(task_vars=task_vars))
         try:
             result = self._execute_module(task_vars=task_vars)
-            if not failed_to_start(result):
+            if not module_failed_to_start(result):
                 return result
         except AnsibleConnectionFailure:
             raise
@@ -57,6 +57,6 @@ class ActionModule(ActionBase):
             pass  # sudo may have ended before it asked for the password; if there is another reason, the next attempt reports it
         self._connection.set_option("pipelining", False)
         result = self._execute_module(task_vars=task_vars)
-        if not failed_to_start(result):
+        if not module_failed_to_start(result):
             result["ansible_facts"] = {**result.get("ansible_facts", {}), "sso_pipelining": False}
-        return add_failure_cause(result)
+        return add_start_failure_cause(result)

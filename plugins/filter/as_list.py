@@ -48,14 +48,14 @@ from ansible.errors import AnsibleFilterError
 from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
 
 # A list as in YAML, such as [group:a, group:b].
-_UNQUOTED = re.compile(r"""\s*\[([^\[\]{}"'\u201c\u201d]*)\]\s*""")
+_UNQUOTED_LIST_PATTERN = re.compile(r"""\s*\[([^\[\]{}"'\u201c\u201d]*)\]\s*""")
 
 
 def as_list(value: t.Any) -> list[t.Any]:
     if value is None:
         return []
     if isinstance(value, str):
-        value = _parse_list(value) if value.lstrip().startswith("[") else _split(value)
+        value = _parse_bracketed_list(value) if value.lstrip().startswith("[") else _split_at_commas(value)
     elif isinstance(value, (bool, int, float)):
         value = [value]
     elif isinstance(value, t.Mapping):
@@ -64,16 +64,16 @@ def as_list(value: t.Any) -> list[t.Any]:
     return [part for each in value for part in (split_principals(each) if isinstance(each, str) else [each])]
 
 
-def _split(text: str) -> list[t.Any]:
+def _split_at_commas(text: str) -> list[t.Any]:
     return [part.strip() for part in text.split(",") if part.strip()]
 
 
-def _parse_list(text: str) -> list[t.Any]:
+def _parse_bracketed_list(text: str) -> list[t.Any]:
     for parse in (json.loads, ast.literal_eval):
         with contextlib.suppress(ValueError, SyntaxError):
             return parse(text)
-    if match := _UNQUOTED.fullmatch(text):
-        return _split(match[1])
+    if match := _UNQUOTED_LIST_PATTERN.fullmatch(text):
+        return _split_at_commas(match[1])
     raise AnsibleFilterError(f"expected a list, but this text is not valid JSON: {text}")
 
 

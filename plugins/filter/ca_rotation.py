@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import as_filter
+from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import make_jinja_filter
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import rollover
 
 
 class FilterModule:
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
         return {
-            "ca_step_errors": as_filter(rollover.CaStep, rollover.ca_step_errors),
+            "ca_step_errors": make_jinja_filter(rollover.CaRolloverStep, rollover.ca_step_errors),
             "ca_step_is_due": rollover.ca_step_is_due,
         }

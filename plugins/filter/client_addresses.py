@@ -44,15 +44,15 @@ import typing as t
 
 from ansible.errors import AnsibleFilterError
 
-HOST_NAME = re.compile(r"\.?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*")
+HOST_NAME_PATTERN = re.compile(r"\.?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*")
 
 
-def client_address(text: str) -> str:
+def to_pg_hba_address(text: str) -> str:
     """Convert one address. Raises ValueError."""
     bare = text.strip("[]")
     if not re.search(r"[a-zA-Z]", bare) or ":" in bare or "/" in bare:
         return str(ipaddress.ip_network(bare, strict=False))
-    if not HOST_NAME.fullmatch(text):
+    if not HOST_NAME_PATTERN.fullmatch(text):
         raise ValueError(text)
     return text
 
@@ -61,7 +61,7 @@ def client_addresses(texts: t.Iterable[str]) -> list[str]:
     addresses, invalid = [], []
     for text in (each.strip() for each in texts):
         try:
-            addresses.append(client_address(text))
+            addresses.append(to_pg_hba_address(text))
         except ValueError:
             invalid.append(text)
     if invalid:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import as_filter
+from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import make_jinja_filter
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import environment, recovery, servers
 
 
@@ -16,9 +16,9 @@ class FilterModule:
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
         return {
             "addition_errors": servers.addition_errors,
-            "environment_errors": as_filter(environment.Environment, environment.environment_errors),
+            "environment_errors": make_jinja_filter(environment.EnvironmentPreflight, environment.environment_errors),
             "environment_summary": servers.environment_summary,
-            "recovery_errors": as_filter(recovery.Recovery, recovery.recovery_errors),
+            "recovery_errors": make_jinja_filter(recovery.RecoveryPreflight, recovery.recovery_errors),
             "removal_errors": servers.removal_errors,
             "restart_order": servers.restart_order,
             "secret_backups": recovery.secret_backups,

@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import as_filter
+from ansible_collections.holdfast.sso.plugins.plugin_utils._filter import make_jinja_filter
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight import failover, promotion, servers
 
 
 class FilterModule:
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
         return {
-            "failover_plan": as_filter(failover.Failover, failover.failover_plan),
+            "failover_plan": make_jinja_filter(failover.FailoverPreflight, failover.failover_plan),
             "master_is_active": failover.master_is_active,
-            "promotion_errors": as_filter(promotion.Promotion, promotion.promotion_errors),
+            "promotion_errors": make_jinja_filter(promotion.PromotionPreflight, promotion.promotion_errors),
             "server_states": servers.server_states,
         }

@@ -68,16 +68,21 @@ import typing as t
 
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import flatten_terms, get_field, read_options, ssod_client
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
+    flatten_lookup_terms,
+    require_field_value,
+    set_lookup_options,
+    ssod_client,
+)
 
 
 class LookupModule(LookupBase):
     """The lookup holdfast.sso.config."""
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
-        read_options(self, variables, kwargs)
+        set_lookup_options(self, variables, kwargs)
         with ssod_client(self) as api:
-            return [self._look_up(api, term) for term in flatten_terms(terms)]
+            return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
 
     def _look_up(self, api: t.Any, term: str) -> t.Any:
         application, _unused, name = term.partition("/")
@@ -86,4 +91,4 @@ class LookupModule(LookupBase):
         query = {"reveal": "true"} if self.get_option("reveal") else {}
         response = api.get("applications", application, "config", name, **query)
         field = self.get_option("field")
-        return response["properties"] if field is None else get_field(response["properties"], field, f"configuration {term}")
+        return response["properties"] if field is None else require_field_value(response["properties"], field, f"configuration {term}")

@@ -57,20 +57,25 @@ _raw:
 import typing as t
 
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import flatten_terms, get_field, read_options, ssod_client
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
+    flatten_lookup_terms,
+    require_field_value,
+    set_lookup_options,
+    ssod_client,
+)
 
 
 class LookupModule(LookupBase):
     """The lookup holdfast.sso.credential."""
 
     def run(self, terms: t.Sequence[str], variables: t.Any = None, **kwargs: t.Any) -> list[t.Any]:
-        read_options(self, variables, kwargs)
+        set_lookup_options(self, variables, kwargs)
         with ssod_client(self) as api:
-            return [self._look_up(api, term) for term in flatten_terms(terms)]
+            return [self._look_up(api, term) for term in flatten_lookup_terms(terms)]
 
     def _look_up(self, api: t.Any, application: str) -> t.Any:
         response = api.get("applications", application, "credentials")
         field = self.get_option("field")
         if field is None:
             return {name: response[name] for name in ("external_id", "credentials")}
-        return get_field(response["credentials"], field, f"the mapping of {response['principal']} in {application}")
+        return require_field_value(response["credentials"], field, f"the mapping of {response['principal']} in {application}")

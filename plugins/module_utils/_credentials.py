@@ -27,9 +27,9 @@ from ansible_collections.holdfast.sso.plugins.module_utils._text import (
 )
 
 # Much larger than any passphrase or age identity file, so that a wrong path is noticed before its content is sent.
-MAX_CREDENTIAL_BYTES = 64 * 1024
+MAX_CREDENTIAL_FILE_BYTES = 64 * 1024
 
-PASSPHRASE_SPEC: dict[str, dict[str, t.Any]] = {
+PASSPHRASE_ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     "passphrase": {"type": "str", "no_log": True},
     # The path of a credential is not secret, and errors must be able to name it.
     "passphrase_file": {"type": "path", "no_log": False},
@@ -43,25 +43,27 @@ def backup_credential(module: SsoModule) -> dict[str, str | list[str]]:
     passphrase = _read_passphrase(module)
     if passphrase is not None:
         content, source = passphrase
-        return {"passphrase": _mask(module, parse_passphrase(content, source), source)}
+        return {"passphrase": _require_and_mask_credential(module, parse_passphrase(content, source), source)}
     if module.params.get("identity_file") is not None:
         path = module.params["identity_file"]
-        return {"identity": _mask(module, parse_identity(read_credential(path), path), path)}
+        return {"identity": _require_and_mask_credential(module, parse_age_identity(read_credential_file(path), path), path)}
     if module.params.get("share_files") is not None:
         return {
-            "shares": [_mask(module, decode_credential(read_credential(path), path), path) for path in module.params["share_files"]]
+            "shares": [
+                _require_and_mask_credential(module, decode_credential_file(read_credential_file(path), path), path) for path in module.params["share_files"]
+            ]
         }
     return {}
 
 
-def open_with_credential(module: SsoModule, attempt: t.Callable[[dict[str, str | list[str]]], Result]) -> Result:
+def try_backup_credentials(module: SsoModule, attempt: t.Callable[[dict[str, str | list[str]]], Result]) -> Result:
     """Return the result of `attempt` with the credential that opens the backup.
 
     Earlier versions read some passphrase files differently, so an older backup may need another passphrase from the same file.
     """
     passphrase = _read_passphrase(module)
     legacy_credentials = (
-        [{"passphrase": _mask(module, each, passphrase[1])} for each in legacy_passphrases(passphrase[0])] if passphrase else []
+        [{"passphrase": _require_and_mask_credential(module, each, passphrase[1])} for each in legacy_passphrases(passphrase[0])] if passphrase else []
     )
     try:
         return attempt(backup_credential(module))
@@ -82,65 +84,65 @@ def _read_passphrase(module: SsoModule) -> tuple[bytes, str] | None:
     if module.params.get("passphrase") is not None:
         return module.params["passphrase"].encode("utf-8", "surrogateescape"), "the option passphrase"
     if module.params.get("passphrase_file") is not None:
-        return read_credential(module.params["passphrase_file"]), module.params["passphrase_file"]
+        return read_credential_file(module.params["passphrase_file"]), module.params["passphrase_file"]
     return None
 
 
-def decode_credential(content: bytes, path: str) -> str:
+def decode_credential_file(content: bytes, path: str) -> str:
     """The text of a credential, without the byte-order mark that some editors write before it."""
     try:
         return decode_file(content)
     except NotText as error:
-        raise _credential_error(path, str(error), "save it as UTF-8, or check the path") from None
+        raise _unusable_credential_error(path, str(error), "save it as UTF-8, or check the path") from None
 
 
 def parse_passphrase(content: bytes, path: str) -> str:
     """The only line of a credential, without line ends."""
-    text = decode_credential(content, path)
+    text = decode_credential_file(content, path)
     try:
         return single_line(text) if text.strip() else ""
     except NotText as error:
-        raise _credential_error(path, str(error), "put the credential there, on one line") from None
+        raise _unusable_credential_error(path, str(error), "put the credential there, on one line") from None
 
 
-def parse_identity(content: bytes, path: str) -> str:
+def parse_age_identity(content: bytes, path: str) -> str:
     """The only identity in a file of age-keygen."""
     identities = find_identities(content)
     if not identities:
-        raise _credential_error(
+        raise _unusable_credential_error(
             path, "it is empty, or has other text", f"name a file with a line that begins with {IDENTITY_PREFIX}1"
         )
     if len(identities) > 1:
-        raise _credential_error(path, f"it holds {len(identities)} identities", "name a file with one of them")
+        raise _unusable_credential_error(path, f"it holds {len(identities)} identities", "name a file with one of them")
     return identities[0]
 
 
-def read_credential(path: str) -> bytes:
+def read_credential_file(path: str) -> bytes:
     """Read a private file."""
     try:
         # Open the file before the checks. Otherwise, somebody could replace it between the checks and the reading. Do not block on a FIFO.
         descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     except OSError as error:
         next_step = "put it on the managed host, owned by the user of this task"
-        raise _credential_error(path, os.strerror(error.errno or 0), next_step) from error
+        raise _unusable_credential_error(path, os.strerror(error.errno or 0), next_step) from error
     with os.fdopen(descriptor, "rb") as stream:
         status = os.fstat(descriptor)
         if not stat.S_ISREG(status.st_mode):
-            raise _credential_error(path, "it is not a regular file", "name a file that contains only the credential")
+            raise _unusable_credential_error(path, "it is not a regular file", "name a file that contains only the credential")
         if status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
             mode = format(stat.S_IMODE(status.st_mode), "04o")
-            raise _credential_error(path, f"users other than its owner can access it (mode {mode})", f"chmod 0600 {path}")
-        if status.st_size > MAX_CREDENTIAL_BYTES:
-            raise _credential_error(path, f"{status.st_size} bytes is too large for a credential", "check the path")
+            raise _unusable_credential_error(path, f"users other than its owner can access it (mode {mode})", f"chmod 0600 {path}")
+        if status.st_size > MAX_CREDENTIAL_FILE_BYTES:
+            raise _unusable_credential_error(path, f"{status.st_size} bytes is too large for a credential", "check the path")
         return stream.read()
 
 
-def _mask(module: SsoModule, credential: str, source: str) -> str:
+def _require_and_mask_credential(module: SsoModule, credential: str, source: str) -> str:
     if not credential.strip():
         raise SsodError("invalid-value", f"the credential in {source} is empty", "put it there, or name another")
     module.no_log_values.add(credential)
     return credential
 
 
-def _credential_error(path: str, reason: str, next_step: str) -> SsodError:
+def _unusable_credential_error(path: str, reason: str, next_step: str) -> SsodError:
     return SsodError("credential-unusable", f"the credential in {path} is not usable: {reason}", next_step)

@@ -18,7 +18,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 
-def read_bytes(path: str) -> bytes | None:
+def read_file_if_exists(path: str) -> bytes | None:
     """The content of a file, or None if it does not exist."""
     try:
         with open(path, "rb") as stream:
@@ -26,7 +26,7 @@ def read_bytes(path: str) -> bytes | None:
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise _file_error(path, "read", error) from error
+        raise _unusable_file_error(path, "read", error) from error
 
 
 def sha256_hex(content: bytes | None) -> str | None:
@@ -50,7 +50,7 @@ class StagedFile:
                 os.fsync(stream.fileno())
                 os.posix_fadvise(stream.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         except OSError as error:
-            raise _file_error(self._destination, "written", error) from error
+            raise _unusable_file_error(self._destination, "written", error) from error
 
     def commit(self) -> None:
         """Replace the destination in one step."""
@@ -58,7 +58,7 @@ class StagedFile:
             os.replace(self.path, self._destination)
             _sync_directory(os.path.dirname(self._destination))
         except OSError as error:
-            raise _file_error(self._destination, "replaced", error) from error
+            raise _unusable_file_error(self._destination, "replaced", error) from error
 
 
 @contextlib.contextmanager
@@ -71,7 +71,7 @@ def staged_file(destination: str) -> t.Iterator[StagedFile]:
         # mkstemp creates it with mode 0600 before it has any content.
         descriptor, path = tempfile.mkstemp(prefix="." + os.path.basename(destination) + ".", dir=directory)
     except OSError as error:
-        raise _file_error(destination, "written", error) from error
+        raise _unusable_file_error(destination, "written", error) from error
     os.close(descriptor)
     try:
         yield StagedFile(path, destination)
@@ -80,7 +80,7 @@ def staged_file(destination: str) -> t.Iterator[StagedFile]:
             os.unlink(path)
 
 
-def mode_error(mode: t.Any) -> str | None:
+def file_mode_error(mode: t.Any) -> str | None:
     """Why a mode is probably wrong. Without quotes, YAML reads 0600 as an octal number, but 600 as a decimal one, which is the mode 1130.
 
     Such a number nearly always gives a mode that nobody wants for a file: with special bits, writing without reading, or more rights for
@@ -94,7 +94,7 @@ def mode_error(mode: t.Any) -> str | None:
     return f'mode is the number {mode}, which would be the mode {mode:04o}: write it in quotes, such as "0600"'
 
 
-def set_permissions(module: AnsibleModule, path: str, mode: str) -> bool:
+def set_file_permissions(module: AnsibleModule, path: str, mode: str) -> bool:
     """Set the mode, and the owner and group from the options. Returns whether that is, or would be, a change."""
     changed = module.set_mode_if_different(path, mode, False)
     changed = module.set_owner_if_different(path, module.params["owner"], changed)
@@ -109,7 +109,7 @@ def _sync_directory(directory: str) -> None:
         os.close(descriptor)
 
 
-def _file_error(path: str, operation: str, error: OSError) -> SsodError:
+def _unusable_file_error(path: str, operation: str, error: OSError) -> SsodError:
     return SsodError(
         "file-unusable",
         f"{path} cannot be {operation}: {os.strerror(error.errno) if error.errno else error}",

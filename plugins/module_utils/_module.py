@@ -16,18 +16,18 @@ import dataclasses
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SOCKET, SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import DEFAULT_SSOD_SOCKET, SsodClient, SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
 
 # Python evaluates this line, unlike annotations. `dict[...]` would fail here if the managed host has an old Python.
 Fields = t.Dict[str, t.Any]
 
 # Shorter values are hidden only in their own option, and not in other text. If Ansible masked "5432" or "m1" everywhere, messages would be unreadable.
-MIN_MASKED_LENGTH = 8
+MIN_MASKED_SECRET_LENGTH = 8
 
 
 @dataclasses.dataclass(frozen=True)
-class Plan:
+class ChangePlan:
     """A decision: whether anything changes, and the result as far as it can be predicted."""
 
     changed: bool
@@ -38,10 +38,10 @@ class SsoModule(AnsibleModule):
     """An AnsibleModule with the options socket and caller, access to the API, and readable results."""
 
     def __init__(self, argument_spec: t.Mapping[str, t.Any], returns: str = "", **rules: t.Any) -> None:
-        spec: dict[str, t.Any] = {"socket": {"type": "path", "default": DEFAULT_SOCKET}, "caller": {"type": "str"}}
+        spec: dict[str, t.Any] = {"socket": {"type": "path", "default": DEFAULT_SSOD_SOCKET}, "caller": {"type": "str"}}
         spec.update(argument_spec)
         super().__init__(argument_spec=spec, supports_check_mode=True, **rules)
-        trim_lists(self.params, spec)
+        trim_list_options(self.params, spec)
         self._returns = returns
         self.api = SsodClient(self.params["socket"], self.params["caller"])
 
@@ -59,20 +59,20 @@ class SsoModule(AnsibleModule):
                 tracking_id=error.tracking_id,
             )
 
-    def apply_plan(self, plan: Plan, action: t.Callable[[], t.Any]) -> t.Any:
+    def apply_plan(self, plan: ChangePlan, action: t.Callable[[], t.Any]) -> t.Any:
         """Carry out the plan, and return the new state. In check mode, or if nothing changes, return the predicted state."""
         if self.check_mode or not plan.changed:
             return plan.predicted
         return action()
 
-    def finish(self, decision: Plan, before: Fields, after: Fields, /, result: Fields | None = None, **extra: t.Any) -> None:
+    def exit_with_diff(self, decision: ChangePlan, before: Fields, after: Fields, /, result: Fields | None = None, **extra: t.Any) -> None:
         """End the module. `before` and `after` are public fields for the diff. The module returns `result`, or `after` if there is none."""
         output: Fields = {"changed": decision.changed, self._returns: after if result is None else result, **extra}
         if self._diff:
             output["diff"] = {"before": before, "after": after}
         self.exit_json(**output)
 
-    def report(self, **result: t.Any) -> None:
+    def exit_unchanged(self, **result: t.Any) -> None:
         """End an info module with its result."""
         self.exit_json(changed=False, **result)
 
@@ -88,18 +88,18 @@ class SsoModule(AnsibleModule):
         # Do not mask short values, or text that is also in a public option. `no_log_values` contains only values of this option. If a value
         # is a list, each item is a separate entry there.
         self.no_log_values.difference_update(
-            [value for value in self.no_log_values if len(value) < MIN_MASKED_LENGTH or value in public]
+            [value for value in self.no_log_values if len(value) < MIN_MASKED_SECRET_LENGTH or value in public]
         )
         return values
 
 
-def trim_lists(params: Fields, spec: t.Mapping[str, t.Any]) -> None:
+def trim_list_options(params: Fields, spec: t.Mapping[str, t.Any]) -> None:
     """Read `group:a, group:b` like the filter as_list. Ansible splits such text at its commas, but keeps spaces and empty parts."""
     for name, option in spec.items():
         if option.get("elements") in ("str", "path") and params[name]:
             params[name] = [part.strip() for each in params[name] for part in split_principals(each) if part.strip()]
 
 
-def pick(fields: t.Mapping[str, t.Any] | None, names: t.Iterable[str]) -> Fields:
+def pick_fields(fields: t.Mapping[str, t.Any] | None, names: t.Iterable[str]) -> Fields:
     """The named fields, for a diff. Empty if `fields` is None."""
     return {name: fields.get(name) for name in names} if fields is not None else {}

@@ -17,12 +17,12 @@ from ansible.module_utils.basic import AnsibleModule
 
 def warn_about_unknown_principals(module: AnsibleModule, principals: t.Iterable[str]) -> None:
     """Print one warning that lists all unknown users and groups."""
-    unknown = [each for each in principals if not _is_known(each)]
+    unknown = [each for each in principals if not _is_known_principal(each)]
     if unknown:
         module.warn(f"this host does not know {', '.join(unknown)}, so that grants no access here. Check with `getent group` or `getent passwd`.")
 
 
-def _is_known(principal: str) -> bool:
+def _is_known_principal(principal: str) -> bool:
     kind, _colon, name = principal.partition(":")
     look_up = {"user": pwd.getpwnam, "group": grp.getgrnam}.get(kind)
     try:

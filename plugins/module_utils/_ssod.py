@@ -21,10 +21,10 @@ import socket
 import typing as t
 from urllib.parse import quote, urlencode
 
-DEFAULT_SOCKET = "/run/ssod/ssod.sock"
+DEFAULT_SSOD_SOCKET = "/run/ssod/ssod.sock"
 
 # Long enough for the derivation of a passphrase on a slow host, and short enough for an operator who waits.
-DEFAULT_TIMEOUT = 60.0
+DEFAULT_API_TIMEOUT_SECONDS = 60.0
 
 # The problems which mean that an object does not exist. Any other 404 means that this version of the daemon does not have the path.
 NOT_FOUND_PROBLEMS = frozenset(
@@ -63,12 +63,12 @@ class SsodError(Exception):
 
     def full_message(self) -> str:
         """The whole error on one line, for msg."""
-        parts = [_add_period(self.detail)]
+        parts = [_end_with_period(self.detail)]
         # Some details already contain their conditions.
         remaining = [condition for condition in self.conditions if condition not in self.detail]
-        parts.extend(_add_period(f"({number}) {text}") for number, text in enumerate(remaining, start=1))
+        parts.extend(_end_with_period(f"({number}) {text}") for number, text in enumerate(remaining, start=1))
         if self.next_step:
-            parts.append(_add_period(f"Next: {self.next_step}"))
+            parts.append(_end_with_period(f"Next: {self.next_step}"))
         return " ".join(parts)
 
 
@@ -106,7 +106,7 @@ class SsodClient:
     set `caller`. Only root may do that.
     """
 
-    def __init__(self, socket_path: str = DEFAULT_SOCKET, caller: str | None = None) -> None:
+    def __init__(self, socket_path: str = DEFAULT_SSOD_SOCKET, caller: str | None = None) -> None:
         self._socket_path = socket_path
         self._caller = caller
 
@@ -122,7 +122,7 @@ class SsodClient:
                 return None
             raise
 
-    def post(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_TIMEOUT) -> dict[str, t.Any]:
+    def post(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_API_TIMEOUT_SECONDS) -> dict[str, t.Any]:
         return self._request("POST", segments, body=body, timeout=timeout)
 
     def put(self, *segments: str, body: t.Mapping[str, t.Any], **flags: bool) -> dict[str, t.Any]:
@@ -137,7 +137,7 @@ class SsodClient:
         segments: t.Sequence[str],
         body: t.Mapping[str, t.Any] | None = None,
         query: t.Mapping[str, str] | None = None,
-        timeout: float = DEFAULT_TIMEOUT,
+        timeout: float = DEFAULT_API_TIMEOUT_SECONDS,
     ) -> dict[str, t.Any]:
         try:
             path = "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
@@ -145,7 +145,7 @@ class SsodClient:
             raise SsodError("invalid-value", "a name is not valid Unicode: it has half of a surrogate pair", "nothing was sent; fix it") from None
         target = f"{path}?{urlencode(sorted(query.items()))}" if query else path
         status, content = self._send(method, target, body, timeout)
-        return _parse_response(status, content, f"{method} {target}")
+        return _parse_ssod_response(status, content, f"{method} {target}")
 
     def _send(self, method: str, target: str, body: t.Mapping[str, t.Any] | None, timeout: float) -> tuple[int, bytes]:
         headers = {"Accept": "application/json, application/problem+json"}
@@ -153,13 +153,13 @@ class SsodClient:
         if body is not None:
             headers["Content-Type"] = "application/json"
             payload = json.dumps(body).encode("utf-8")
-        connection = _UnixConnection(self._socket_path, timeout)
+        connection = _UnixHttpConnection(self._socket_path, timeout)
         try:
             try:
-                with impersonate(self._caller):
+                with impersonate_unix_user(self._caller):
                     connection.connect()
             except OSError as error:
-                raise _connection_error(self._socket_path, error) from error
+                raise _ssod_connection_error(self._socket_path, error) from error
             try:
                 connection.request(method, target, body=payload, headers=headers)
                 response = connection.getresponse()
@@ -180,7 +180,7 @@ class SsodClient:
             connection.close()
 
 
-class _UnixConnection(http.client.HTTPConnection):
+class _UnixHttpConnection(http.client.HTTPConnection):
     """HTTP/1.1 over AF_UNIX. HTTP/1.1 requires a Host header, which has no meaning here."""
 
     def __init__(self, socket_path: str, timeout: float) -> None:
@@ -194,7 +194,7 @@ class _UnixConnection(http.client.HTTPConnection):
 
 
 @contextlib.contextmanager
-def impersonate(user: str | None) -> t.Iterator[None]:
+def impersonate_unix_user(user: str | None) -> t.Iterator[None]:
     """While this context is open, the kernel treats this process as that user, with all of the user's groups. Without a user, nothing
     changes.
     """
@@ -227,7 +227,7 @@ def _flags_to_query(flags: t.Mapping[str, bool]) -> dict[str, str]:
     return {name: "true" for name, value in flags.items() if value}
 
 
-def _parse_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
+def _parse_ssod_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
     try:
         document = json.loads(content) if content else {}
     except ValueError:
@@ -244,7 +244,7 @@ def _parse_response(status: int, content: bytes, call: str) -> dict[str, t.Any]:
     return document
 
 
-def _connection_error(path: str, error: OSError) -> SsodUnreachable:
+def _ssod_connection_error(path: str, error: OSError) -> SsodUnreachable:
     running = "is ssod running on this host? systemctl status ssod"
     if isinstance(error, FileNotFoundError):
         return SsodUnreachable("ssod-unreachable", f"there is no socket {path}", running)
@@ -260,6 +260,6 @@ def _connection_error(path: str, error: OSError) -> SsodUnreachable:
     return SsodUnreachable("ssod-unreachable", f"the socket {path} cannot be used: {error} {reason}".rstrip(), running)
 
 
-def _add_period(text: str) -> str:
+def _end_with_period(text: str) -> str:
     text = text.strip()
     return text if text.endswith((".", "!", "?")) else text + "."

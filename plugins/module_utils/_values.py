@@ -19,7 +19,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodErro
 END_OF_SSH_KEY = "-----END OPENSSH PRIVATE KEY-----"
 
 
-def to_strings(option: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
+def require_text_values(option: str, values: t.Mapping[str, t.Any]) -> dict[str, str]:
     """The values as text. Only strings and whole numbers are allowed, because YAML may have changed others."""
     invalid = {name: value for name, value in values.items() if isinstance(value, bool) or not isinstance(value, (str, int))}
     conditions = sorted(f"{name} has no value" if value is None else f"{name} is {type(value).__name__}" for name, value in invalid.items())
@@ -36,13 +36,13 @@ def mark_changed_fields(after: Fields, changes: t.Mapping[str, t.Sequence[str]])
     return {**after, "fields": [f"{field} ({marks[field]})" if field in marks else field for field in after["fields"]]}
 
 
-def values_body(module: SsoModule, option: str) -> Fields:
+def secret_values_body(module: SsoModule, option: str) -> Fields:
     """The member of a request body with the values. Empty if neither the option nor ciphertexts are given."""
     if module.params["ciphertexts"] is not None:
-        return {"ciphertexts": to_strings("ciphertexts", module.params["ciphertexts"])}
+        return {"ciphertexts": require_text_values("ciphertexts", module.params["ciphertexts"])}
     if module.params[option] is None:
         return {}
-    values = to_strings(option, module.pop_secret_values(option))
+    values = require_text_values(option, module.pop_secret_values(option))
     for name in sorted(name for name, value in values.items() if value.endswith(END_OF_SSH_KEY)):
         module.warn(f"{name} is an SSH key without its final newline, which OpenSSH cannot load: pass rstrip=false to the lookup file")
     return {option: values}

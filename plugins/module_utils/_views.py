@@ -16,7 +16,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields
 
 
-def secret_view(response: t.Mapping[str, t.Any]) -> Fields:
+def master_secret_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module master_secret returns for this answer to GET /v1/secret."""
     view = {name: value for name, value in response.items() if name != "keys"}
     # Rename `keys` to `keyring`: in a template, `secret.keys` would be the method that every dictionary has.
@@ -24,7 +24,7 @@ def secret_view(response: t.Mapping[str, t.Any]) -> Fields:
     return {**view, "keyring": response["keys"], "next_key_id": next_key_id, "state": "present" if response["current_key_id"] else "absent"}
 
 
-def master_view(response: t.Mapping[str, t.Any]) -> Fields:
+def master_server_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module master_server returns for this answer to GET /v1/master. An unconfirmed mastership does not count as active."""
     return {**response, "state": "active" if response["mastership"] == "active" else "inactive"}
 
@@ -39,19 +39,19 @@ def application_view(response: t.Mapping[str, t.Any]) -> Fields:
     return {**response, "state": "present"}
 
 
-def role_view(response: t.Mapping[str, t.Any]) -> Fields:
+def sso_role_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module sso_role returns for this role from GET /v1/roles."""
     return {name: response[name] for name in ("role", "members", "configured")}
 
 
-def config_view(response: t.Mapping[str, t.Any]) -> Fields:
+def application_config_view(response: t.Mapping[str, t.Any]) -> Fields:
     """What the module application_config_info returns for this configuration. Masked values are left out."""
     masked = list(response["masked"])
     properties = {name: value for name, value in response["properties"].items() if name not in masked}
     return {**response, "properties": properties, "masked": masked, "state": "present"}
 
 
-def mapping_view(application: str, response: t.Mapping[str, t.Any]) -> Fields:
+def credential_mapping_view(application: str, response: t.Mapping[str, t.Any]) -> Fields:
     """What the module credential_mapping returns for this mapping: the names of the credentials that are set, but no value."""
     return {"application": application, **response, "state": "present"}
 

@@ -225,7 +225,7 @@ plan:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
 from ansible_collections.holdfast.sso.plugins.module_utils._views import application_view
@@ -261,21 +261,21 @@ SPEC: dict[str, t.Any] = {
     "data_loss": {"type": "str", "choices": ["refuse", "accept"], "default": "refuse"},
 }
 # Always send these fields, because the daemon resets them if a request lacks them. Other missing fields keep their value.
-ALWAYS_SENT: Fields = {"description": "", "contact": "", "administrators": [], "users": [], "fields": []}
-SENT_IF_SET = ("enabled", "type")
+APPLICATION_BODY_DEFAULTS: Fields = {"description": "", "contact": "", "administrators": [], "users": [], "fields": []}
+OPTIONAL_APPLICATION_FIELDS = ("enabled", "type")
 
 
-def absent_application(name: str) -> Fields:
+def absent_application_view(name: str) -> Fields:
     """An application that does not exist."""
     return {"name": name, "state": "absent"}
 
 
-def request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> Fields:
+def application_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> Fields:
     """The wanted state of the application. Options that are missing keep their value. With `if_version`, the daemon refuses the change if
     somebody else has changed the application in the meantime.
     """
-    body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in ALWAYS_SENT.items()}
-    body.update({name: params[name] for name in SENT_IF_SET if params[name] is not None})
+    body = {name: before.get(name, default) if params[name] is None else params[name] for name, default in APPLICATION_BODY_DEFAULTS.items()}
+    body.update({name: params[name] for name in OPTIONAL_APPLICATION_FIELDS if params[name] is not None})
     flags = {name: value for name, value in (params["flags"] or {}).items() if value is not None}
     if flags:
         body["flags"] = flags
@@ -291,24 +291,24 @@ class ApplicationChange:
         self._params = params
         self.summary: Fields = {"changes": [], "destroys": []}
 
-    def plan(self) -> Plan:
+    def plan(self) -> ChangePlan:
         """Get the plan. If the change would be refused, this fails too, so that check mode is correct."""
         if self._params["state"] == "absent":
             if self._before["state"] == "absent":
-                return Plan(changed=False, predicted=self._before)
+                return ChangePlan(changed=False, predicted=self._before)
             self.summary = {"changes": ["the application is deleted"], "destroys": self._delete(dry_run=True)}
-            return Plan(changed=True, predicted=absent_application(self._before["name"]))
+            return ChangePlan(changed=True, predicted=absent_application_view(self._before["name"]))
         after = self._put(dry_run=True)
-        return Plan(bool(self.summary["changes"]), after)
+        return ChangePlan(bool(self.summary["changes"]), after)
 
     def apply(self) -> Fields:
         if self._params["state"] == "absent":
             self._delete(dry_run=False)
-            return absent_application(self._before["name"])
+            return absent_application_view(self._before["name"])
         return self._put(dry_run=False)
 
     def _put(self, dry_run: bool) -> Fields:
-        response = self._api.put("applications", self._before["name"], body=request_body(self._before, self._params), dry_run=dry_run)
+        response = self._api.put("applications", self._before["name"], body=application_request_body(self._before, self._params), dry_run=dry_run)
         self.summary = response.pop("plan")
         return application_view(response)
 
@@ -319,7 +319,7 @@ class ApplicationChange:
 
 def find_application(api: SsodClient, name: str) -> Fields:
     response = api.find("applications", name)
-    return absent_application(name) if response is None else application_view(response)
+    return absent_application_view(name) if response is None else application_view(response)
 
 
 def main() -> None:
@@ -330,7 +330,7 @@ def main() -> None:
         plan = change.plan()
         after = module.apply_plan(plan, change.apply)
         warn_about_unknown_principals(module, [*(after.get("administrators") or ()), *(after.get("users") or ())])
-        module.finish(plan, before, after, plan=change.summary)
+        module.exit_with_diff(plan, before, after, plan=change.summary)
 
 
 if __name__ == "__main__":

@@ -111,8 +111,8 @@ changes:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
-from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, values_body
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
@@ -121,10 +121,10 @@ SPEC: dict[str, t.Any] = {
     "ciphertexts": {"type": "dict", "no_log": False},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
 }
-CHANGE_KINDS = ("added", "changed", "removed")
+CONFIG_CHANGE_KINDS = ("added", "changed", "removed")
 
 
-def find_config(configs: t.Iterable[t.Mapping[str, t.Any]], application: str, name: str) -> Fields:
+def find_application_config(configs: t.Iterable[t.Mapping[str, t.Any]], application: str, name: str) -> Fields:
     """The configuration with this name: the names of its fields, or `absent`."""
     identity = {"application": application, "name": name}
     for config in configs:
@@ -133,33 +133,33 @@ def find_config(configs: t.Iterable[t.Mapping[str, t.Any]], application: str, na
     return {**identity, "state": "absent"}
 
 
-def field_names(values: Fields) -> list[str]:
+def config_field_names(values: Fields) -> list[str]:
     """The names of the fields that have values in a request body."""
     return sorted(field for member in values.values() for field in member)
 
 
-def predicted_response(fields: t.Iterable[str]) -> Fields:
+def predict_new_config_response(fields: t.Iterable[str]) -> Fields:
     """The daemon's answer for a new configuration."""
     return {"version": 1, "changes": {"added": sorted(fields), "changed": [], "removed": []}}
 
 
-def plan_present(before: Fields, response: t.Mapping[str, t.Any], fields: t.Iterable[str]) -> Plan:
+def plan_config_write(before: Fields, response: t.Mapping[str, t.Any], fields: t.Iterable[str]) -> ChangePlan:
     """What the daemon has changed or, in check mode, would change. Creating an empty configuration is a change too."""
-    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in CHANGE_KINDS)
+    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in CONFIG_CHANGE_KINDS)
     after = {**before, "state": "present", "version": response["version"], "fields": sorted(fields)}
-    return Plan(changed, after)
+    return ChangePlan(changed, after)
 
 
-def plan_absent(before: Fields) -> Plan:
+def plan_config_deletion(before: Fields) -> ChangePlan:
     """Delete the configuration, if it exists."""
-    return Plan(before["state"] != "absent", {**pick(before, ("application", "name")), "state": "absent"})
+    return ChangePlan(before["state"] != "absent", {**pick_fields(before, ("application", "name")), "state": "absent"})
 
 
-def write_config(module: SsoModule, before: Fields, values: Fields, application_exists: bool) -> dict[str, t.Any]:
+def write_application_config(module: SsoModule, before: Fields, values: Fields, application_exists: bool) -> dict[str, t.Any]:
     """Write the configuration. The daemon compares the values; in check mode it does nothing else. Stored values are never read here."""
     if module.check_mode and not application_exists:
         module.warn(f"the application {before['application']} is absent: check mode expects an earlier task to create it")
-        return predicted_response(field_names(values))
+        return predict_new_config_response(config_field_names(values))
     # Send the version, so that a change by somebody else in the meantime is not overwritten.
     body = {**values, "if_version": before.get("version", 0)}
     address = ("applications", before["application"], "config", before["name"])
@@ -175,18 +175,18 @@ def main() -> None:
     )
     with module.reporting_errors():
         application, name = module.params["application"], module.params["name"]
-        values = values_body(module, "properties")
+        values = secret_values_body(module, "properties")
         listing = module.api.find("applications", application, "config")
-        before = find_config(listing["configs"] if listing else (), application, name)
+        before = find_application_config(listing["configs"] if listing else (), application, name)
         if module.params["state"] == "present":
-            response = write_config(module, before, values, application_exists=listing is not None)
-            plan = plan_present(before, response, field_names(values))
+            response = write_application_config(module, before, values, application_exists=listing is not None)
+            plan = plan_config_write(before, response, config_field_names(values))
             diff_after, changes = mark_changed_fields(plan.predicted, response["changes"]), response["changes"]
         else:
-            plan = plan_absent(before)
+            plan = plan_config_deletion(before)
             module.apply_plan(plan, lambda: module.api.delete("applications", application, "config", name))
             diff_after, changes = plan.predicted, {"added": [], "changed": [], "removed": before.get("fields", [])}
-        module.finish(plan, before, diff_after, result=plan.predicted, changes=changes)
+        module.exit_with_diff(plan, before, diff_after, result=plan.predicted, changes=changes)
 
 
 if __name__ == "__main__":

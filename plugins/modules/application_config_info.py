@@ -79,10 +79,10 @@ configs:
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import config_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import application_config_view
 
 
-def read_configs(api: SsodClient, application: str, name: str | None) -> list[Fields]:
+def read_application_configs(api: SsodClient, application: str, name: str | None) -> list[Fields]:
     """All existing configurations. If one is deleted between the list and the reading, it is left out."""
     if name is not None:
         names = [name]
@@ -90,13 +90,13 @@ def read_configs(api: SsodClient, application: str, name: str | None) -> list[Fi
         listing = api.find("applications", application, "config")
         names = [config["name"] for config in listing["configs"]] if listing else []
     configs = [api.find("applications", application, "config", each) for each in names]
-    return [config_view(config) for config in configs if config is not None]
+    return [application_config_view(config) for config in configs if config is not None]
 
 
 def main() -> None:
     module = SsoModule({"application": {"type": "str", "required": True}, "name": {"type": "str"}})
     with module.reporting_errors():
-        module.report(configs=read_configs(module.api, module.params["application"], module.params["name"]))
+        module.exit_unchanged(configs=read_application_configs(module.api, module.params["application"], module.params["name"]))
 
 
 if __name__ == "__main__":

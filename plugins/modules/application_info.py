@@ -64,7 +64,7 @@ def read_applications(api: SsodClient, name: str | None) -> list[Fields]:
 def main() -> None:
     module = SsoModule({"name": {"type": "str"}})
     with module.reporting_errors():
-        module.report(applications=read_applications(module.api, module.params["name"]))
+        module.exit_unchanged(applications=read_applications(module.api, module.params["name"]))
 
 
 if __name__ == "__main__":

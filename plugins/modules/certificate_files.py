@@ -107,7 +107,7 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def check_files(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) -> dict[str, t.Any]:
+def check_certificate_files(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) -> dict[str, t.Any]:
     """The result of the module, on the host or on the control node. `read` raises OSError if a file cannot be read."""
     files, unreadable = [], []
     for option in ("certificate", "key", "ca"):
@@ -115,18 +115,18 @@ def check_files(options: t.Mapping[str, t.Any], read: t.Callable[[str], bytes]) 
             files.append(validate.PemFile(options[option], read(options[option])))
         except OSError as error:
             unreadable.append(f"{options[option]} cannot be read: {error.strerror}")
-    requirements = validate.Requirements(options["server_name"], options["database_login"], options["reached_at"], options["usages"])
+    requirements = validate.CertificateRequirements(options["server_name"], options["database_login"], options["reached_at"], options["usages"])
     errors = (
         unreadable
         or validate.certificate_errors(*files, requirements, datetime.datetime.now(datetime.timezone.utc))
-        or _openssl_errors(files[0], files[2], requirements.usages)
+        or _openssl_verify_errors(files[0], files[2], requirements.usages)
     )
     if errors:
         return {"failed": True, "msg": "; ".join(["refused, and nothing was installed: the certificate that you provided cannot be used", *errors])}
     return {}
 
 
-def _openssl_errors(certificate: validate.PemFile, ca_file: validate.PemFile, usages: t.Sequence[str]) -> list[str]:
+def _openssl_verify_errors(certificate: validate.PemFile, ca_file: validate.PemFile, usages: t.Sequence[str]) -> list[str]:
     """What else OpenSSL refuses, such as a name for which the CA must not issue certificates. Certificates are public, so they can be in temporary files."""
     openssl = shutil.which("openssl")
     if openssl is None:
@@ -146,7 +146,7 @@ def _openssl_errors(certificate: validate.PemFile, ca_file: validate.PemFile, us
     return [f"OpenSSL refuses {certificate.path}: {reason}{hint if 'subtree' in reason else ''}" for reason in dict.fromkeys(reasons)]
 
 
-def _read(path: str) -> bytes:
+def _read_file_bytes(path: str) -> bytes:
     with open(path, "rb") as stream:
         return stream.read()
 
@@ -157,7 +157,7 @@ def main() -> None:
         if module.check_mode:
             module.exit_json(changed=False, skipped=True, msg="Python's cryptography is not installed here yet: the files cannot be checked")
         module.fail_json(msg=missing_required_lib("cryptography"))
-    result = check_files(module.params, _read)
+    result = check_certificate_files(module.params, _read_file_bytes)
     if result:
         module.fail_json(**result)
     module.exit_json(changed=False)

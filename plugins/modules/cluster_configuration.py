@@ -143,17 +143,17 @@ import xml.etree.ElementTree as ET
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.cib import (
-    Change,
+    CibChange,
     CibError,
-    apply_changes,
-    format_diff,
-    mask_secrets,
-    obsolete_elements,
-    parse_desired,
-    plan_absent,
-    plan_present,
+    cib_with_changes,
+    format_cib_diff,
+    mask_cib_secrets,
+    obsolete_cib_elements,
+    parse_desired_cib,
+    plan_cib_removals,
+    plan_cib_updates,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.compat import adapt_to_cluster, placement_constraints
+from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.compat import adapt_cib_to_cluster, find_placement_constraints
 
 SPEC: dict[str, t.Any] = {
     # `xml` contains the parameters of fence devices, so it must not be in a result or a log.
@@ -165,15 +165,15 @@ SPEC: dict[str, t.Any] = {
     "wait": {"type": "int", "default": 60},
 }
 # Exit codes of Pacemaker's tools (crm_exit_t).
-EXIT_INVALID_CONFIG = 78
-EXIT_NOT_CONNECTED = 102
-EXIT_OUTDATED = 103
-EXIT_NO_QUORUM = 106
-EXIT_TIMEOUT = 124
-MAX_ATTEMPTS = 20
+CRM_EXIT_INVALID_CONFIG = 78
+CRM_EXIT_NOT_CONNECTED = 102
+CRM_EXIT_OUTDATED_CIB = 103
+CRM_EXIT_NO_QUORUM = 106
+CRM_EXIT_TIMEOUT = 124
+MAX_CIB_PUSH_ATTEMPTS = 20
 
 
-class Cluster:
+class PacemakerTools:
     """Pacemaker's tools on this member."""
 
     def __init__(self, module: AnsibleModule) -> None:
@@ -185,12 +185,12 @@ class Cluster:
             raise CibError([f"{command[0]} is not installed here"], "run this on a member of the cluster (Debian: pacemaker-cli-utils)")
         return self._module.run_command([tool, *command[1:]], data=data, environ_update={"LC_ALL": "C", **(environment or {})})
 
-    def read(self) -> ET.Element:
-        """The whole CIB. It contains a version, by which `push` notices changes by others."""
+    def read_cib(self) -> ET.Element:
+        """The whole CIB. It contains a version, by which `push_cib` notices changes by others."""
         code, out, err = self.run("cibadmin", "--query")
         if code != 0:
-            errors = ["the cluster is not running on this host" if code == EXIT_NOT_CONNECTED else "the configuration cannot be read"]
-            raise CibError(errors, f"see `systemctl status corosync pacemaker` here (cibadmin: {_last_line(err or out)})")
+            errors = ["the cluster is not running on this host" if code == CRM_EXIT_NOT_CONNECTED else "the configuration cannot be read"]
+            raise CibError(errors, f"see `systemctl status corosync pacemaker` here (cibadmin: {_last_message_line(err or out)})")
         cib = ET.fromstring(out)
         if cib.get("have-quorum") != "1":
             raise CibError(
@@ -200,7 +200,7 @@ class Cluster:
         return cib
 
     @contextlib.contextmanager
-    def temporary_files(self, *trees: ET.Element) -> t.Iterator[list[str]]:
+    def temporary_xml_files(self, *trees: ET.Element) -> t.Iterator[list[str]]:
         """Write each tree to a file that only its owner can read, while the programs need it."""
         paths = []
         try:
@@ -214,47 +214,47 @@ class Cluster:
             for path in paths:
                 os.unlink(path)
 
-    def push(self, cib: ET.Element, new: ET.Element) -> bool:
+    def push_cib(self, cib: ET.Element, new: ET.Element) -> bool:
         """Replace `cib` with `new`; in check mode only in a copy. Returns False if the CIB has changed since it was read."""
-        with self.temporary_files(cib, new) as (old_path, new_path):
+        with self.temporary_xml_files(cib, new) as (old_path, new_path):
             code, patch, err = self.run("crm_diff", "--original", old_path, "--new", new_path)
             if code not in (0, 1):
-                raise CibError([f"crm_diff could not compare: {mask_secrets(_last_line(err), new)}"], "report this")
+                raise CibError([f"crm_diff could not compare: {mask_cib_secrets(_last_message_line(err), new)}"], "report this")
             # In check mode, the same program changes a copy, so that it refuses what it would refuse in a real run.
             target = {"CIB_file": old_path} if self._module.check_mode else None
             code, out, err = self.run("cibadmin", "--patch", "--xml-pipe", data=patch, environment=target)
-            if code == EXIT_INVALID_CONFIG:
+            if code == CRM_EXIT_INVALID_CONFIG:
                 _code, out, err = self.run("crm_verify", "--xml-file", new_path)
-                raise CibError(_schema_errors(mask_secrets(out + err, cib, new)), "correct the template that it comes from. Nothing was changed")
-        if code == EXIT_NO_QUORUM:
+                raise CibError(_cib_schema_errors(mask_cib_secrets(out + err, cib, new)), "correct the template that it comes from. Nothing was changed")
+        if code == CRM_EXIT_NO_QUORUM:
             raise CibError(["the cluster lost its quorum meanwhile"], "see `corosync-quorumtool`. Nothing was changed")
-        if code not in (0, EXIT_OUTDATED):
-            raise CibError([f"cibadmin refused: {mask_secrets(_last_line(err or out), cib, new)}"], "see `crm_mon -1` here. Nothing was changed")
+        if code not in (0, CRM_EXIT_OUTDATED_CIB):
+            raise CibError([f"cibadmin refused: {mask_cib_secrets(_last_message_line(err or out), cib, new)}"], "see `crm_mon -1` here. Nothing was changed")
         return code == 0
 
-    def wait(self, seconds: int) -> None:
+    def wait_until_idle(self, seconds: int) -> None:
         """Wait until the cluster has nothing left to do."""
         code, out, err = self.run("crm_resource", "--wait", f"--timeout={seconds}s")
         if code != 0:
             pending = [line.strip() for line in (out + "\n" + err).splitlines() if line.strip().startswith("Action")]
             what = "the cluster has the new configuration, but has not finished applying it"
-            why = f" after {seconds} s" if code == EXIT_TIMEOUT else f": {_last_line(err or out)}"
+            why = f" after {seconds} s" if code == CRM_EXIT_TIMEOUT else f": {_last_message_line(err or out)}"
             raise CibError([what + why, *pending], "see `crm_mon -1rf`; run this again when the cause is removed")
 
-    def clean_up(self, names: t.Iterable[str]) -> bool:
+    def forget_deleted_resources(self, names: t.Iterable[str]) -> bool:
         """Remove what the cluster remembers about deleted resources: their history, and the transient attributes that are named after
         them. Returns whether there was anything to remove.
         """
         cib = ET.fromstring(self.run("cibadmin", "--query")[1])
         existing = {element.get("id") for element in cib.iterfind("configuration/resources//primitive")}
-        commands = [command for name in names if name not in existing for command in cleanup_commands(cib.find("status"), name)]
+        commands = [command for name in names if name not in existing for command in resource_cleanup_commands(cib.find("status"), name)]
         if not self._module.check_mode:
             for command in commands:
                 self.run(*command)
         return bool(commands)
 
 
-def cleanup_commands(status: ET.Element, name: str) -> t.Iterator[list[str]]:
+def resource_cleanup_commands(status: ET.Element, name: str) -> t.Iterator[list[str]]:
     """The commands that remove what the cluster remembers about a resource."""
     if any(row.get("id") == name for row in status.iter("lrm_resource")):
         yield ["crm_resource", "--refresh", "--force", "--resource", name]
@@ -264,72 +264,72 @@ def cleanup_commands(status: ET.Element, name: str) -> t.Iterator[list[str]]:
                 yield ["attrd_updater", "--delete", "--name", f"master-{name}", "--node", node.get("uname", "")]
 
 
-def _last_line(text: str) -> str:
+def _last_message_line(text: str) -> str:
     lines = [line.strip() for line in text.splitlines() if line.strip() and not line.lstrip().startswith(("<", "0", "1"))]
     return lines[-1] if lines else "no message"
 
 
-def _schema_errors(text: str) -> list[str]:
+def _cib_schema_errors(text: str) -> list[str]:
     """The sentences about the schema, from a longer output. The first one is the closest to the cause."""
     sentences = [line.split("validity error :")[-1].strip() for line in text.splitlines() if line.strip()]
     errors = [line for line in sentences if re.search(r"expect|Invalid|Element|attribute|content|failed to validate", line)]
     return [f"Pacemaker's schema refuses it: {line}" for line in errors[:3]] or ["Pacemaker's schema refuses it"]
 
 
-def configure(cluster: Cluster, plan: t.Callable[[ET.Element], list[Change]]) -> list[Change]:
+def configure_cluster(cluster: PacemakerTools, plan: t.Callable[[ET.Element], list[CibChange]]) -> list[CibChange]:
     """Read the configuration, plan the changes and make them. Start again if somebody else has changed the configuration meanwhile."""
-    for _attempt in range(MAX_ATTEMPTS):
-        cib = cluster.read()
+    for _attempt in range(MAX_CIB_PUSH_ATTEMPTS):
+        cib = cluster.read_cib()
         changes = plan(cib)
-        if not changes or cluster.push(cib, apply_changes(cib, changes)):
+        if not changes or cluster.push_cib(cib, cib_with_changes(cib, changes)):
             return changes
-    raise CibError([f"the configuration changed during each of {MAX_ATTEMPTS} attempts"], "find out what keeps changing it, and run this again")
+    raise CibError([f"the configuration changed during each of {MAX_CIB_PUSH_ATTEMPTS} attempts"], "find out what keeps changing it, and run this again")
 
 
-def plan_changes(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[Change]:
+def plan_cib_changes(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[CibChange]:
     """The changes that these options need in a cluster with this CIB."""
     existing = cib.find("configuration")
-    desired = parse_desired(params["xml"])
+    desired = parse_desired_cib(params["xml"])
     if params["state"] == "absent":
-        return plan_absent(existing, desired)
-    desired = adapt_to_cluster(desired, cib, params["nodes"], params["properties"])
-    obsolete = obsolete_elements(parse_desired(params["owned"], "owned"), desired)
+        return plan_cib_removals(existing, desired)
+    desired = adapt_cib_to_cluster(desired, cib, params["nodes"], params["properties"])
+    obsolete = obsolete_cib_elements(parse_desired_cib(params["owned"], "owned"), desired)
     if params["nodes"]:
         resources = {element.get("id") for element in desired.iterfind("resources/*")}
         constraint_ids = {element.get("id") for element in desired.iterfind("constraints/*")}
-        stale = [element for element in placement_constraints(existing, resources) if element.get("id") not in constraint_ids]
+        stale = [element for element in find_placement_constraints(existing, resources) if element.get("id") not in constraint_ids]
         ET.SubElement(obsolete, "constraints").extend(stale)
-    return plan_present(existing, desired, params["properties"]) + plan_absent(existing, obsolete)
+    return plan_cib_updates(existing, desired, params["properties"]) + plan_cib_removals(existing, obsolete)
 
 
-def check_options(params: t.Mapping[str, t.Any]) -> None:
-    parse_desired(params["xml"])
-    owned = parse_desired(params["owned"], "owned")
+def require_valid_cib_options(params: t.Mapping[str, t.Any]) -> None:
+    parse_desired_cib(params["xml"])
+    owned = parse_desired_cib(params["owned"], "owned")
     if params["state"] == "absent" and (params["properties"] or len(owned)):
         raise CibError(["properties or owned are given with state=absent"], "give them with state=present; a property is never removed here")
 
 
-def removed_resources(params: t.Mapping[str, t.Any], changes: t.Sequence[Change]) -> list[str]:
+def removed_resource_ids(params: t.Mapping[str, t.Any], changes: t.Sequence[CibChange]) -> list[str]:
     """The ids of the removed primitives, which the cluster may still remember."""
     removed = [change.before for change in changes if change.action == "remove" and change.section == "resources"]
     if params["state"] == "absent" and not changes:
         # An earlier run may have removed these resources. If it was interrupted or did not wait, the cluster still remembers them.
-        removed = parse_desired(params["xml"]).findall("resources/*")
+        removed = parse_desired_cib(params["xml"]).findall("resources/*")
     return [part.get("id", "") for element in removed for part in element.iter("primitive")]
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     params = module.params
-    cluster = Cluster(module)
+    cluster = PacemakerTools(module)
     try:
-        check_options(params)
-        changes = configure(cluster, lambda cib: plan_changes(cib, params))
+        require_valid_cib_options(params)
+        changes = configure_cluster(cluster, lambda cib: plan_cib_changes(cib, params))
         should_wait = changes and params["wait"] and not module.check_mode
         if should_wait:
-            cluster.wait(params["wait"])
-        removed = removed_resources(params, changes) if should_wait or not changes else []
-        is_cleaned_up = bool(removed) and cluster.clean_up(removed)
+            cluster.wait_until_idle(params["wait"])
+        removed = removed_resource_ids(params, changes) if should_wait or not changes else []
+        is_cleaned_up = bool(removed) and cluster.forget_deleted_resources(removed)
     except CibError as refusal:
         module.fail_json(msg=f"{refusal}. Next: {refusal.next_step}.", faults=refusal.errors, next=refusal.next_step)
     result: dict[str, t.Any] = {
@@ -337,7 +337,7 @@ def main() -> None:
         "changes": [{"action": change.action, "section": change.section, "id": change.id} for change in changes],
     }
     if module._diff:
-        result["diff"] = format_diff(changes)
+        result["diff"] = format_cib_diff(changes)
     module.exit_json(**result)
 
 

@@ -149,15 +149,15 @@ changes:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, values_body
-from ansible_collections.holdfast.sso.plugins.module_utils._views import mapping_view
+from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
+from ansible_collections.holdfast.sso.plugins.module_utils._views import credential_mapping_view
 
-KEY_FIELDS = ("application", "principal")
-PUBLIC_FIELDS = (
-    *KEY_FIELDS,
+MAPPING_KEY_FIELDS = ("application", "principal")
+PUBLIC_MAPPING_FIELDS = (
+    *MAPPING_KEY_FIELDS,
     "state",
     "external_id",
     "position",
@@ -167,7 +167,7 @@ PUBLIC_FIELDS = (
     "fields",
     "version",
 )
-CHANGE_KINDS = ("added", "changed", "removed", "mapping")
+MAPPING_CHANGE_KINDS = ("added", "changed", "removed", "mapping")
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
     "principal": {"type": "str", "required": True},
@@ -186,10 +186,10 @@ def find_mapping(module: SsoModule) -> Fields:
     mapping = module.api.find("applications", application, "mappings", principal)
     if mapping is None:
         return {"application": application, "principal": principal, "state": "absent"}
-    return pick(mapping_view(application, mapping), PUBLIC_FIELDS)
+    return pick_fields(credential_mapping_view(application, mapping), PUBLIC_MAPPING_FIELDS)
 
 
-def request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], values: t.Mapping[str, t.Any]) -> Fields:
+def mapping_request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], values: t.Mapping[str, t.Any]) -> Fields:
     """The wanted state of the mapping. Missing options keep their value, or get the default of a new mapping."""
     external_id = params["external_id"] if params["external_id"] is not None else before.get("external_id")
     if external_id is None:
@@ -210,7 +210,7 @@ def request_body(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any], v
     }
 
 
-def predicted_response(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any]) -> Fields:
+def predict_new_mapping_response(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any]) -> Fields:
     """What the daemon would answer for a new mapping. In check mode, it cannot answer while the application does not exist."""
     fields = sorted(body.get("credentials") or body.get("ciphertexts") or ())
     disabled = body["disabled_by_administrator"]
@@ -228,15 +228,15 @@ def predicted_response(before: t.Mapping[str, t.Any], body: t.Mapping[str, t.Any
     }
 
 
-def plan_present(before: Fields, response: t.Mapping[str, t.Any]) -> Plan:
+def plan_mapping_write(before: Fields, response: t.Mapping[str, t.Any]) -> ChangePlan:
     """What the daemon has changed or, in check mode, would change."""
-    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in CHANGE_KINDS)
-    return Plan(changed, pick(mapping_view(before["application"], response), PUBLIC_FIELDS))
+    changed = before["state"] == "absent" or any(response["changes"][kind] for kind in MAPPING_CHANGE_KINDS)
+    return ChangePlan(changed, pick_fields(credential_mapping_view(before["application"], response), PUBLIC_MAPPING_FIELDS))
 
 
-def plan_absent(before: Fields) -> Plan:
+def plan_mapping_deletion(before: Fields) -> ChangePlan:
     """Delete the mapping, if it exists."""
-    return Plan(before["state"] != "absent", {**pick(before, KEY_FIELDS), "state": "absent"})
+    return ChangePlan(before["state"] != "absent", {**pick_fields(before, MAPPING_KEY_FIELDS), "state": "absent"})
 
 
 def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
@@ -244,27 +244,27 @@ def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]
     application, principal = before["application"], before["principal"]
     if module.check_mode and before["state"] == "absent" and module.api.find("applications", application) is None:
         module.warn(f"the application {application} is absent: check mode expects an earlier task to create it")
-        return predicted_response(before, body)
+        return predict_new_mapping_response(before, body)
     return module.api.put("applications", application, "mappings", principal, body=body, dry_run=module.check_mode)
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="mapping", mutually_exclusive=[("credentials", "ciphertexts")])
     with module.reporting_errors():
-        values = values_body(module, "credentials")
+        values = secret_values_body(module, "credentials")
         before = find_mapping(module)
         if module.params["state"] == "present":
-            response = write_mapping(module, before, request_body(before, module.params, values))
+            response = write_mapping(module, before, mapping_request_body(before, module.params, values))
             warn_about_unknown_principals(module, [before["principal"]])
-            plan, changes = plan_present(before, response), response["changes"]
+            plan, changes = plan_mapping_write(before, response), response["changes"]
             diff_after = mark_changed_fields(plan.predicted, changes)
         else:
-            plan = plan_absent(before)
+            plan = plan_mapping_deletion(before)
             address = ("applications", before["application"], "mappings", before["principal"])
             module.apply_plan(plan, lambda: module.api.delete(*address))
             diff_after = plan.predicted
             changes = {"added": [], "changed": [], "removed": before.get("fields", []), "mapping": []}
-        module.finish(plan, before, diff_after, result=plan.predicted, changes=changes)
+        module.exit_with_diff(plan, before, diff_after, result=plan.predicted, changes=changes)
 
 
 if __name__ == "__main__":

@@ -65,15 +65,15 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import mapping_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import credential_mapping_view
 
 # The daemon returns at most this many mappings at once.
-PAGE_SIZE = 1000
+MAPPINGS_PER_PAGE = 1000
 
 
 def list_mappings(api: SsodClient, application: str, external_id: str | None) -> t.Iterator[t.Mapping[str, t.Any]]:
     """Yield all mappings, page by page. Yields nothing if the application does not exist."""
-    query = {"limit": str(PAGE_SIZE)}
+    query = {"limit": str(MAPPINGS_PER_PAGE)}
     if external_id is not None:
         query["external_id"] = external_id
     while True:
@@ -89,9 +89,9 @@ def list_mappings(api: SsodClient, application: str, external_id: str | None) ->
 def read_mappings(api: SsodClient, application: str, principal: str | None, external_id: str | None) -> list[Fields]:
     """The mapping of a principal, if it exists, or all matching mappings."""
     if principal is None:
-        return [mapping_view(application, each) for each in list_mappings(api, application, external_id)]
+        return [credential_mapping_view(application, each) for each in list_mappings(api, application, external_id)]
     mapping = api.find("applications", application, "mappings", principal)
-    return [] if mapping is None else [mapping_view(application, mapping)]
+    return [] if mapping is None else [credential_mapping_view(application, mapping)]
 
 
 def main() -> None:
@@ -101,7 +101,7 @@ def main() -> None:
     )
     with module.reporting_errors():
         filters = (module.params["application"], module.params["principal"], module.params["external_id"])
-        module.report(mappings=read_mappings(module.api, *filters))
+        module.exit_unchanged(mappings=read_mappings(module.api, *filters))
 
 
 if __name__ == "__main__":

@@ -122,14 +122,14 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
-    DesiredSettings,
-    ServerState,
+    DesiredPostgresSettings,
+    PostgresState,
     files_needing_reload,
-    is_file_ignored,
-    parse_state,
-    settings_errors,
+    is_settings_file_ignored,
+    parse_postgres_state,
+    postgres_settings_errors,
+    postgres_settings_warnings,
     settings_needing_restart,
-    settings_warnings,
 )
 
 SPEC: dict[str, t.Any] = {
@@ -140,10 +140,10 @@ SPEC: dict[str, t.Any] = {
     "database": {"type": "str", "required": True},
     "state": {"type": "str", "choices": ["compared", "loaded"], "default": "compared"},
 }
-FILE_SETTINGS = ("config_file", "hba_file", "ident_file", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file")
+POSTGRES_PATH_SETTINGS = ("config_file", "hba_file", "ident_file", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file")
 # The views pg_file_settings, pg_hba_file_rules and pg_ident_file_mappings read the files as they are now.
 # For a setting that needs a restart, "could not be applied" is not an error.
-STATE_QUERY = """SELECT json_build_object(
+POSTGRES_STATE_QUERY = """SELECT json_build_object(
   'settings', (SELECT json_agg(json_build_object('name', name, 'value', setting, 'context', context)) FROM pg_settings WHERE name IN (%s)),
   'lines', (SELECT json_agg(json_build_object('file', sourcefile, 'line', sourceline, 'name', name, 'value', setting) ORDER BY seqno)
             FROM pg_file_settings),
@@ -160,8 +160,8 @@ STATE_QUERY = """SELECT json_build_object(
 # Whether a database that already has the name of the SSO database belongs to another program: it has tables, but not ours.
 FOREIGN_DATABASE_QUERY = """SELECT to_regclass('public.master_key') IS NULL
   AND EXISTS (SELECT FROM pg_tables WHERE schemaname !~ '^pg_' AND schemaname <> 'information_schema')"""
-TIMEOUT = 60.0  # seconds for a start, which may include a recovery, and for a reload
-POLL_INTERVAL = 0.1
+POSTGRES_WAIT_SECONDS = 60.0  # seconds for a start, which may include a recovery, and for a reload
+POSTGRES_POLL_SECONDS = 0.1
 
 
 class PostgreSQL:
@@ -172,7 +172,7 @@ class PostgreSQL:
         self._binaries = binaries
         self.data_directory = data_directory
 
-    def _address(self) -> list[str] | None:
+    def _listening_address(self) -> list[str] | None:
         """The address on which PostgreSQL listens now, which its files may no longer contain. None if PostgreSQL does not run."""
         try:
             with open(os.path.join(self.data_directory, "postmaster.pid"), encoding="utf-8") as file:
@@ -184,23 +184,23 @@ class PostgreSQL:
 
     def is_running(self, *, must_answer: bool) -> bool:
         """Whether PostgreSQL accepts connections. Wait while it starts. If it does not answer then, `must_answer` makes the module fail."""
-        deadline = time.monotonic() + TIMEOUT
+        deadline = time.monotonic() + POSTGRES_WAIT_SECONDS
         while time.monotonic() < deadline:
-            address = self._address()
+            address = self._listening_address()
             if address is None:
                 return False
             if self._module.run_command([os.path.join(self._binaries, "pg_isready"), "--quiet", *address])[0] == 0:
                 return True
-            time.sleep(POLL_INTERVAL)  # between two checks
+            time.sleep(POSTGRES_POLL_SECONDS)  # between two checks
         if must_answer:
-            self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
+            self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {POSTGRES_WAIT_SECONDS:g} s: see its log (pg_lsclusters names it)")
         return False  # for example a standby that waits for its primary; its own role handles that
 
     def query(self, sql: str, database: str = "postgres") -> str:
         """The answer in English, whatever the host's language is."""
         environment = {"LC_ALL": "C.UTF-8", "PGCLIENTENCODING": "UTF8", "PGCONNECT_TIMEOUT": "10"}
         environment["PGOPTIONS"] = "-c lc_messages=C -c statement_timeout=0"
-        psql = [os.path.join(self._binaries, "psql"), "-XAtq", "--no-password", "--dbname", database, *(self._address() or [])]
+        psql = [os.path.join(self._binaries, "psql"), "-XAtq", "--no-password", "--dbname", database, *(self._listening_address() or [])]
         code, out, err = self._module.run_command([*psql, "--command", sql], environ_update=environment)
         if code != 0:
             self._module.fail_json(
@@ -210,7 +210,7 @@ class PostgreSQL:
         return out
 
 
-def _change_times(paths: t.Iterable[str]) -> dict[str, float]:
+def _file_change_times(paths: t.Iterable[str]) -> dict[str, float]:
     """When each file was last changed or renamed. Missing files are left out."""
     times = {}
     for path in paths:
@@ -221,7 +221,7 @@ def _change_times(paths: t.Iterable[str]) -> dict[str, float]:
     return times
 
 
-def _file_contains(path: str, part: str) -> bool:
+def _file_contains_file(path: str, part: str) -> bool:
     """Whether a file contains the whole text of another one."""
     try:
         with open(path, encoding="utf-8") as file, open(part, encoding="utf-8") as part_file:
@@ -240,57 +240,57 @@ def _is_port_in_use(port: int) -> bool:
     return False
 
 
-def read_state(postgresql: PostgreSQL, desired: DesiredSettings) -> tuple[ServerState, dict[str, t.Any]]:
+def read_postgres_state(postgresql: PostgreSQL, desired: DesiredPostgresSettings) -> tuple[PostgresState, dict[str, t.Any]]:
     """The state of PostgreSQL, and the complete answer to the query."""
-    names = ", ".join(f"'{name}'" for name in sorted({*desired.settings, *FILE_SETTINGS}))
-    row = json.loads(postgresql.query(STATE_QUERY % names))
+    names = ", ".join(f"'{name}'" for name in sorted({*desired.settings, *POSTGRES_PATH_SETTINGS}))
+    row = json.loads(postgresql.query(POSTGRES_STATE_QUERY % names))
     effective = {each["name"]: each["value"] for each in row["settings"]}
     # A deleted file changes the time of its directory.
     files = {os.path.dirname(desired.file), *glob.glob(os.path.join(os.path.dirname(desired.file), "*.conf"))}
-    files |= {os.path.join(postgresql.data_directory, effective[name]) for name in FILE_SETTINGS if effective[name]}
+    files |= {os.path.join(postgresql.data_directory, effective[name]) for name in POSTGRES_PATH_SETTINGS if effective[name]}
     state = dataclasses.replace(
-        parse_state(row, time.time(), _change_times(files)),
-        trusts_our_ca=_file_contains(effective["ssl_ca_file"], desired.settings.get("ssl_ca_file", "")),
+        parse_postgres_state(row, time.time(), _file_change_times(files)),
+        trusts_our_ca=_file_contains_file(effective["ssl_ca_file"], desired.settings.get("ssl_ca_file", "")),
         port_is_taken=effective["port"] != desired.settings["port"] and _is_port_in_use(int(desired.settings["port"])),
     )
-    if desired.database in state.databases and is_file_ignored(state, desired):
+    if desired.database in state.databases and is_settings_file_ignored(state, desired):
         state = dataclasses.replace(state, name_is_taken=postgresql.query(FOREIGN_DATABASE_QUERY, desired.database).strip() == "t")
     return state, row
 
 
-def reload_settings(module: AnsibleModule, postgresql: PostgreSQL, before: ServerState, desired: DesiredSettings) -> ServerState:
+def reload_postgres_settings(module: AnsibleModule, postgresql: PostgreSQL, before: PostgresState, desired: DesiredPostgresSettings) -> PostgresState:
     """Make PostgreSQL read its files, and wait until it has read them."""
     postgresql.query("SELECT pg_reload_conf()")
-    deadline = time.monotonic() + TIMEOUT
-    while (state := read_state(postgresql, desired)[0]).loaded_at == before.loaded_at:
+    deadline = time.monotonic() + POSTGRES_WAIT_SECONDS
+    while (state := read_postgres_state(postgresql, desired)[0]).loaded_at == before.loaded_at:
         if time.monotonic() >= deadline:
-            module.fail_json(msg=f"PostgreSQL did not read its files within {TIMEOUT:g} s: see its log (pg_lsclusters names it)")
-        time.sleep(POLL_INTERVAL)  # between two checks
+            module.fail_json(msg=f"PostgreSQL did not read its files within {POSTGRES_WAIT_SECONDS:g} s: see its log (pg_lsclusters names it)")
+        time.sleep(POSTGRES_POLL_SECONDS)  # between two checks
     return state
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     params = module.params
-    desired = DesiredSettings({name: str(value) for name, value in params["settings"].items()}, params["file"], params["database"])
+    desired = DesiredPostgresSettings({name: str(value) for name, value in params["settings"].items()}, params["file"], params["database"])
     postgresql = PostgreSQL(module, params["data_directory"], params["binaries"])
     if not postgresql.is_running(must_answer=params["state"] == "loaded"):
         module.exit_json(changed=False, running=False)
-    state, row = read_state(postgresql, desired)
-    errors = settings_errors(state, desired)
+    state, row = read_postgres_state(postgresql, desired)
+    errors = postgres_settings_errors(state, desired)
     unloaded_files = files_needing_reload(state)
     changed = bool(unloaded_files or settings_needing_restart(state, desired))
     if params["state"] == "loaded":
         errors += row["faults"] or []
-        if not module.check_mode and is_file_ignored(state, desired):
+        if not module.check_mode and is_settings_file_ignored(state, desired):
             errors.append(f"{state.effective['config_file']} does not read {desired.file}: add the line include_dir = 'conf.d' to it")
     if errors:
         module.fail_json(msg=f"this PostgreSQL cannot hold the SSO database as it is: {'; '.join(errors)}", refusals=errors)
     if params["state"] == "loaded":
         changed = bool(unloaded_files)
         if unloaded_files and not module.check_mode:
-            state = reload_settings(module, postgresql, state, desired)
-    for warning in settings_warnings(state, desired):
+            state = reload_postgres_settings(module, postgresql, state, desired)
+    for warning in postgres_settings_warnings(state, desired):
         module.warn(warning)
     module.exit_json(
         changed=changed,

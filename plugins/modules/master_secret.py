@@ -153,9 +153,9 @@ import datetime
 import time
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._views import secret_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import master_secret_view
 
 SPEC: dict[str, t.Any] = {
     "state": {"type": "str", "choices": ["present", "prepared", "rotated", "renewed"], "default": "present"},
@@ -165,114 +165,119 @@ SPEC: dict[str, t.Any] = {
     "rate": {"type": "int", "default": 12000},
     "seconds": {"type": "int", "default": 30},
 }
-DIFF_FIELDS = ("state", "current_key_id", "next_key_id")
-BATCH_SIZE = 250
+SECRET_DIFF_FIELDS = ("state", "current_key_id", "next_key_id")
+REENCRYPTION_BATCH_SIZE = 250
 
 
-def plan_secret(before: t.Mapping[str, t.Any]) -> Plan:
+def plan_secret_generation(before: t.Mapping[str, t.Any]) -> ChangePlan:
     """Generate a secret if there is none. Its key id cannot be predicted. An existing secret is never changed."""
     if before["state"] == "present":
-        return Plan(changed=False, predicted=before)
+        return ChangePlan(changed=False, predicted=before)
     predicted: Fields = {**before, "state": "present"}
-    return Plan(changed=True, predicted=predicted)
+    return ChangePlan(changed=True, predicted=predicted)
 
 
-def plan_preparation(before: t.Mapping[str, t.Any], max_age: int | None, now: datetime.datetime) -> Plan:
+def plan_next_secret(before: t.Mapping[str, t.Any], max_age: int | None, now: datetime.datetime) -> ChangePlan:
     """Nothing changes if the master already has a next secret, or if the current secret is young enough."""
-    require_secret(before)
+    require_master_secret(before)
     has_next = before["next_key_id"] in before["held_key_ids"]
-    is_recent = max_age is not None and now - parse_time(before["generated_at"]) < datetime.timedelta(days=max_age)
-    return Plan(changed=not has_next and (before["next_key_id"] is not None or not is_recent), predicted=before)
+    is_recent = max_age is not None and now - parse_ssod_time(before["generated_at"]) < datetime.timedelta(days=max_age)
+    return ChangePlan(changed=not has_next and (before["next_key_id"] is not None or not is_recent), predicted=before)
 
 
-def plan_rotation(before: t.Mapping[str, t.Any]) -> Plan:
+def plan_secret_rotation(before: t.Mapping[str, t.Any]) -> ChangePlan:
     """Something changes if there is a next secret."""
-    require_secret(before)
+    require_master_secret(before)
     if before["next_key_id"] is None:
-        return Plan(changed=False, predicted=before)
-    return Plan(changed=True, predicted={**before, "current_key_id": before["next_key_id"], "next_key_id": None})
+        return ChangePlan(changed=False, predicted=before)
+    return ChangePlan(changed=True, predicted={**before, "current_key_id": before["next_key_id"], "next_key_id": None})
 
 
-def require_secret(before: t.Mapping[str, t.Any]) -> None:
+def require_master_secret(before: t.Mapping[str, t.Any]) -> None:
     """Raises SsodError if there is no secret to rotate."""
     if before["state"] != "present":
         raise SsodError("no-secret", "the environment has no master secret", "generate it with state=present, or site.yml")
 
 
-def parse_time(text: str) -> datetime.datetime:
+def parse_ssod_time(text: str) -> datetime.datetime:
     """Parse a time of the daemon: RFC 3339 in whole seconds, UTC."""
     return datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%SZ").replace(tzinfo=datetime.timezone.utc)
 
 
-def rotation_progress(api: SsodClient, **extra: t.Any) -> Fields:
+def fetch_rotation_progress(api: SsodClient, **extra: t.Any) -> Fields:
     """The progress of the rotation, as the module returns it."""
     defaults: Fields = {"renewed": 0, "seconds": 0.0, "damaged": [], "servers": []}
     return {"left": api.get("secret", "rotation")["left"], **defaults, **extra}
 
 
-def generate(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
+def ensure_master_secret(module: SsoModule, before: Fields) -> tuple[ChangePlan, Fields, Fields]:
     """Generate the secret. Like the functions for the other states, it returns the plan, the secret afterwards, and further results."""
-    plan = plan_secret(before)
-    return plan, module.apply_plan(plan, lambda: secret_view(module.api.post("secret", "generate", body={}))), {}
+    plan = plan_secret_generation(before)
+    return plan, module.apply_plan(plan, lambda: master_secret_view(module.api.post("secret", "generate", body={}))), {}
 
 
-def prepare(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
+def ensure_next_secret(module: SsoModule, before: Fields) -> tuple[ChangePlan, Fields, Fields]:
     """Make sure that there is a next secret."""
-    plan = plan_preparation(before, module.params["max_age"], datetime.datetime.now(datetime.timezone.utc))
+    plan = plan_next_secret(before, module.params["max_age"], datetime.datetime.now(datetime.timezone.utc))
 
     def act() -> Fields:
         module.api.post("secret", "rotation", "prepare", body={})
-        return secret_view(module.api.get("secret"))
+        return master_secret_view(module.api.get("secret"))
 
-    return plan, module.apply_plan(plan, act), {"rotation": rotation_progress(module.api)}
+    return plan, module.apply_plan(plan, act), {"rotation": fetch_rotation_progress(module.api)}
 
 
-def rotate(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
+def ensure_secret_rotated(module: SsoModule, before: Fields) -> tuple[ChangePlan, Fields, Fields]:
     """Make the next secret current. Even in check mode, ask whether every server has that secret."""
-    plan = plan_rotation(before)
+    plan = plan_secret_rotation(before)
     servers = []
     if plan.changed:
         timeout = module.params["timeout"]
         body = {"without": module.params["without"], "timeout": timeout, "dry_run": module.check_mode}
         # The daemon asks all servers at the same time. The additional seconds are for its own answer.
         servers = module.api.post("secret", "rotation", "switch", body=body, timeout=timeout + 30)["servers"]
-    after = module.apply_plan(plan, lambda: secret_view(module.api.get("secret")))
-    return plan, after, {"rotation": rotation_progress(module.api, servers=servers)}
+    after = module.apply_plan(plan, lambda: master_secret_view(module.api.get("secret")))
+    return plan, after, {"rotation": fetch_rotation_progress(module.api, servers=servers)}
 
 
-def renew(module: SsoModule, before: Fields) -> tuple[Plan, Fields, Fields]:
+def ensure_values_reencrypted(module: SsoModule, before: Fields) -> tuple[ChangePlan, Fields, Fields]:
     """Re-encrypt values under the current secret, until all are done or the time is up."""
-    require_secret(before)
-    rotation = rotation_progress(module.api)
-    plan = Plan(rotation["left"] > 0, {**rotation, "left": 0})
-    return plan, before, {"rotation": module.apply_plan(plan, lambda: renew_values(module))}
+    require_master_secret(before)
+    rotation = fetch_rotation_progress(module.api)
+    plan = ChangePlan(rotation["left"] > 0, {**rotation, "left": 0})
+    return plan, before, {"rotation": module.apply_plan(plan, lambda: reencrypt_in_batches(module))}
 
 
-def renew_values(module: SsoModule) -> Fields:
+def reencrypt_in_batches(module: SsoModule) -> Fields:
     """Re-encrypt values at the wanted rate, until all are done or the time is up."""
     api, rate, started = module.api, module.params["rate"], time.monotonic()
     renewed, damaged, after = 0, [], None
     while True:
-        batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": BATCH_SIZE})
+        batch = api.post("secret", "rotation", "renew", body={"after": after, "limit": REENCRYPTION_BATCH_SIZE})
         renewed += batch["renewed"]
         damaged += batch["damaged"]
         after = batch["last"]
         if after is None or time.monotonic() - started > module.params["seconds"]:
-            return rotation_progress(api, renewed=renewed, damaged=damaged, seconds=round(time.monotonic() - started, 1))
+            return fetch_rotation_progress(api, renewed=renewed, damaged=damaged, seconds=round(time.monotonic() - started, 1))
         if rate:
             # Sleep long enough to keep to the rate, so that others can use the database.
             time.sleep(max(0.0, started + renewed / rate - time.monotonic()))
 
 
-STATE_HANDLERS = {"present": generate, "prepared": prepare, "rotated": rotate, "renewed": renew}
+SECRET_STATE_HANDLERS = {
+    "present": ensure_master_secret,
+    "prepared": ensure_next_secret,
+    "rotated": ensure_secret_rotated,
+    "renewed": ensure_values_reencrypted,
+}
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="secret")
     with module.reporting_errors():
-        before = secret_view(module.api.get("secret"))
-        plan, after, extra = STATE_HANDLERS[module.params["state"]](module, before)
-        module.finish(plan, pick(before, DIFF_FIELDS), pick(after, DIFF_FIELDS), result=after, **extra)
+        before = master_secret_view(module.api.get("secret"))
+        plan, after, extra = SECRET_STATE_HANDLERS[module.params["state"]](module, before)
+        module.exit_with_diff(plan, pick_fields(before, SECRET_DIFF_FIELDS), pick_fields(after, SECRET_DIFF_FIELDS), result=after, **extra)
 
 
 if __name__ == "__main__":

@@ -142,19 +142,19 @@ import os
 import platform
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_SPEC, backup_credential
+from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_ARGUMENT_SPEC, backup_credential
 from ansible_collections.holdfast.sso.plugins.module_utils._files import (
-    mode_error,
-    read_bytes,
-    set_permissions,
+    file_mode_error,
+    read_file_if_exists,
+    set_file_permissions,
     sha256_hex,
     staged_file,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, impersonate
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, impersonate_unix_user
 
 SPEC: dict[str, t.Any] = {
-    **PASSPHRASE_SPEC,
+    **PASSPHRASE_ARGUMENT_SPEC,
     "path": {"type": "path", "required": True},
     "recipients": {"type": "list", "elements": "str"},
     "reminder": {"type": "str"},
@@ -163,10 +163,10 @@ SPEC: dict[str, t.Any] = {
     "owner": {"type": "str"},
     "group": {"type": "str"},
 }
-CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "recipients"]
+BACKUP_CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "recipients"]
 
 
-def backup_spec(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
+def desired_backup(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
     """The wanted backup, from the options and the defaults that depend on the host."""
     path = os.path.abspath(params["path"])
     return {
@@ -179,7 +179,7 @@ def backup_spec(params: t.Mapping[str, t.Any], hostname: str) -> Fields:
     }
 
 
-def parse_metadata(content: bytes | None) -> Fields:
+def parse_backup_metadata(content: bytes | None) -> Fields:
     """The description beside the backup. Empty if it is missing or unreadable."""
     try:
         metadata = json.loads(content or b"{}")
@@ -197,7 +197,7 @@ def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str 
         "the file is not the recorded backup": sha256 is not None and sha256 != recorded.get("sha256"),
         "its metadata file is missing or belongs to another backup": sha256 is not None and sha256 != metadata.get("sha256"),
         "it has a different current secret": sha256 is not None and metadata.get("current_key_id") != secret["current_key_id"],
-        "it does not hold every key": not _key_ids(secret) <= set(metadata.get("key_ids") or ()),
+        "it does not hold every key": not _keyring_key_ids(secret) <= set(metadata.get("key_ids") or ()),
         "its reminder is different": (metadata.get("reminder") or "") != spec["reminder"],
         "its protection is different": metadata.get("protection") != spec["protection"],
         "it is for other recipients": (metadata.get("recipients") or []) != spec["recipients"],
@@ -205,10 +205,10 @@ def reasons_for_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str 
     return [reason for reason, applies in reasons.items() if applies]
 
 
-def plan_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, reasons: list[str]) -> Plan:
+def plan_backup(secret: t.Mapping[str, t.Any], spec: Fields, sha256: str | None, reasons: list[str]) -> ChangePlan:
     """Make a backup if there is a reason. Its SHA-256 cannot be predicted."""
-    predicted = backup_view(spec, None if reasons else sha256, secret["current_key_id"], _key_ids(secret))
-    return Plan(bool(reasons), {**predicted, "reasons": reasons})
+    predicted = backup_view(spec, None if reasons else sha256, secret["current_key_id"], _keyring_key_ids(secret))
+    return ChangePlan(bool(reasons), {**predicted, "reasons": reasons})
 
 
 def backup_view(spec: Fields, sha256: str | None, key_id: str | None, key_ids: t.Iterable[str]) -> Fields:
@@ -217,7 +217,7 @@ def backup_view(spec: Fields, sha256: str | None, key_id: str | None, key_ids: t
     return {**fields, "sha256": sha256, "current_key_id": key_id, "key_ids": sorted(key_ids)}
 
 
-def check_passphrase(module: SsoModule, spec: Fields, sha256: str) -> list[str]:
+def check_backup_passphrase(module: SsoModule, spec: Fields, sha256: str) -> list[str]:
     """Test whether the passphrase still opens the backup. If not, return this as a reason for a new backup.
 
     A backup for `recipients` cannot be tested without a private key. For such a backup, `reasons_for_backup` compares the recipients. In check mode,
@@ -228,7 +228,7 @@ def check_passphrase(module: SsoModule, spec: Fields, sha256: str) -> list[str]:
         return []
     try:
         verification = {**backup_credential(module), "place": spec["place"], "record": False}
-        verify(module.api, spec["path"], sha256, verification)
+        verify_backup_file(module.api, spec["path"], sha256, verification)
     except SsodError as error:
         if error.problem != "wrong-passphrase":
             raise
@@ -250,21 +250,21 @@ def make_backup(module: SsoModule, spec: Fields) -> Fields:
     with staged_file(spec["path"]) as backup_file, staged_file(spec["about_path"]) as metadata_file:
         backup_file.write(base64.b64decode(response["backup"]))
         metadata_file.write(json.dumps(metadata, indent=2, sort_keys=True).encode("utf-8") + b"\n")
-        set_permissions(module, backup_file.path, module.params["mode"])
-        set_permissions(module, metadata_file.path, "0644")
+        set_file_permissions(module, backup_file.path, module.params["mode"])
+        set_file_permissions(module, metadata_file.path, "0644")
         # An older backup may still be at this path. Replace it only after the new one was tested.
-        verify(module.api, backup_file.path, response["about"]["sha256"], {**verification, "record": False})
+        verify_backup_file(module.api, backup_file.path, response["about"]["sha256"], {**verification, "record": False})
         backup_file.commit()
         metadata_file.commit()
 
     # Record the backup only now, with its final path, so that the recorded file exists.
-    verified = verify(module.api, spec["path"], response["about"]["sha256"], {**verification, "record": True})
+    verified = verify_backup_file(module.api, spec["path"], response["about"]["sha256"], {**verification, "record": True})
     return backup_view(spec, verified["sha256"], verified["current_key_id"], verified["key_ids"])
 
 
-def verify(api: SsodClient, path: str, sha256: str, request: t.Mapping[str, t.Any]) -> Fields:
+def verify_backup_file(api: SsodClient, path: str, sha256: str, request: t.Mapping[str, t.Any]) -> Fields:
     """Check that the bytes on the disk are those that were made, and let ssod decrypt them and compare the key ids."""
-    content = read_bytes(path)
+    content = read_file_if_exists(path)
     if content is None or sha256_hex(content) != sha256:
         raise SsodError(
             "backup-damaged",
@@ -274,31 +274,31 @@ def verify(api: SsodClient, path: str, sha256: str, request: t.Mapping[str, t.An
     return api.post("secret", "backup", "verify", body={**request, "backup": base64.b64encode(content).decode("ascii")})
 
 
-def _key_ids(secret: t.Mapping[str, t.Any]) -> set[str]:
+def _keyring_key_ids(secret: t.Mapping[str, t.Any]) -> set[str]:
     return {key["key_id"] for key in secret["keys"]}
 
 
 def main() -> None:
-    module = SsoModule(SPEC, returns="backup", mutually_exclusive=[CREDENTIAL_OPTIONS], required_one_of=[CREDENTIAL_OPTIONS])
-    error = mode_error(module.params["mode"])
+    module = SsoModule(SPEC, returns="backup", mutually_exclusive=[BACKUP_CREDENTIAL_OPTIONS], required_one_of=[BACKUP_CREDENTIAL_OPTIONS])
+    error = file_mode_error(module.params["mode"])
     if error:
         module.fail_json(msg=error)
     with module.reporting_errors():
         # Access the files as the caller too, because root would follow links that another user has put into the caller's directory.
-        with impersonate(module.params["caller"]):
-            spec = backup_spec(module.params, platform.node())
+        with impersonate_unix_user(module.params["caller"]):
+            spec = desired_backup(module.params, platform.node())
             secret = module.api.get("secret")
-            sha256 = sha256_hex(read_bytes(spec["path"]))
-            reasons = reasons_for_backup(secret, spec, sha256, parse_metadata(read_bytes(spec["about_path"])))
+            sha256 = sha256_hex(read_file_if_exists(spec["path"]))
+            reasons = reasons_for_backup(secret, spec, sha256, parse_backup_metadata(read_file_if_exists(spec["about_path"])))
             if sha256 is not None and not reasons:
-                reasons = check_passphrase(module, spec, sha256)
+                reasons = check_backup_passphrase(module, spec, sha256)
             plan = plan_backup(secret, spec, sha256, reasons)
             recorded = secret["backup"] or {}
             before = {"path": spec["path"], "sha256": sha256, "current_key_id": recorded.get("key_id")}
             after = module.apply_plan(plan, lambda: {**plan.predicted, **make_backup(module, spec)})
             if not plan.changed:
-                plan = dataclasses.replace(plan, changed=set_permissions(module, spec["path"], module.params["mode"]))
-        module.finish(plan, before, {name: after[name] for name in before}, result=after)
+                plan = dataclasses.replace(plan, changed=set_file_permissions(module, spec["path"], module.params["mode"]))
+        module.exit_with_diff(plan, before, {name: after[name] for name in before}, result=after)
 
 
 if __name__ == "__main__":

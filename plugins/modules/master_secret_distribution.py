@@ -74,17 +74,17 @@ distribution:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 SPEC: dict[str, t.Any] = {
     "servers": {"type": "list", "elements": "str"},
     "timeout": {"type": "int", "default": 10},
 }
-REPORTED_FIELDS = ("name", "attached", "key_id", "epoch")
+REPORTED_SERVER_FIELDS = ("name", "attached", "key_id", "epoch")
 
 
-def reported_distribution(status: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> Fields:
+def reported_secret_distribution(status: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> Fields:
     """What the named servers last reported to the database. Refuses names that are not enrolled, all at once."""
     if status["environment"] is None or status["servers"] is None:
         raise SsodError(
@@ -107,7 +107,7 @@ def reported_distribution(status: t.Mapping[str, t.Any], names: t.Sequence[str] 
     selected = [enrolled[name] for name in (sorted(enrolled) if names is None else names)]
     return {
         "key_id": status["environment"]["current_key_id"],
-        "servers": [{field: server.get(field) for field in REPORTED_FIELDS} for server in selected],
+        "servers": [{field: server.get(field) for field in REPORTED_SERVER_FIELDS} for server in selected],
     }
 
 
@@ -116,19 +116,19 @@ def key_ids_by_server(distribution: t.Mapping[str, t.Any]) -> Fields:
     return {server["name"]: server["key_id"] for server in distribution["servers"]}
 
 
-def plan_distribution(before: t.Mapping[str, t.Any], after: t.Mapping[str, t.Any]) -> Plan:
+def plan_secret_distribution(before: t.Mapping[str, t.Any], after: t.Mapping[str, t.Any]) -> ChangePlan:
     """It is a change if a server had another key id before and has the current one now."""
     old, new = key_ids_by_server(before), key_ids_by_server(after)
     changed = any(new.get(name) == after["key_id"] and held != after["key_id"] for name, held in old.items())
-    return Plan(changed, after)
+    return ChangePlan(changed, after)
 
 
-def predicted_distribution(before: t.Mapping[str, t.Any]) -> Fields:
+def predict_secret_distribution(before: t.Mapping[str, t.Any]) -> Fields:
     """The goal of a distribution: every named server has the current key id."""
     return {**before, "servers": [{**server, "key_id": before["key_id"]} for server in before["servers"]]}
 
 
-def server_error(server: t.Mapping[str, t.Any], key_id: str | None, next_key_id: str | None = None) -> str | None:
+def server_lacks_secret_error(server: t.Mapping[str, t.Any], key_id: str | None, next_key_id: str | None = None) -> str | None:
     """Why a server lacks the current secret or the next one. None if it has both."""
     detail = f": {server['detail']}" if server.get("detail") else ""
     if not server["reachable"]:
@@ -140,21 +140,21 @@ def server_error(server: t.Mapping[str, t.Any], key_id: str | None, next_key_id:
     return None
 
 
-def distribution_errors(response: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> list[str]:
+def secret_distribution_errors(response: t.Mapping[str, t.Any], names: t.Sequence[str] | None) -> list[str]:
     """Every named server that lacks the current secret, with the reason. This includes servers that did not answer."""
     answered = {server["name"] for server in response["servers"]}
     not_asked = [f"{name} was not asked" for name in names or () if name not in answered]
     return not_asked + [
-        reason for server in response["servers"] for reason in [server_error(server, response["key_id"], response.get("next_key_id"))] if reason
+        reason for server in response["servers"] for reason in [server_lacks_secret_error(server, response["key_id"], response.get("next_key_id"))] if reason
     ]
 
 
-def distribute(module: SsoModule, names: t.Sequence[str] | None) -> Fields:
+def distribute_master_secret(module: SsoModule, names: t.Sequence[str] | None) -> Fields:
     """Notify the servers, wait, and fail with the names of all servers that lack the secret."""
     timeout = module.params["timeout"]
     # The daemon asks all servers at the same time. The additional seconds are for its own answer.
     response = module.api.post("secret", "distribute", body={"servers": names, "timeout": timeout}, timeout=timeout + 30)
-    missing = distribution_errors(response, names)
+    missing = secret_distribution_errors(response, names)
     if missing:
         module.fail_json(
             msg=f"{len(missing)} of {len(response['servers'])} servers do not hold the current master secret "
@@ -170,9 +170,9 @@ def main() -> None:
     module = SsoModule(SPEC, returns="distribution")
     with module.reporting_errors():
         names = module.params["servers"]
-        before = reported_distribution(module.api.get("status"), names)
-        after = predicted_distribution(before) if module.check_mode else distribute(module, names)
-        module.finish(plan_distribution(before, after), key_ids_by_server(before), key_ids_by_server(after), result=after)
+        before = reported_secret_distribution(module.api.get("status"), names)
+        after = predict_secret_distribution(before) if module.check_mode else distribute_master_secret(module, names)
+        module.exit_with_diff(plan_secret_distribution(before, after), key_ids_by_server(before), key_ids_by_server(after), result=after)
 
 
 if __name__ == "__main__":

@@ -96,16 +96,16 @@ rotation:
 """
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import secret_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import master_secret_view
 
 
 def main() -> None:
     module = SsoModule({"rotation": {"type": "bool", "default": False}})
     with module.reporting_errors():
-        secret = secret_view(module.api.get("secret"))
+        secret = master_secret_view(module.api.get("secret"))
         rotation = module.api.get("secret", "rotation") if module.params["rotation"] else None
         # Rename `values` to `counts`: in a template, `rotation.values` would be the method that every dictionary has.
-        module.report(secret=secret, rotation=rotation and {"left": rotation["left"], "counts": rotation["values"]})
+        module.exit_unchanged(secret=secret, rotation=rotation and {"left": rotation["left"], "counts": rotation["values"]})
 
 
 if __name__ == "__main__":

@@ -97,13 +97,13 @@ import base64
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_SPEC, open_with_credential
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_bytes
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_ARGUMENT_SPEC, try_backup_credentials
+from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 
 SPEC: dict[str, t.Any] = {
-    **PASSPHRASE_SPEC,
+    **PASSPHRASE_ARGUMENT_SPEC,
     "path": {"type": "path", "required": True},
     # As for passphrase_file: the path is not secret.
     "identity_file": {"type": "path", "no_log": False},
@@ -111,14 +111,14 @@ SPEC: dict[str, t.Any] = {
 }
 # In bytes. ssod accepts a backup of 1,000,000 bytes, which may have been saved as UTF-16 text.
 MAX_BACKUP_BYTES = 4_000_000
-CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "identity_file", "share_files"]
+RESTORE_CREDENTIAL_OPTIONS = ["passphrase_file", "passphrase", "identity_file", "share_files"]
 
 
-def read_backup(path: str) -> str:
+def read_backup_as_base64(path: str) -> str:
     """The backup file in base64. A missing file is an error."""
     if os.path.isfile(path) and os.path.getsize(path) > MAX_BACKUP_BYTES:
         raise SsodError("file-unusable", f"{path} is larger than any backup", "name the backup itself")
-    content = read_bytes(path)
+    content = read_file_if_exists(path)
     if content is None:
         raise SsodError(
             "file-unusable",
@@ -128,21 +128,21 @@ def read_backup(path: str) -> str:
     return base64.b64encode(content).decode("ascii")
 
 
-def plan_restore(response: t.Mapping[str, t.Any], path: str) -> Plan:
+def plan_secret_restore(response: t.Mapping[str, t.Any], path: str) -> ChangePlan:
     """Use the daemon's answer, because only the daemon knows which keys the database needs."""
     restored: Fields = {"path": path, "current_key_id": response["current_key_id"], "key_ids": sorted(response["key_ids"])}
-    return Plan(changed=response["changed"], predicted=restored)
+    return ChangePlan(changed=response["changed"], predicted=restored)
 
 
 def main() -> None:
-    module = SsoModule(SPEC, returns="restored", mutually_exclusive=[CREDENTIAL_OPTIONS], required_one_of=[CREDENTIAL_OPTIONS])
+    module = SsoModule(SPEC, returns="restored", mutually_exclusive=[RESTORE_CREDENTIAL_OPTIONS], required_one_of=[RESTORE_CREDENTIAL_OPTIONS])
     with module.reporting_errors():
         path = os.path.abspath(module.params["path"])
-        body = {"backup": read_backup(path), "dry_run": module.check_mode}
-        response = open_with_credential(module, lambda key: module.api.post("secret", "restore", body={**body, **key}))
-        plan = plan_restore(response, path)
+        body = {"backup": read_backup_as_base64(path), "dry_run": module.check_mode}
+        response = try_backup_credentials(module, lambda key: module.api.post("secret", "restore", body={**body, **key}))
+        plan = plan_secret_restore(response, path)
         after = plan.predicted
-        module.finish(plan, {} if plan.changed else after, after)
+        module.exit_with_diff(plan, {} if plan.changed else after, after)
 
 
 if __name__ == "__main__":

@@ -102,31 +102,31 @@ master:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_view
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._views import master_server_view
 
 SPEC: dict[str, t.Any] = {
     "state": {"type": "str", "choices": ["active", "inactive"], "required": True},
     "expected_epoch": {"type": "int"},
     "after_restore": {"type": "bool", "default": False},
 }
-DIFF_FIELDS = ("state", "master", "epoch")
+MASTERSHIP_DIFF_FIELDS = ("state", "master", "epoch")
 
 
-def plan_mastership(before: Fields, state: str, response: t.Mapping[str, t.Any]) -> Plan:
+def plan_mastership(before: Fields, state: str, response: t.Mapping[str, t.Any]) -> ChangePlan:
     """What the daemon has done or, in check mode, would do."""
     if not response["changed"]:
-        return Plan(changed=False, predicted=before)
+        return ChangePlan(changed=False, predicted=before)
     active = state == "active"
     if active and before["mastership"] == "active":  # only the database is repaired
-        return Plan(changed=True, predicted=before)
+        return ChangePlan(changed=True, predicted=before)
     changes: Fields = {
         "state": state,
         "master": before["this_server"] if active else None,
         "epoch": before["epoch"] + 1,
         "mastership": "active" if active else "passive",
     }
-    return Plan(changed=True, predicted={**before, **changes})
+    return ChangePlan(changed=True, predicted={**before, **changes})
 
 
 def change_mastership(module: SsoModule) -> dict[str, t.Any]:
@@ -144,14 +144,14 @@ def change_mastership(module: SsoModule) -> dict[str, t.Any]:
 def main() -> None:
     module = SsoModule(SPEC, returns="master")
     with module.reporting_errors():
-        before = master_view(module.api.get("master"))
+        before = master_server_view(module.api.get("master"))
         response = change_mastership(module)
         if not response["changed"]:
             before = {**before, "epoch": response["epoch"]}
         plan = plan_mastership(before, module.params["state"], response)
         # Use the epoch of the database. After an older copy was restored, the server remembers a higher one.
-        after = module.apply_plan(plan, lambda: {**master_view(module.api.get("master")), "epoch": response["epoch"]})
-        module.finish(plan, pick(before, DIFF_FIELDS), pick(after, DIFF_FIELDS), result=after)
+        after = module.apply_plan(plan, lambda: {**master_server_view(module.api.get("master")), "epoch": response["epoch"]})
+        module.exit_with_diff(plan, pick_fields(before, MASTERSHIP_DIFF_FIELDS), pick_fields(after, MASTERSHIP_DIFF_FIELDS), result=after)
 
 
 if __name__ == "__main__":

@@ -71,13 +71,13 @@ master:
 """
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import master_server_view
 
 
 def main() -> None:
     module = SsoModule({})
     with module.reporting_errors():
-        module.report(master=master_view(module.api.get("master")))
+        module.exit_unchanged(master=master_server_view(module.api.get("master")))
 
 
 if __name__ == "__main__":

@@ -117,11 +117,11 @@ import json
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._module import trim_lists
+from ansible_collections.holdfast.sso.plugins.module_utils._module import trim_list_options
 
 # The options that have the same name in ssoctl.
-SINGLE_OPTIONS = ("accounts", "tables", "environment", "encoding")
-REPEATED_OPTIONS = ("name", "without", "open")
+SINGLE_VALUE_IMPORT_OPTIONS = ("accounts", "tables", "environment", "encoding")
+REPEATABLE_IMPORT_OPTIONS = ("name", "without", "open")
 SPEC: dict[str, t.Any] = {
     "files": {"type": "list", "elements": "path", "required": True},
     "accounts": {"type": "path"},
@@ -130,7 +130,7 @@ SPEC: dict[str, t.Any] = {
     "tables": {"type": "path"},
     "replace": {"type": "bool", "default": False},
     "accept_placeholders": {"type": "bool", "default": False},
-    **{name: {"type": "list", "elements": "str", "default": []} for name in REPEATED_OPTIONS},
+    **{name: {"type": "list", "elements": "str", "default": []} for name in REPEATABLE_IMPORT_OPTIONS},
     "environment": {"type": "str"},
     "encoding": {"type": "str"},
     "caller": {"type": "str"},
@@ -138,12 +138,12 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def build_command(params: dict[str, t.Any], *, check_mode: bool) -> list[str]:
+def build_import_command(params: dict[str, t.Any], *, check_mode: bool) -> list[str]:
     """The whole command. It contains names of files, but not their content."""
     arguments = ["runuser", "-u", params["caller"], "--"] if params["caller"] else []
     arguments += [params["ssoctl"], "original", "import", "--json"]
-    arguments += [f"--{name}={params[name]}" for name in SINGLE_OPTIONS if params[name]]
-    arguments += [f"--{name}={each}" for name in REPEATED_OPTIONS for each in params[name]]
+    arguments += [f"--{name}={params[name]}" for name in SINGLE_VALUE_IMPORT_OPTIONS if params[name]]
+    arguments += [f"--{name}={each}" for name in REPEATABLE_IMPORT_OPTIONS for each in params[name]]
     arguments += [f"--passphrase-file={params['passphrase_file']}"] if params["passphrase_file"] else []
     arguments += [f"--identity-file={params['identity_file']}"] if params["identity_file"] else []
     arguments += ["--replace"] if params["replace"] else []
@@ -154,8 +154,8 @@ def build_command(params: dict[str, t.Any], *, check_mode: bool) -> list[str]:
 
 def main() -> None:
     module = AnsibleModule(SPEC, supports_check_mode=True)
-    trim_lists(module.params, SPEC)
-    code, out, err = module.run_command(build_command(module.params, check_mode=module.check_mode), environ_update={"LC_ALL": "C.UTF-8"})
+    trim_list_options(module.params, SPEC)
+    code, out, err = module.run_command(build_import_command(module.params, check_mode=module.check_mode), environ_update={"LC_ALL": "C.UTF-8"})
     if code != 0:
         module.fail_json(msg=err.strip() or f"ssoctl ended with exit code {code}")
     report = json.loads(out)

@@ -90,7 +90,7 @@ server:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._views import server_view
 
@@ -100,21 +100,21 @@ SPEC: dict[str, t.Any] = {
     "may_become_master": {"type": "bool"},
     "state": {"type": "str", "choices": ["enrolled", "removed"], "default": "enrolled"},
 }
-DIFF_FIELDS = ("name", "state", "address", "may_become_master")
+SERVER_DIFF_FIELDS = ("name", "state", "address", "may_become_master")
 
 
 def find_server(servers: t.Iterable[t.Mapping[str, t.Any]], name: str) -> Fields:
     """The server with this name in the form of this module. A server that does not exist is `removed`."""
     for server in servers:
         if server["name"] == name:
-            return pick(server_view(server), DIFF_FIELDS)
+            return pick_fields(server_view(server), SERVER_DIFF_FIELDS)
     return {"name": name, "state": "removed"}
 
 
-def plan_server(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> Plan:
+def plan_server_change(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) -> ChangePlan:
     """Compare the server with the options. Missing options keep their value."""
     if params["state"] == "removed":
-        return Plan(before["state"] != "removed", {"name": before["name"], "state": "removed"})
+        return ChangePlan(before["state"] != "removed", {"name": before["name"], "state": "removed"})
     may_become_master = params["may_become_master"]
     if may_become_master is None:
         may_become_master = before.get("may_become_master", False)
@@ -124,7 +124,7 @@ def plan_server(before: t.Mapping[str, t.Any], params: t.Mapping[str, t.Any]) ->
         "address": params["address"],
         "may_become_master": may_become_master,
     }
-    return Plan(before != after, after)
+    return ChangePlan(before != after, after)
 
 
 def refuse_to_remove_master(name: str, environment: t.Mapping[str, t.Any] | None) -> None:
@@ -134,12 +134,12 @@ def refuse_to_remove_master(name: str, environment: t.Mapping[str, t.Any] | None
         raise SsodError("server-is-master", f"{name} is the master and cannot be removed", next_step)
 
 
-def apply(module: SsoModule, plan: Plan) -> Fields:
+def enroll_or_remove_server(module: SsoModule, plan: ChangePlan) -> Fields:
     desired = plan.predicted
     if desired["state"] == "removed":
         module.api.delete("servers", desired["name"])
     else:
-        module.api.put("servers", desired["name"], body=pick(desired, ("address", "may_become_master")))
+        module.api.put("servers", desired["name"], body=pick_fields(desired, ("address", "may_become_master")))
     return find_server(module.api.get("servers")["servers"], desired["name"])
 
 
@@ -147,15 +147,15 @@ def main() -> None:
     module = SsoModule(SPEC, returns="server", required_if=[("state", "enrolled", ("address",))])
     with module.reporting_errors():
         before = find_server(module.api.get("servers")["servers"], module.params["name"])
-        plan = plan_server(before, module.params)
+        plan = plan_server_change(before, module.params)
         if plan.changed and plan.predicted["state"] == "removed":
             refuse_to_remove_master(before["name"], module.api.get("status")["environment"])
-        after = module.apply_plan(plan, lambda: apply(module, plan))
+        after = module.apply_plan(plan, lambda: enroll_or_remove_server(module, plan))
         result = None
         if after["state"] == "removed":
             revocations = module.api.get("revocations")["revocations"]
             result = {**after, "revoked": [each for each in revocations if each["name"] == after["name"]]}
-        module.finish(plan, before, after, result)
+        module.exit_with_diff(plan, before, after, result)
 
 
 if __name__ == "__main__":

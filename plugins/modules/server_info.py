@@ -152,7 +152,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoMod
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._views import server_view
 
-FLAGS = ("selftest", "revocations", "everywhere", "may_be_down")
+SERVER_INFO_FLAGS = ("selftest", "revocations", "everywhere", "may_be_down")
 
 
 def poll_all_servers(api: SsodClient, selftest: bool) -> dict[str, t.Any] | None:
@@ -168,25 +168,25 @@ def poll_all_servers(api: SsodClient, selftest: bool) -> dict[str, t.Any] | None
         candidates = api.get("master", "candidates")["candidates"]
         # ssod judges a candidate by its last report in the database. That report stays valid for minutes after the host has died. So also
         # check whether the candidate has answered just now.
-        return {"servers": servers, "candidates": [_mark_if_unreachable(each, unreachable.get(each["name"])) for each in candidates]}
+        return {"servers": servers, "candidates": [_mark_unreachable_candidate(each, unreachable.get(each["name"])) for each in candidates]}
     except SsodRefusal as refusal:
         if refusal.problem == "database-unavailable":
             return {"servers": servers, "candidates": None}
         raise
 
 
-def _mark_if_unreachable(candidate: dict[str, t.Any], problem: str | None) -> dict[str, t.Any]:
+def _mark_unreachable_candidate(candidate: dict[str, t.Any], problem: str | None) -> dict[str, t.Any]:
     return candidate if problem is None else {**candidate, "fit": False, "after": None, "reasons": [problem]}
 
 
 def main() -> None:
-    module = SsoModule({name: {"type": "bool", "default": False} for name in FLAGS})
+    module = SsoModule({name: {"type": "bool", "default": False} for name in SERVER_INFO_FLAGS})
     with module.reporting_errors():
         everywhere = poll_all_servers(module.api, module.params["selftest"]) if module.params["everywhere"] else None
         selftest = module.api.post("selftest", body={}) if module.params["selftest"] and everywhere is None else None
         status = module.api.get("status")
         servers = status["servers"]
-        module.report(
+        module.exit_unchanged(
             server=status["server"],
             database=status["database"],
             environment=status["environment"],

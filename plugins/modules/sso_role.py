@@ -76,10 +76,10 @@ role:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import role_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import sso_role_view
 
 SPEC: dict[str, t.Any] = {
     "role": {
@@ -91,22 +91,22 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def find_role(api: SsodClient, name: str) -> Fields:
+def find_sso_role(api: SsodClient, name: str) -> Fields:
     """The role with its members. Every role exists, even without members."""
-    return next(role_view(each) for each in api.get("roles")["roles"] if each["role"] == name)
+    return next(sso_role_view(each) for each in api.get("roles")["roles"] if each["role"] == name)
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="role")
     with module.reporting_errors():
         name, body = module.params["role"], {"members": module.params["members"]}
-        before = find_role(module.api, name)
+        before = find_sso_role(module.api, name)
         # Use the daemon's dry run, because only the daemon knows who would be locked out.
         dry_run = module.api.put("roles", name, body=body, dry_run=True)
-        plan = Plan(any(dry_run["changes"].values()), role_view(dry_run))
-        after = module.apply_plan(plan, lambda: role_view(module.api.put("roles", name, body=body)))
+        plan = ChangePlan(any(dry_run["changes"].values()), sso_role_view(dry_run))
+        after = module.apply_plan(plan, lambda: sso_role_view(module.api.put("roles", name, body=body)))
         warn_about_unknown_principals(module, module.params["members"])
-        module.finish(plan, before, after)
+        module.exit_with_diff(plan, before, after)
 
 
 if __name__ == "__main__":

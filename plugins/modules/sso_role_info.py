@@ -51,7 +51,7 @@ roles:
 """
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import role_view
+from ansible_collections.holdfast.sso.plugins.module_utils._views import sso_role_view
 
 
 def main() -> None:
@@ -59,8 +59,8 @@ def main() -> None:
     module = SsoModule({"role": {"type": "str", "choices": roles}})
     with module.reporting_errors():
         name = module.params["role"]
-        views = [role_view(each) for each in module.api.get("roles")["roles"]]
-        module.report(roles=[each for each in views if name in (None, each["role"])])
+        views = [sso_role_view(each) for each in module.api.get("roles")["roles"]]
+        module.exit_unchanged(roles=[each for each in views if name in (None, each["role"])])
 
 
 if __name__ == "__main__":

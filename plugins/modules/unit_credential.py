@@ -97,10 +97,10 @@ unit_credential:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, Plan, SsoModule, pick
+from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
 from ansible_collections.holdfast.sso.plugins.module_utils._views import unit_credential_view
 
-KEY_FIELDS = ("application", "unit", "credential")
+UNIT_CREDENTIAL_KEY_FIELDS = ("application", "unit", "credential")
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},
     "unit": {"type": "str", "required": True},
@@ -112,27 +112,27 @@ SPEC: dict[str, t.Any] = {
 }
 
 
-def plan_unit_credential(before: Fields, params: t.Mapping[str, t.Any]) -> Plan:
+def plan_unit_credential(before: Fields, params: t.Mapping[str, t.Any]) -> ChangePlan:
     """Compare the existing grant with the wanted one."""
     if params["state"] == "absent":
-        return Plan(before["state"] != "absent", {**pick(before, KEY_FIELDS), "state": "absent"})
-    desired = pick(params, (*KEY_FIELDS, "config", "field", "state"))
-    return Plan(before != desired, desired)
+        return ChangePlan(before["state"] != "absent", {**pick_fields(before, UNIT_CREDENTIAL_KEY_FIELDS), "state": "absent"})
+    desired = pick_fields(params, (*UNIT_CREDENTIAL_KEY_FIELDS, "config", "field", "state"))
+    return ChangePlan(before != desired, desired)
 
 
-def api_path(params: t.Mapping[str, t.Any]) -> tuple[str, ...]:
+def unit_credential_api_path(params: t.Mapping[str, t.Any]) -> tuple[str, ...]:
     return ("applications", params["application"], "unit-credentials", params["unit"], params["credential"])
 
 
-def apply(module: SsoModule, plan: Plan) -> Fields:
+def apply_unit_credential_plan(module: SsoModule, plan: ChangePlan) -> Fields:
     if plan.predicted["state"] == "absent":
-        module.api.delete(*api_path(module.params))
+        module.api.delete(*unit_credential_api_path(module.params))
         return plan.predicted
-    body = pick(plan.predicted, ("config", "field"))
-    return unit_credential_view(module.api.put(*api_path(module.params), body=body))
+    body = pick_fields(plan.predicted, ("config", "field"))
+    return unit_credential_view(module.api.put(*unit_credential_api_path(module.params), body=body))
 
 
-def validate_in_check_mode(module: SsoModule, plan: Plan) -> None:
+def validate_grant_in_check_mode(module: SsoModule, plan: ChangePlan) -> None:
     """In check mode, ask the daemon whether it would refuse the grant.
 
     If the application does not exist, only warn, because an earlier task may create it in a real run.
@@ -142,18 +142,18 @@ def validate_in_check_mode(module: SsoModule, plan: Plan) -> None:
     if module.api.find("applications", module.params["application"]) is None:
         module.warn(f"the application {module.params['application']} is absent: check mode expects an earlier task to create it")
         return
-    module.api.put(*api_path(module.params), body=pick(plan.predicted, ("config", "field")), dry_run=True)
+    module.api.put(*unit_credential_api_path(module.params), body=pick_fields(plan.predicted, ("config", "field")), dry_run=True)
 
 
 def main() -> None:
     module = SsoModule(SPEC, returns="unit_credential", required_if=[("state", "present", ("config", "field"))])
     with module.reporting_errors():
-        response = module.api.find(*api_path(module.params))
-        before = {**pick(module.params, KEY_FIELDS), "state": "absent"} if response is None else unit_credential_view(response)
+        response = module.api.find(*unit_credential_api_path(module.params))
+        before = {**pick_fields(module.params, UNIT_CREDENTIAL_KEY_FIELDS), "state": "absent"} if response is None else unit_credential_view(response)
         plan = plan_unit_credential(before, module.params)
-        validate_in_check_mode(module, plan)
-        after = module.apply_plan(plan, lambda: apply(module, plan))
-        module.finish(plan, before, after)
+        validate_grant_in_check_mode(module, plan)
+        after = module.apply_plan(plan, lambda: apply_unit_credential_plan(module, plan))
+        module.exit_with_diff(plan, before, after)
 
 
 if __name__ == "__main__":

@@ -55,7 +55,7 @@ def main() -> None:
     with module.reporting_errors():
         response = module.api.find("applications", module.params["application"], "unit-credentials")
         grants = [] if response is None else response["unit_credentials"]
-        module.report(unit_credentials=[unit_credential_view(each) for each in grants])
+        module.exit_unchanged(unit_credentials=[unit_credential_view(each) for each in grants])
 
 
 if __name__ == "__main__":

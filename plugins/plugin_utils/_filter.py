@@ -14,7 +14,7 @@ import typing as t
 Arguments = t.TypeVar("Arguments")
 
 
-def as_filter(arguments: t.Callable[..., Arguments], function: t.Callable[[Arguments], t.Any]) -> t.Callable[..., t.Any]:
+def make_jinja_filter(arguments: t.Callable[..., Arguments], function: t.Callable[[Arguments], t.Any]) -> t.Callable[..., t.Any]:
     """The fields of `arguments` are the filter's arguments. Playbooks can pass them by position, so add new fields at the end."""
 
     @functools.wraps(arguments, updated=())

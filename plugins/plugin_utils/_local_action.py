@@ -16,11 +16,11 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
 
 
-class LocalAction(ActionBase):
+class ControlNodeAction(ActionBase):
     """An action that runs on the control node, inside Ansible, so that it can read encrypted files."""
 
     TRANSFERS_FILES = False
@@ -41,11 +41,11 @@ class LocalAction(ActionBase):
                 raise AnsibleActionFail(f"the Python that runs Ansible has no package {name}: install it on this control node (pip install {name})")
         self._task_vars = task_vars or {}
         with self.reporting_errors():
-            result.update(self.execute(options, ControlFiles(AnsibleVault(self._loader))))
+            result.update(self.execute(options, ControlNodeFiles(AnsibleVault(self._loader))))
         return result
 
     @abc.abstractmethod
-    def execute(self, options: dict[str, t.Any], files: ControlFiles) -> dict[str, t.Any]:
+    def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         """Carry out the options. Returns the members of the result, in addition to `changed: false`."""
 
     @contextlib.contextmanager
@@ -53,5 +53,5 @@ class LocalAction(ActionBase):
         """Convert errors to Ansible's. Leave out the cause, because Ansible would print the same text twice."""
         try:
             yield
-        except ControlFileError as error:
+        except ControlNodeFileError as error:
             raise AnsibleActionFail(str(error)) from None

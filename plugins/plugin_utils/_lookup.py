@@ -14,29 +14,29 @@ import typing as t
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import check_spelling
+from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
 
-SOCKET_VARIABLE = "sso_lookup_socket"
+LOOKUP_SOCKET_VARIABLE = "sso_lookup_socket"
 
 
-def read_options(lookup: LookupBase, variables: t.Mapping[str, t.Any] | None, given: t.Mapping[str, t.Any]) -> None:
+def set_lookup_options(lookup: LookupBase, variables: t.Mapping[str, t.Any] | None, given: t.Mapping[str, t.Any]) -> None:
     """Set the options of the lookup. Evaluate templates in the variable `sso_lookup_socket`, because Ansible does not do that here.
 
     Raises AnsibleLookupError for options that do not exist, which Ansible would ignore.
     """
-    known = {SOCKET_VARIABLE: lookup._templar.template(variables[SOCKET_VARIABLE])} if variables and SOCKET_VARIABLE in variables else {}
+    known = {LOOKUP_SOCKET_VARIABLE: lookup._templar.template(variables[LOOKUP_SOCKET_VARIABLE])} if variables and LOOKUP_SOCKET_VARIABLE in variables else {}
     lookup.set_options(var_options=known, direct=given)
-    errors = check_spelling(given, lookup.get_options().keys() - {"_terms"}, "the option ")
+    errors = misspelled_name_errors(given, lookup.get_options().keys() - {"_terms"}, "the option ")
     if errors:
         raise AnsibleLookupError("; ".join(errors))
 
 
-def flatten_terms(terms: t.Iterable[t.Any]) -> list[str]:
+def flatten_lookup_terms(terms: t.Iterable[t.Any]) -> list[str]:
     """The terms as text. A term can be a list, as in lookup(NAME, my_list), or a number. Raises AnsibleLookupError for others."""
     names = []
     for term in terms:
         if isinstance(term, (list, tuple)):
-            names += flatten_terms(term)
+            names += flatten_lookup_terms(term)
         elif isinstance(term, (str, int)) and not isinstance(term, bool):
             names.append(str(term))
         else:
@@ -54,7 +54,7 @@ def ssod_client(lookup: LookupBase) -> t.Iterator[SsodClient]:
         raise AnsibleLookupError(error.full_message()) from None
 
 
-def get_field(values: t.Mapping[str, str], field: str, owner: str) -> str:
+def require_field_value(values: t.Mapping[str, str], field: str, owner: str) -> str:
     """The value of a field. Raises SsodError, which names the existing fields."""
     if field in values:
         return values[field]

@@ -14,17 +14,17 @@ import re
 import typing as t
 import xml.etree.ElementTree as ET
 
-PROPERTY_SET = "cib-bootstrap-options"
-SECRET_NAME = re.compile("pass|secret|token|key|community", re.IGNORECASE)
-MASK = "********"
+CLUSTER_PROPERTY_SET_ID = "cib-bootstrap-options"
+SECRET_PARAMETER_PATTERN = re.compile("pass|secret|token|key|community", re.IGNORECASE)
+REDACTED_CIB_VALUE = "********"
 # Elements whose id refers to another element, and attributes that refer to one.
-REFERENCE_TAGS = ("resource_ref", "obj_ref", "role")
-REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "id-ref", "reference", "rsc-pattern")
+CIB_REFERENCE_TAGS = ("resource_ref", "obj_ref", "role")
+CIB_REFERENCE_ATTRIBUTES = ("rsc", "with-rsc", "first", "then", "id-ref", "reference", "rsc-pattern")
 # Older names of roles, which a cluster may still use, and the attributes that contain them.
-LEGACY_ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
-ROLE_ATTRIBUTES = ("role", "rsc-role", "with-rsc-role")
+LEGACY_PACEMAKER_ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
+CIB_ROLE_ATTRIBUTES = ("role", "rsc-role", "with-rsc-role")
 # These sections always exist. All others are created with their first element, and removed with their last.
-REQUIRED_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
+REQUIRED_CIB_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
 
 
 class CibError(Exception):
@@ -37,7 +37,7 @@ class CibError(Exception):
 
 
 @dataclasses.dataclass(frozen=True)
-class Change:
+class CibChange:
     """One element that is added, replaced or removed."""
 
     section: str
@@ -56,7 +56,7 @@ class Change:
         return "remove" if self.after is None else "replace"
 
 
-def parse_desired(xml: str, option: str = "xml") -> ET.Element:
+def parse_desired_cib(xml: str, option: str = "xml") -> ET.Element:
     """Parse the configuration in an option. Raises CibError with every error."""
     try:
         desired = ET.fromstring(xml)
@@ -74,92 +74,95 @@ def parse_desired(xml: str, option: str = "xml") -> ET.Element:
     return desired
 
 
-def canonical_form(element: ET.Element) -> tuple[t.Any, ...]:
+def canonical_cib_element(element: ET.Element) -> tuple[t.Any, ...]:
     """A form for comparing elements. The order of attributes and white space do not matter; the order of children does."""
-    attributes = {name: LEGACY_ROLES.get(value, value) if name in ROLE_ATTRIBUTES else value for name, value in element.attrib.items()}
-    return element.tag, tuple(sorted(attributes.items())), tuple(canonical_form(child) for child in element)
+    attributes = {name: LEGACY_PACEMAKER_ROLES.get(value, value) if name in CIB_ROLE_ATTRIBUTES else value for name, value in element.attrib.items()}
+    return element.tag, tuple(sorted(attributes.items())), tuple(canonical_cib_element(child) for child in element)
 
 
-def element_kind(element: ET.Element) -> tuple[str, ...]:
+def cib_element_kind(element: ET.Element) -> tuple[str, ...]:
     """The type of an element, without its settings. A fence device may change its agent, because it still fences the same host."""
     names = ("class",) if element.get("class") == "stonith" else ("class", "provider", "type")
     return (element.tag, *(element.get(name, "") for name in names))
 
 
-def is_same_kind(existing: ET.Element, incoming: ET.Element) -> bool:
+def is_same_element_kind(existing: ET.Element, incoming: ET.Element) -> bool:
     """Whether an element may replace another one. An element that only names an id to remove has no type to compare."""
-    if incoming.tag != existing.tag or (incoming.get("class") and element_kind(incoming) != element_kind(existing)):
+    if incoming.tag != existing.tag or (incoming.get("class") and cib_element_kind(incoming) != cib_element_kind(existing)):
         return False
     inside = {element.get("id"): element for element in existing.iter("primitive") if element is not existing}
     incoming_inside = [element for element in incoming.iter("primitive") if element is not incoming]
     known = [element for element in incoming_inside if element.get("id") in inside]
-    return all(element_kind(inside[element.get("id")]) == element_kind(element) for element in known) and (bool(known) or not inside or not incoming_inside)
+    return all(cib_element_kind(inside[element.get("id")]) == cib_element_kind(element) for element in known) and (
+        bool(known) or not inside or not incoming_inside
+    )
 
 
-def owned_ids(element: ET.Element) -> list[str]:
+def ids_defined_in_element(element: ET.Element) -> list[str]:
     """The ids that are defined by an element and everything in it."""
-    return [part.get("id", "") for part in element.iter() if part.get("id") and part.tag not in REFERENCE_TAGS]
+    return [part.get("id", "") for part in element.iter() if part.get("id") and part.tag not in CIB_REFERENCE_TAGS]
 
 
-def plan_present(configuration: ET.Element, desired: ET.Element, properties: t.Mapping[str, t.Any]) -> list[Change]:
+def plan_cib_updates(configuration: ET.Element, desired: ET.Element, properties: t.Mapping[str, t.Any]) -> list[CibChange]:
     """What to add and to replace. Raises CibError with every conflict."""
     changes, errors = [], []
     for desired_section in desired:
         section = configuration.find(desired_section.tag)
         for incoming in desired_section:
-            existing = _find_child(section, incoming.get("id", ""))
+            existing = _find_child_by_id(section, incoming.get("id", ""))
             if existing is None:
-                changes.append(Change(desired_section.tag, None, incoming))
-            elif not is_same_kind(existing, incoming):
+                changes.append(CibChange(desired_section.tag, None, incoming))
+            elif not is_same_element_kind(existing, incoming):
                 errors.append(
-                    f"there is an existing resource of the same name: {_describe(existing)} in section {desired_section.tag} is not {_describe(incoming)}"
+                    f"there is an existing resource of the same name: {_describe_cib_element(existing)} "
+                    f"in section {desired_section.tag} is not {_describe_cib_element(incoming)}"
                 )
-            elif canonical_form(existing) != canonical_form(incoming):
-                changes.append(Change(desired_section.tag, existing, incoming))
+            elif canonical_cib_element(existing) != canonical_cib_element(incoming):
+                changes.append(CibChange(desired_section.tag, existing, incoming))
     replaced = {id(part) for change in changes if change.before is not None for part in change.before.iter()}
-    taken = {part.get("id"): part for part in configuration.iter() if id(part) not in replaced and part.tag not in REFERENCE_TAGS}
+    taken = {part.get("id"): part for part in configuration.iter() if id(part) not in replaced and part.tag not in CIB_REFERENCE_TAGS}
     for change in changes:
-        clashes = [name for name in owned_ids(change.after) if name in taken]
+        clashes = [name for name in ids_defined_in_element(change.after) if name in taken]
         errors += [
-            f"there is an existing resource of the same name: id {name} of {_describe(change.after)} belongs to another {taken[name].tag} already"
+            f"there is an existing resource of the same name: id {name} of {_describe_cib_element(change.after)} belongs to another {taken[name].tag} already"
             for name in clashes
         ]
     if errors:
         raise CibError(errors, "look at it with `cibadmin --query`, then remove or rename what is there. Nothing was changed")
-    return changes + _plan_properties(configuration, properties)
+    return changes + _plan_cluster_properties(configuration, properties)
 
 
-def plan_absent(configuration: ET.Element, desired: ET.Element) -> list[Change]:
+def plan_cib_removals(configuration: ET.Element, desired: ET.Element) -> list[CibChange]:
     """What to remove. Raises CibError with every reason why one of these elements must stay."""
     changes, errors = [], []
     for desired_section in desired:
         section = configuration.find(desired_section.tag)
         for incoming in desired_section:
-            existing = _find_child(section, incoming.get("id", ""))
-            if existing is not None and not is_same_kind(existing, incoming):
-                errors.append(f"{_describe(existing)} is not {_describe(incoming)}, so this task must not remove it")
+            existing = _find_child_by_id(section, incoming.get("id", ""))
+            if existing is not None and not is_same_element_kind(existing, incoming):
+                errors.append(f"{_describe_cib_element(existing)} is not {_describe_cib_element(incoming)}, so this task must not remove it")
             elif existing is not None:
-                changes.append(Change(desired_section.tag, existing, None))
-    removed_ids = {name for change in changes for name in owned_ids(change.before)}
+                changes.append(CibChange(desired_section.tag, existing, None))
+    removed_ids = {name for change in changes for name in ids_defined_in_element(change.before)}
     removed = {id(part) for change in changes for part in change.before.iter()}
     for section in configuration:
         for element in section:
-            if id(element) in removed or not _references(element) & removed_ids:
+            if id(element) in removed or not _referenced_cib_ids(element) & removed_ids:
                 continue
             # Remove these constraints together with the resource: those that `crm_resource --move` and `--ban` have created, and those of
             # this collection that say where the resource may run.
             placement_id = f"{element.get('rsc')}-on-{element.get('node')}"
             if section.tag == "constraints" and (element.get("id", "").startswith("cli-") or element.get("id") == placement_id):
-                changes.append(Change(section.tag, element, None))
+                changes.append(CibChange(section.tag, element, None))
             else:
-                names = ", ".join(sorted(_references(element) & removed_ids))
-                errors.append(f"{_describe(element)} in section {section.tag} still refers to {names}")
+                names = ", ".join(sorted(_referenced_cib_ids(element) & removed_ids))
+                errors.append(f"{_describe_cib_element(element)} in section {section.tag} still refers to {names}")
     if errors:
         raise CibError(errors, "remove these first, or keep what they refer to. Nothing was changed")
     return changes
 
 
-def obsolete_elements(owned: ET.Element, desired: ET.Element) -> ET.Element:
+def obsolete_cib_elements(owned: ET.Element, desired: ET.Element) -> ET.Element:
     """The elements of `owned` that are missing in `desired`."""
     kept = {(section.tag, element.get("id")) for section in desired for element in section}
     result = ET.Element("configuration")
@@ -168,11 +171,11 @@ def obsolete_elements(owned: ET.Element, desired: ET.Element) -> ET.Element:
     return result
 
 
-def _plan_properties(configuration: ET.Element, properties: t.Mapping[str, t.Any]) -> list[Change]:
+def _plan_cluster_properties(configuration: ET.Element, properties: t.Mapping[str, t.Any]) -> list[CibChange]:
     existing = {
         pair.get("name"): pair
         for properties_set in configuration.iterfind("crm_config/cluster_property_set")
-        if properties_set.get("id") == PROPERTY_SET
+        if properties_set.get("id") == CLUSTER_PROPERTY_SET_ID
         for pair in properties_set.iter("nvpair")
     }
     changes = []
@@ -181,14 +184,14 @@ def _plan_properties(configuration: ET.Element, properties: t.Mapping[str, t.Any
         text = str(value).lower() if isinstance(value, bool) else str(value)
         pair = existing.get(name)
         if pair is None:
-            attributes = {"id": f"{PROPERTY_SET}-{name}", "name": name, "value": text}
-            changes.append(Change("crm_config", None, ET.Element("nvpair", attributes)))
+            attributes = {"id": f"{CLUSTER_PROPERTY_SET_ID}-{name}", "name": name, "value": text}
+            changes.append(CibChange("crm_config", None, ET.Element("nvpair", attributes)))
         elif pair.get("value") != text:
-            changes.append(Change("crm_config", pair, ET.Element("nvpair", {**pair.attrib, "value": text})))
+            changes.append(CibChange("crm_config", pair, ET.Element("nvpair", {**pair.attrib, "value": text})))
     return changes
 
 
-def apply_changes(cib: ET.Element, changes: t.Iterable[Change]) -> ET.Element:
+def cib_with_changes(cib: ET.Element, changes: t.Iterable[CibChange]) -> ET.Element:
     """A copy of the CIB with the changes, and with the next epoch. Pushing it fails if somebody else has changed the CIB first."""
     new = copy.deepcopy(cib)
     new.set("epoch", str(int(new.get("epoch", "0")) + 1))
@@ -198,8 +201,8 @@ def apply_changes(cib: ET.Element, changes: t.Iterable[Change]) -> ET.Element:
         section = configuration.find(change.section)
         if section is None:
             section = ET.SubElement(configuration, change.section)
-        parent = section if change.section != "crm_config" else _property_set(section)
-        existing = _find_child(parent, change.id)
+        parent = section if change.section != "crm_config" else _ensure_cluster_property_set(section)
+        existing = _find_child_by_id(parent, change.id)
         if existing is None:
             parent.append(change.after)
             continue
@@ -207,67 +210,67 @@ def apply_changes(cib: ET.Element, changes: t.Iterable[Change]) -> ET.Element:
         parent.remove(existing)
         if change.after is not None:
             parent.insert(index, change.after)
-        elif not len(section) and section.tag not in REQUIRED_SECTIONS:
+        elif not len(section) and section.tag not in REQUIRED_CIB_SECTIONS:
             configuration.remove(section)
     return new
 
 
-def format_diff(changes: t.Sequence[Change]) -> dict[str, str]:
+def format_cib_diff(changes: t.Sequence[CibChange]) -> dict[str, str]:
     """The diff: the changed elements before and after, in the same form."""
     before, after = [], []
     for section in dict.fromkeys(change.section for change in changes):
         section_changes = [change for change in changes if change.section == section]
         for lines, elements in (
-            (before, [format_element(change.before) for change in section_changes if change.before is not None]),
-            (after, [format_element(change.after, change.before) for change in section_changes if change.after is not None]),
+            (before, [format_cib_element(change.before) for change in section_changes if change.before is not None]),
+            (after, [format_cib_element(change.after, change.before) for change in section_changes if change.after is not None]),
         ):
             if elements:
                 lines += [f"<{section}>", *(f"  {line}" for element in elements for line in element), f"</{section}>"]
     return {"before": "".join(f"{line}\n" for line in before), "after": "".join(f"{line}\n" for line in after)}
 
 
-def format_element(element: ET.Element, old: ET.Element | None = None) -> list[str]:
+def format_cib_element(element: ET.Element, old: ET.Element | None = None) -> list[str]:
     """An element on its own lines, with sorted attributes and masked secrets. The mask shows whether a secret changes."""
     old_values = {pair.get("id"): pair.get("value") for pair in old.iter("nvpair")} if old is not None else {}
     attributes = dict(sorted(element.attrib.items()))
-    if is_secret(element):
+    if is_secret_nvpair(element):
         changed = old is not None and old_values.get(element.get("id")) != element.get("value")
-        attributes["value"] = MASK + (" (changed)" if changed else "")
+        attributes["value"] = REDACTED_CIB_VALUE + (" (changed)" if changed else "")
     text = " ".join([element.tag, *(f'{name}="{value}"' for name, value in attributes.items())])
     if not len(element):
         return [f"<{text}/>"]
-    return [f"<{text}>", *(f"  {line}" for child in element for line in format_element(child, old)), f"</{element.tag}>"]
+    return [f"<{text}>", *(f"  {line}" for child in element for line in format_cib_element(child, old)), f"</{element.tag}>"]
 
 
-def is_secret(element: ET.Element) -> bool:
+def is_secret_nvpair(element: ET.Element) -> bool:
     """Whether this is a named value that must not be shown."""
-    return element.tag == "nvpair" and SECRET_NAME.search(element.get("name", "")) is not None
+    return element.tag == "nvpair" and SECRET_PARAMETER_PATTERN.search(element.get("name", "")) is not None
 
 
-def mask_secrets(text: str, *trees: ET.Element) -> str:
+def mask_cib_secrets(text: str, *trees: ET.Element) -> str:
     """The message of a program, without the secrets that it may contain."""
-    secrets = {element.get("value", "") for tree in trees for element in tree.iter("nvpair") if is_secret(element)}
+    secrets = {element.get("value", "") for tree in trees for element in tree.iter("nvpair") if is_secret_nvpair(element)}
     for value in sorted(secrets, key=len, reverse=True):
         if len(value) >= 4:
-            text = text.replace(value, MASK)
+            text = text.replace(value, REDACTED_CIB_VALUE)
     return text
 
 
-def _find_child(parent: ET.Element | None, name: str) -> ET.Element | None:
+def _find_child_by_id(parent: ET.Element | None, name: str) -> ET.Element | None:
     return next((element for element in parent if element.get("id") == name), None) if parent is not None else None
 
 
-def _describe(element: ET.Element) -> str:
+def _describe_cib_element(element: ET.Element) -> str:
     agent = ":".join(element.get(name, "") for name in ("class", "provider", "type") if element.get(name))
-    inside = " of " + ", ".join(_describe(part) for part in element.findall("primitive")) if element.find("primitive") is not None else ""
+    inside = " of " + ", ".join(_describe_cib_element(part) for part in element.findall("primitive")) if element.find("primitive") is not None else ""
     return f"{element.tag} {element.get('id')}" + (f" ({agent})" if agent else "") + inside
 
 
-def _references(element: ET.Element) -> set[str]:
-    ids = {part.get(name, "") for part in element.iter() for name in REFERENCE_ATTRIBUTES}
-    return ids | {part.get("id", "") for part in element.iter() if part.tag in REFERENCE_TAGS}
+def _referenced_cib_ids(element: ET.Element) -> set[str]:
+    ids = {part.get(name, "") for part in element.iter() for name in CIB_REFERENCE_ATTRIBUTES}
+    return ids | {part.get("id", "") for part in element.iter() if part.tag in CIB_REFERENCE_TAGS}
 
 
-def _property_set(section: ET.Element) -> ET.Element:
-    existing = _find_child(section, PROPERTY_SET)
-    return ET.SubElement(section, "cluster_property_set", {"id": PROPERTY_SET}) if existing is None else existing
+def _ensure_cluster_property_set(section: ET.Element) -> ET.Element:
+    existing = _find_child_by_id(section, CLUSTER_PROPERTY_SET_ID)
+    return ET.SubElement(section, "cluster_property_set", {"id": CLUSTER_PROPERTY_SET_ID}) if existing is None else existing

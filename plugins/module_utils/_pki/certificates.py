@@ -21,29 +21,29 @@ try:
 except ImportError:  # the module that imports this file reports the missing package
     x509 = None  # type: ignore[assignment]
 
-PEM_CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
+PEM_CERTIFICATE_PATTERN = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
 
 def load_certificates(pem: bytes) -> list[x509.Certificate]:
     """All certificates of a PEM file, in their order. Raises ValueError if one cannot be read."""
-    return [x509.load_pem_x509_certificate(block + b"\n") for block in PEM_CERTIFICATE.findall(pem)]
+    return [x509.load_pem_x509_certificate(block + b"\n") for block in PEM_CERTIFICATE_PATTERN.findall(pem)]
 
 
-def not_after(certificate: x509.Certificate) -> datetime.datetime:
+def certificate_expiry(certificate: x509.Certificate) -> datetime.datetime:
     """When the certificate expires, in UTC."""
     if hasattr(certificate, "not_valid_after_utc"):
         return certificate.not_valid_after_utc
     return certificate.not_valid_after.replace(tzinfo=datetime.timezone.utc)
 
 
-def not_before(certificate: x509.Certificate) -> datetime.datetime:
+def certificate_valid_from(certificate: x509.Certificate) -> datetime.datetime:
     """When the certificate becomes valid, in UTC."""
     if hasattr(certificate, "not_valid_before_utc"):
         return certificate.not_valid_before_utc
     return certificate.not_valid_before.replace(tzinfo=datetime.timezone.utc)
 
 
-def public_bytes(key: t.Any) -> bytes:
+def public_key_der(key: t.Any) -> bytes:
     """A public key as DER, for comparisons."""
     return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
@@ -80,7 +80,7 @@ def _signature_schemes(key: t.Any, certificate: x509.Certificate) -> list[tuple[
         return [(padding.PSS(padding.MGF1(each), padding.PSS.AUTO), each) for each in (hashes.SHA256(), hashes.SHA384(), hashes.SHA512())]
 
 
-def find_extension(certificate: x509.Certificate, kind: t.Any) -> t.Any:
+def find_x509_extension(certificate: x509.Certificate, kind: t.Any) -> t.Any:
     """The value of an extension, or None."""
     try:
         return certificate.extensions.get_extension_for_class(kind).value

@@ -17,7 +17,7 @@ SHARED_MEMORY_DIR = "/dev/shm"  # noqa: S108  only as the parent of a private te
 VAULT_HEADER = b"$ANSIBLE_VAULT;"
 
 
-class ControlFileError(Exception):
+class ControlNodeFileError(Exception):
     """A file cannot be read or written. The message says what to do."""
 
 
@@ -37,8 +37,8 @@ class Vault(t.Protocol):
         """Encrypt with the password that opens `like`, if that is given. The run may also have passwords of other environments."""
 
 
-class ControlFiles:
-    """Files on the control node. Every method raises ControlFileError."""
+class ControlNodeFiles:
+    """Files on the control node. Every method raises ControlNodeFileError."""
 
     def __init__(self, vault: Vault) -> None:
         self._vault = vault
@@ -58,17 +58,17 @@ class ControlFiles:
         if not content.startswith(VAULT_HEADER):
             return content
         if not self.has_password:
-            raise ControlFileError(f"{path} is encrypted with ansible-vault, and this run has no vault password: add --vault-password-file FILE")
+            raise ControlNodeFileError(f"{path} is encrypted with ansible-vault, and this run has no vault password: add --vault-password-file FILE")
         try:
             return self._vault.decrypt(content)
         except VaultPasswordError as error:
-            raise ControlFileError(f"{path}: {error}") from None
+            raise ControlNodeFileError(f"{path}: {error}") from None
 
     def write_secret(self, path: str, content: bytes, like: str) -> None:
         """Write a private file. If this run has a vault password, the file is encrypted with the same one as `like`."""
         _write_atomically(path, self._encrypt_if_possible(path, content, like), 0o600)
 
-    def check_secret(self, path: str, like: str) -> None:
+    def require_encryptable(self, path: str, like: str) -> None:
         """Refuse, as `write_secret` would, if no vault password can be chosen. Writes nothing."""
         self._encrypt_if_possible(path, b"", like)
 
@@ -79,7 +79,7 @@ class ControlFiles:
         try:
             return self._vault.encrypt(content, other if other.startswith(VAULT_HEADER) else None)
         except VaultPasswordError as error:
-            raise ControlFileError(f"{path} cannot be encrypted with ansible-vault: {error}") from None
+            raise ControlNodeFileError(f"{path} cannot be encrypted with ansible-vault: {error}") from None
 
     def write_public(self, path: str, content: bytes) -> None:
         """Writes a file that everybody may read."""
@@ -108,7 +108,7 @@ def _read_file(path: str) -> bytes:
         with open(path, "rb") as stream:
             return stream.read()
     except OSError as error:
-        raise ControlFileError(f"{path} cannot be read: {error.strerror}") from None
+        raise ControlNodeFileError(f"{path} cannot be read: {error.strerror}") from None
 
 
 def _write_atomically(path: str, content: bytes, mode: int) -> None:
@@ -126,7 +126,7 @@ def _write_atomically(path: str, content: bytes, mode: int) -> None:
         os.replace(temporary, path)
         temporary = None
     except OSError as error:
-        raise ControlFileError(f"{path} cannot be written: {error.strerror}") from None
+        raise ControlNodeFileError(f"{path} cannot be written: {error.strerror}") from None
     finally:
         if temporary is not None:
             os.unlink(temporary)

@@ -18,12 +18,12 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates imp
 try:
     from cryptography import x509
     from cryptography.hazmat.primitives import hashes
-except ImportError:  # LocalAction reports the missing package
+except ImportError:  # ControlNodeAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
 # The names of CAs that any version of this collection has made.
-_HOLDFAST_CA_NAME = re.compile(r"Holdfast (?P<environment>.+) CA(?: \d{4}-\d\d-\d\d| [0-9a-f]{12})?")
-_FILE_HEADER = re.compile(r"^== (?P<access>\d+ \S+ \S+) (?P<path>/.+)$", re.MULTILINE)
+_HOLDFAST_CA_NAME_PATTERN = re.compile(r"Holdfast (?P<environment>.+) CA(?: \d{4}-\d\d-\d\d| [0-9a-f]{12})?")
+_HOST_FILE_HEADER_PATTERN = re.compile(r"^== (?P<access>\d+ \S+ \S+) (?P<path>/.+)$", re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -36,18 +36,18 @@ class HostFile:
 
 def parse_host_files(output: str) -> dict[str, HostFile]:
     """Parse what _sso_look of the role pki has printed on a host, by path."""
-    headers = list(_FILE_HEADER.finditer(output))
+    headers = list(_HOST_FILE_HEADER_PATTERN.finditer(output))
     ends = [*(header.start() for header in headers[1:]), len(output)]
     return {header["path"]: HostFile(header["access"], output[header.end() : end].strip().encode()) for header, end in zip(headers, ends, strict=False)}
 
 
-def fingerprint(certificate: x509.Certificate) -> str:
+def certificate_fingerprint(certificate: x509.Certificate) -> str:
     """SHA-256 in hex, as in ssod's status."""
     return certificate.fingerprint(hashes.SHA256()).hex()
 
 
 @dataclasses.dataclass(frozen=True)
-class Host:
+class HostTrust:
     """A host of the inventory. `authorities` maps each of its CA files to the trusted CAs in that file."""
 
     name: str
@@ -57,14 +57,14 @@ class Host:
     is_first: bool = False  # a new environment starts on it, with its database or its first master
 
     @classmethod
-    def from_output(cls, name: str, output: str, **flags: bool) -> Host:
-        """Create a `Host` from the output of _sso_look on that host."""
+    def from_output(cls, name: str, output: str, **flags: bool) -> HostTrust:
+        """Create a `HostTrust` from the output of _sso_look on that host."""
         authorities = {path: load_certificates(file.content) for path, file in parse_host_files(output).items() if path.endswith("/ca.pem")}
         return cls(name, {path: each for path, each in authorities.items() if each}, **flags)
 
 
 @dataclasses.dataclass(frozen=True)
-class ControlNode:
+class ControlNodePki:
     """What this control node has for the environment."""
 
     environment: str
@@ -79,7 +79,7 @@ class ControlNode:
 
 
 @dataclasses.dataclass(frozen=True)
-class Verdict:
+class HostOwnershipVerdict:
     """Every reason to stop, and the CAs that this run may replace on hosts."""
 
     refusals: t.Sequence[str]
@@ -95,45 +95,51 @@ def is_read_as_inventory(directory: str, sources: t.Iterable[str]) -> bool:
     return False
 
 
-def check_ownership(node: ControlNode, hosts: t.Sequence[Host]) -> Verdict:
+def check_host_ownership(node: ControlNodePki, hosts: t.Sequence[HostTrust]) -> HostOwnershipVerdict:
     """Decide whether this control node may change these hosts."""
     known = set(node.known)
-    if any(_trusts(host, known) for host in hosts if not host.is_monitoring_only):
-        known |= {fingerprint(each) for host in hosts if host.is_monitoring_only for each in _trusted_cas(host) if _ca_environment(each) == node.environment}
-    foreign = [(host.name, path, each[0]) for host in hosts for path, each in host.authorities.items() if not known & set(map(fingerprint, each))]
+    if any(_host_trusts_known_ca(host, known) for host in hosts if not host.is_monitoring_only):
+        known |= {
+            certificate_fingerprint(each)
+            for host in hosts
+            if host.is_monitoring_only
+            for each in _trusted_cas(host)
+            if _environment_name_of_ca(each) == node.environment
+        }
+    foreign = [(host.name, path, each[0]) for host in hosts for path, each in host.authorities.items() if not known & set(map(certificate_fingerprint, each))]
     if foreign:
-        return Verdict(_foreign_ca_errors(node, foreign, is_ours=any(_trusts(host, known) for host in hosts)))
+        return HostOwnershipVerdict(_foreign_ca_errors(node, foreign, is_ours=any(_host_trusts_known_ca(host, known) for host in hosts)))
     unreachable = [host for host in hosts if host.unreachable_reason and not host.is_monitoring_only]
     is_new = node.is_new or any(host.is_first and not host.unreachable_reason for host in hosts)
     if not node.has_ca and unreachable and not is_new:
-        return Verdict(_unreachable_host_errors(node, unreachable))
+        return HostOwnershipVerdict(_unreachable_host_errors(node, unreachable))
     if any(host.authorities for host in hosts) and node.unusable:
-        return Verdict(_unusable_file_errors(node))
-    return Verdict([], sorted(known))
+        return HostOwnershipVerdict(_unusable_file_errors(node))
+    return HostOwnershipVerdict([], sorted(known))
 
 
-def _trusted_cas(host: Host) -> list[x509.Certificate]:
+def _trusted_cas(host: HostTrust) -> list[x509.Certificate]:
     return [each for certificates in host.authorities.values() for each in certificates]
 
 
-def _trusts(host: Host, known: t.Collection[str]) -> bool:
-    return any(fingerprint(each) in known for each in _trusted_cas(host))
+def _host_trusts_known_ca(host: HostTrust, known: t.Collection[str]) -> bool:
+    return any(certificate_fingerprint(each) in known for each in _trusted_cas(host))
 
 
-def _ca_environment(authority: x509.Certificate) -> str | None:
-    match = _HOLDFAST_CA_NAME.fullmatch(common_name(authority.subject))
+def _environment_name_of_ca(authority: x509.Certificate) -> str | None:
+    match = _HOLDFAST_CA_NAME_PATTERN.fullmatch(common_name(authority.subject))
     return match["environment"] if match else None
 
 
-def _missing_file_errors(node: ControlNode) -> list[str]:
+def _missing_file_errors(node: ControlNodePki) -> list[str]:
     return [f"missing on this control node: {', '.join(node.missing)}"] if node.missing else []
 
 
-def _foreign_ca_errors(node: ControlNode, foreign: t.Sequence[tuple[str, str, x509.Certificate]], is_ours: bool) -> list[str]:
+def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str, x509.Certificate]], is_ours: bool) -> list[str]:
     refusals = ["refused, and nothing was changed: a host belongs to an environment whose files this control node does not have"]
-    for digest, authority in {fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
-        names, paths = (sorted({each[part] for each in foreign if fingerprint(each[2]) == digest}) for part in (0, 1))
-        environment = _ca_environment(authority) or "unknown"
+    for digest, authority in {certificate_fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
+        names, paths = (sorted({each[part] for each in foreign if certificate_fingerprint(each[2]) == digest}) for part in (0, 1))
+        environment = _environment_name_of_ca(authority) or "unknown"
         refusals.append(f"{', '.join(names)}: environment {environment}, according to the CA {common_name(authority.subject)!r} in {', '.join(paths)}")
         if digest in node.others:
             refusals.append(
@@ -148,7 +154,7 @@ def _foreign_ca_errors(node: ControlNode, foreign: t.Sequence[tuple[str, str, x5
     if node.has_ca:
         refusals.append(f"the CA in {node.directory} is a different one, even if it has the same name")
     refusals += _missing_file_errors(node)
-    if not any(_ca_environment(authority) for _unused, _unused, authority in foreign):
+    if not any(_environment_name_of_ca(authority) for _unused, _unused, authority in foreign):
         refusals.append(
             "if the CA is your own, set sso_certificate_source to files, as before. To change to a CA of the environment, see"
             " docs/operations/certificates.md#certificates-of-your-own-ca"
@@ -160,7 +166,7 @@ def _foreign_ca_errors(node: ControlNode, foreign: t.Sequence[tuple[str, str, x5
     return refusals
 
 
-def _unreachable_host_errors(node: ControlNode, unreachable: t.Sequence[Host]) -> list[str]:
+def _unreachable_host_errors(node: ControlNodePki, unreachable: t.Sequence[HostTrust]) -> list[str]:
     return [
         f"refused, and nothing was changed: this control node has no CA for environment {node.environment}, and a host that does not answer may have one",
         *(f"{host.name}: {host.unreachable_reason}" for host in unreachable),
@@ -170,7 +176,7 @@ def _unreachable_host_errors(node: ControlNode, unreachable: t.Sequence[Host]) -
     ]
 
 
-def _unusable_file_errors(node: ControlNode) -> list[str]:
+def _unusable_file_errors(node: ControlNodePki) -> list[str]:
     refusals = [f"refused, and nothing was changed: this control node cannot use all files of environment {node.environment}", *node.unusable]
     if node.missing:
         refusals.append("next: bring what is missing from your copy. docs/operations/control-node.md says what to do if it is lost")

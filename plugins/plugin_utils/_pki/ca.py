@@ -14,11 +14,11 @@ import ipaddress
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
+    certificate_expiry,
     common_name,
-    find_extension,
+    find_x509_extension,
     is_issued_by,
-    not_after,
-    public_bytes,
+    public_key_der,
 )
 
 try:
@@ -33,17 +33,17 @@ try:
         load_pem_private_key,
         load_pem_public_key,
     )
-except ImportError:  # LocalAction reports the missing package
+except ImportError:  # ControlNodeAction reports the missing package
     x509 = None  # type: ignore[assignment]
 
 # The validity of a certificate begins this long before it is issued. The clock of a host may be behind ours, by an hour or more if its time
 # zone is wrong. The host would then refuse a certificate that is valid only from now on.
-CLOCK_SKEW_MARGIN = datetime.timedelta(days=1)
+CERTIFICATE_BACKDATING = datetime.timedelta(days=1)
 MAX_COMMON_NAME_BYTES = 64  # bytes, by RFC 5280
 MIN_RSA_KEY_BITS = 2048  # bits; OpenSSL on Debian refuses shorter ones
 
 
-def _name_types() -> dict[str, t.Callable[[str], x509.GeneralName]]:
+def _x509_name_constructors() -> dict[str, t.Callable[[str], x509.GeneralName]]:
     """How to create each kind of name from a text."""
     return {
         "DNS": x509.DNSName,
@@ -54,16 +54,16 @@ def _name_types() -> dict[str, t.Callable[[str], x509.GeneralName]]:
     }
 
 
-def client_usages() -> list[x509.ObjectIdentifier]:
+def client_key_usages() -> list[x509.ObjectIdentifier]:
     """What a program's certificate is valid for. A program must not be able to answer as a server."""
     return [x509.ExtendedKeyUsageOID.CLIENT_AUTH]
 
 
-def _host_usages() -> list[x509.ObjectIdentifier]:
-    return [x509.ExtendedKeyUsageOID.SERVER_AUTH, *client_usages()]
+def _host_key_usages() -> list[x509.ObjectIdentifier]:
+    return [x509.ExtendedKeyUsageOID.SERVER_AUTH, *client_key_usages()]
 
 
-def to_pem(certificate: x509.Certificate) -> str:
+def certificate_to_pem(certificate: x509.Certificate) -> str:
     """A certificate in the form of a file."""
     return certificate.public_bytes(Encoding.PEM).decode()
 
@@ -85,12 +85,12 @@ class CertificateAuthority:
 
     @property
     def expires_at(self) -> datetime.datetime:
-        return not_after(self.certificate)
+        return certificate_expiry(self.certificate)
 
     @property
     def identifier(self) -> x509.AuthorityKeyIdentifier:
         """The identifier in the CA's certificate. It is used to find the issuer of a certificate."""
-        key_id = find_extension(self.certificate, x509.SubjectKeyIdentifier) or x509.SubjectKeyIdentifier.from_public_key(self.key.public_key())
+        key_id = find_x509_extension(self.certificate, x509.SubjectKeyIdentifier) or x509.SubjectKeyIdentifier.from_public_key(self.key.public_key())
         return x509.AuthorityKeyIdentifier(key_id.digest, None, None)
 
     def sign(self, builder: t.Any) -> t.Any:
@@ -105,12 +105,12 @@ class CertificateSpec:
     name: str
     names: t.Sequence[x509.GeneralName]
     days: int
-    usages: t.Sequence[x509.ObjectIdentifier] = dataclasses.field(default_factory=_host_usages)
+    usages: t.Sequence[x509.ObjectIdentifier] = dataclasses.field(default_factory=_host_key_usages)
 
     @property
     def subject(self) -> x509.Name:
         """The subject with the common name. Empty if the name is too long for that."""
-        return _subject_name(self.name) if len(self.name) <= MAX_COMMON_NAME_BYTES else x509.Name([])
+        return _x509_subject(self.name) if len(self.name) <= MAX_COMMON_NAME_BYTES else x509.Name([])
 
 
 @dataclasses.dataclass(frozen=True)
@@ -121,19 +121,19 @@ class Revocation:
     at: datetime.datetime
 
 
-def load(certificate: bytes, key: bytes) -> CertificateAuthority:
+def load_ca(certificate: bytes, key: bytes) -> CertificateAuthority:
     """Load a CA from its two PEM files. Raises CaError."""
     try:
         authority = CertificateAuthority(x509.load_pem_x509_certificate(certificate), load_pem_private_key(key, None))  # type: ignore[arg-type]
     except (ValueError, TypeError) as error:
         # The message of cryptography quotes nothing from the key.
         raise CaError(f"the CA cannot be read: {error}") from None
-    if public_bytes(authority.certificate.public_key()) != public_bytes(authority.key.public_key()):
+    if public_key_der(authority.certificate.public_key()) != public_key_der(authority.key.public_key()):
         raise CaError("the CA's key does not match its certificate: restore the matching files")
     return authority
 
 
-def generate_key() -> bytes:
+def generate_private_key_pem() -> bytes:
     """A private key as PEM. Every TLS 1.3 library and every supported PostgreSQL supports P-256."""
     return ec.generate_private_key(ec.SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
@@ -153,16 +153,18 @@ def create_ca_certificate(key_pem: bytes, environment: str, days: int, now: date
     identifier = x509.SubjectKeyIdentifier.from_public_key(key.public_key())
     before, after = "Holdfast ", f" CA {identifier.digest.hex()[:12]}"
     max_length = MAX_COMMON_NAME_BYTES - len(before) - len(after)
-    name = _subject_name(before + environment.encode()[:max_length].decode(errors="ignore") + after)
-    builder = x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), now - CLOCK_SKEW_MARGIN, now + datetime.timedelta(days=days))
+    name = _x509_subject(before + environment.encode()[:max_length].decode(errors="ignore") + after)
+    builder = x509.CertificateBuilder(
+        name, name, key.public_key(), x509.random_serial_number(), now - CERTIFICATE_BACKDATING, now + datetime.timedelta(days=days)
+    )
     builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-    builder = builder.add_extension(_key_usage(key_cert_sign=True, crl_sign=True), critical=True)
+    builder = builder.add_extension(_key_usage_extension(key_cert_sign=True, crl_sign=True), critical=True)
     builder = builder.add_extension(identifier, critical=False)
     builder = builder.add_extension(x509.AuthorityKeyIdentifier(identifier.digest, None, None), critical=False)
     return builder.sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
 
 
-def alternative_names(names: t.Iterable[str]) -> list[x509.GeneralName]:
+def subject_alternative_names(names: t.Iterable[str]) -> list[x509.GeneralName]:
     """The names for a certificate. People write them in forms such as `DNS:Host.Example.`, `[2001:DB8::1]` or `fe80::1%eth0`.
 
     The first name is the server's own and is not changed. Other DNS names are converted to lower case. Duplicates are left out. Raises
@@ -171,23 +173,23 @@ def alternative_names(names: t.Iterable[str]) -> list[x509.GeneralName]:
     result: list[x509.GeneralName] = []
     for position, text in enumerate(names):
         kind, separator, value = text.strip().partition(":")
-        if not separator or kind.upper() not in _name_types():
+        if not separator or kind.upper() not in _x509_name_constructors():
             kind, value = "", text.strip()
         kind = kind.upper()
-        name = _host_name(kind, value, keep_case=position == 0) if kind in ("", "DNS", "IP") else _general_name(kind, value)
+        name = _host_alternative_name(kind, value, keep_case=position == 0) if kind in ("", "DNS", "IP") else _make_alternative_name(kind, value)
         if name not in result:
             result.append(name)
     return result
 
 
-def _host_name(kind: str, value: str, keep_case: bool) -> x509.GeneralName:
+def _host_alternative_name(kind: str, value: str, keep_case: bool) -> x509.GeneralName:
     if kind != "DNS":
         try:
             return x509.IPAddress(ipaddress.ip_address(value.strip("[]").partition("%")[0]))  # a zone has a meaning only on one host
         except ValueError:
             if kind == "IP" or ":" in value:
                 raise CaError(f"{value} is not an IP address: correct ansible_host or sso_certificate_names") from None
-    return _general_name("DNS", value if keep_case else _to_idna(value.rstrip(".")).lower())
+    return _make_alternative_name("DNS", value if keep_case else _to_idna(value.rstrip(".")).lower())
 
 
 def _to_idna(name: str) -> str:
@@ -197,16 +199,16 @@ def _to_idna(name: str) -> str:
         return name  # the caller refuses it next
 
 
-def _general_name(kind: str, value: str) -> x509.GeneralName:
+def _make_alternative_name(kind: str, value: str) -> x509.GeneralName:
     try:
         if not value:
             raise ValueError
-        return _name_types()[kind](value)
+        return _x509_name_constructors()[kind](value)
     except ValueError:
         raise CaError(f"{value or 'an empty name'} cannot be in a certificate as {kind}: correct ansible_host or sso_certificate_names") from None
 
 
-def issue(authority: CertificateAuthority, request: bytes, spec: CertificateSpec, now: datetime.datetime) -> x509.Certificate:
+def issue_certificate(authority: CertificateAuthority, request: bytes, spec: CertificateSpec, now: datetime.datetime) -> x509.Certificate:
     """Issue a certificate for the key of a signing request. Only the key is taken from the request; the CA decides about everything
     else.
     """
@@ -223,17 +225,17 @@ def issue(authority: CertificateAuthority, request: bytes, spec: CertificateSpec
         spec.subject,
         key,
         x509.random_serial_number(),
-        now - CLOCK_SKEW_MARGIN,
-        _capped_expiry(authority.certificate, spec.days, now),
+        now - CERTIFICATE_BACKDATING,
+        _expiry_capped_by_ca(authority.certificate, spec.days, now),
     )
     builder = builder.add_extension(x509.SubjectAlternativeName(spec.names), critical=not list(spec.subject))
-    builder = builder.add_extension(_key_usage(digital_signature=True), critical=True)
+    builder = builder.add_extension(_key_usage_extension(digital_signature=True), critical=True)
     builder = builder.add_extension(x509.ExtendedKeyUsage(spec.usages), critical=False)
     builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
     return authority.sign(builder.add_extension(authority.identifier, critical=False))
 
 
-def is_host_key(pem: bytes) -> bool:
+def is_host_public_key(pem: bytes) -> bool:
     """Whether this is a public key of the kind that the role pki makes on hosts."""
     try:
         key = load_pem_public_key(pem)
@@ -242,7 +244,7 @@ def is_host_key(pem: bytes) -> bool:
     return isinstance(key, ec.EllipticCurvePublicKey) and key.curve.name == "secp256r1"
 
 
-def _requested_key(request: bytes) -> t.Any:
+def _requested_public_key(request: bytes) -> t.Any:
     """The key of a signing request, or the public key that was given instead."""
     return load_pem_public_key(request) if request.startswith(b"-----BEGIN PUBLIC KEY-----") else _load_csr(request).public_key()
 
@@ -254,12 +256,12 @@ def _load_csr(request: bytes) -> x509.CertificateSigningRequest:
         raise CaError("the signing request is not in PEM, which begins with -----BEGIN CERTIFICATE REQUEST-----") from None
 
 
-def _capped_expiry(authority: x509.Certificate, days: int, now: datetime.datetime) -> datetime.datetime:
+def _expiry_capped_by_ca(authority: x509.Certificate, days: int, now: datetime.datetime) -> datetime.datetime:
     """When a certificate that is issued now expires: never later than its CA."""
-    return min(now + datetime.timedelta(days=days), not_after(authority))
+    return min(now + datetime.timedelta(days=days), certificate_expiry(authority))
 
 
-def needs_renewal(
+def certificate_needs_renewal(
     current: x509.Certificate | None, authority: x509.Certificate, request: bytes, spec: CertificateSpec, renew_days: int, now: datetime.datetime
 ) -> bool:
     """Whether a host needs a new certificate. If the current one expires together with its CA, it is kept, because a new one would not be
@@ -267,23 +269,23 @@ def needs_renewal(
     """
     if current is None or not is_issued_by(current, authority) or common_name(current.subject) != common_name(spec.subject):
         return True
-    alternatives, usages = find_extension(current, x509.SubjectAlternativeName), find_extension(current, x509.ExtendedKeyUsage)
-    if public_bytes(current.public_key()) != public_bytes(_requested_key(request)) or list(alternatives or []) != list(spec.names):
+    alternatives, usages = find_x509_extension(current, x509.SubjectAlternativeName), find_x509_extension(current, x509.ExtendedKeyUsage)
+    if public_key_der(current.public_key()) != public_key_der(_requested_public_key(request)) or list(alternatives or []) != list(spec.names):
         return True
-    end, authority_end = not_after(current), not_after(authority)
+    end, authority_end = certificate_expiry(current), certificate_expiry(authority)
     outlives_its_ca = now < authority_end < end
     is_old = end < now + datetime.timedelta(days=renew_days) and end < authority_end
     return set(usages or []) != set(spec.usages) or outlives_its_ca or is_old
 
 
-def is_expired(certificate: bytes, now: datetime.datetime) -> bool:
+def is_ca_expired(certificate: bytes, now: datetime.datetime) -> bool:
     """Whether a CA has expired."""
-    return not_after(x509.load_pem_x509_certificate(certificate)) <= now
+    return certificate_expiry(x509.load_pem_x509_certificate(certificate)) <= now
 
 
-def expiry_warning(authority: x509.Certificate, days: int, now: datetime.datetime) -> str | None:
+def ca_expiry_warning(authority: x509.Certificate, days: int, now: datetime.datetime) -> str | None:
     """A warning if a CA expires earlier than a certificate that it would issue now."""
-    end = not_after(authority)
+    end = certificate_expiry(authority)
     if end >= now + datetime.timedelta(days=days):
         return None
     name, days_left = common_name(authority.subject), (end - now).days
@@ -311,7 +313,7 @@ def update_crl(authority: CertificateAuthority, before: bytes | None, revoked: t
     if old is not None and not new:
         return None
     next_update = max(authority.expires_at, now) + datetime.timedelta(days=1)
-    builder = x509.CertificateRevocationListBuilder(authority.certificate.subject, now - CLOCK_SKEW_MARGIN, next_update)
+    builder = x509.CertificateRevocationListBuilder(authority.certificate.subject, now - CERTIFICATE_BACKDATING, next_update)
     for entry in entries.values():
         builder = builder.add_revoked_certificate(entry)
     for each in new.values():
@@ -320,11 +322,11 @@ def update_crl(authority: CertificateAuthority, before: bytes | None, revoked: t
     return authority.sign(builder.add_extension(x509.CRLNumber(int(now.timestamp())), critical=False)).public_bytes(Encoding.PEM)
 
 
-def _subject_name(common: str) -> x509.Name:
+def _x509_subject(common: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common)])
 
 
-def _key_usage(**allowed: bool) -> x509.KeyUsage:
+def _key_usage_extension(**allowed: bool) -> x509.KeyUsage:
     names = (
         "digital_signature", "content_commitment", "key_encipherment", "data_encipherment", "key_agreement",
         "key_cert_sign", "crl_sign", "encipher_only", "decipher_only",

@@ -14,14 +14,14 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups, ServerInfos, environment_summary
 
 # For each step, the steps from which it can be reached. The step "" means that there is no rollover.
-PREVIOUS_STEPS = {"trust": ("", "issue"), "issue": ("trust",), "drop": ("issue",), "undone": ("trust",)}
+PREVIOUS_CA_ROLLOVER_STEPS = {"trust": ("", "issue"), "issue": ("trust",), "drop": ("issue",), "undone": ("trust",)}
 
 
 def ca_step_is_due(to: str, step: str, undo: bool = False, drop: bool = False, renew: bool = False) -> bool:
     """Whether the rollover moves from its current `step` to the step `to`. The flags ask to go back to the old CA, to stop trusting it, or
     to start a rollover.
     """
-    if step not in PREVIOUS_STEPS[to]:
+    if step not in PREVIOUS_CA_ROLLOVER_STEPS[to]:
         return False
     if to == "undone" or (to, step) == ("trust", "issue"):
         return undo
@@ -31,7 +31,7 @@ def ca_step_is_due(to: str, step: str, undo: bool = False, drop: bool = False, r
 
 
 @dataclasses.dataclass(frozen=True)
-class CaStep:
+class CaRolloverStep:
     """The arguments of the filter ca_step_errors. plugins/filter/ca_step_errors.yml describes them."""
 
     to: str
@@ -44,7 +44,7 @@ class CaStep:
     new_ca: str = "ca-new.pem"
 
 
-def ca_step_errors(step: CaStep) -> list[str]:
+def ca_step_errors(step: CaRolloverStep) -> list[str]:
     """Every reason against this step."""
     errors = []
     if step.source != "environment_ca":
@@ -54,10 +54,10 @@ def ca_step_errors(step: CaStep) -> list[str]:
             "the SSO database is run by others, and refuses servers whose CA it does not trust: ask them to trust"
             f" {step.new_ca} beside the old one, then run this with -e sso_ca_database_trusts=true"
         )
-    return [*errors, *_server_errors(step.groups, step.looks, step.certificate)]
+    return [*errors, *_unfinished_ca_step_errors(step.groups, step.looks, step.certificate)]
 
 
-def _server_errors(groups: Groups, infos: ServerInfos, expected: t.Mapping[str, t.Any]) -> list[str]:
+def _unfinished_ca_step_errors(groups: Groups, infos: ServerInfos, expected: t.Mapping[str, t.Any]) -> list[str]:
     """Every server that has not completed the previous step. This includes servers that are down: they would come back with a certificate
     that the others refuse.
     """

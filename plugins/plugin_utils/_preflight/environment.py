@@ -17,14 +17,14 @@ import functools
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups, ServerInfos
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups, ServerInfos
 
 # Hosts of these groups are SSO servers too.
-SERVER_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
+SERVER_INVENTORY_GROUPS = ("sso_master", "sso_standbys", "sso_cluster")
 
 
 @dataclasses.dataclass(frozen=True)
-class Environment:
+class EnvironmentPreflight:
     """The arguments of the filter environment_errors. plugins/filter/environment_errors.yml describes them."""
 
     groups: Groups
@@ -41,7 +41,7 @@ class Environment:
 
     @property
     def topology(self) -> str:
-        return next(iter((self.topologies or {}).values()), STANDBY)
+        return next(iter((self.topologies or {}).values()), STANDBY_TOPOLOGY)
 
     @property
     def first_master(self) -> str:
@@ -89,25 +89,25 @@ class Environment:
         )
 
 
-def environment_errors(env: Environment) -> list[str]:
+def environment_errors(env: EnvironmentPreflight) -> list[str]:
     """Every reason not to start. If groups are incomplete, only that is returned, because the other reasons may follow from it."""
-    errors = _group_errors(env)
+    errors = _inventory_group_errors(env)
     if errors or env.looks is None:
         return errors
-    return [*_check_topology(env), *_check_membership(env), *_check_database(env), *_check_reachability(env)]
+    return [*_topology_errors(env), *_environment_membership_errors(env), *_empty_database_errors(env), *_host_reachability_errors(env)]
 
 
-def _group_errors(env: Environment) -> list[str]:
+def _inventory_group_errors(env: EnvironmentPreflight) -> list[str]:
     """Errors in the groups. If a group is missing or not part of sso_servers, lists made from the groups would lack servers."""
     servers = env.hosts("sso_servers")
-    strays = {group: [name for name in env.hosts(group) if name not in servers] for group in SERVER_GROUPS}
-    errors = [f"{_names_are(names)} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
+    strays = {group: [name for name in env.hosts(group) if name not in servers] for group in SERVER_INVENTORY_GROUPS}
+    errors = [f"{_names_with_is_or_are(names)} in group {group} and not in group sso_servers" for group, names in strays.items() if names]
     if not errors and servers:
         return []
-    return [f"{'; '.join(errors) or 'no host is in group sso_servers'}. {_group_hint(env.sources or ())}"]
+    return [f"{'; '.join(errors) or 'no host is in group sso_servers'}. {_groups_file_hint(env.sources or ())}"]
 
 
-def _group_hint(sources: t.Sequence[str]) -> str:
+def _groups_file_hint(sources: t.Sequence[str]) -> str:
     for source in sources:
         directory = os.path.dirname(source)
         groups_file = os.path.join(directory, "groups.yml")
@@ -116,18 +116,18 @@ def _group_hint(sources: t.Sequence[str]) -> str:
     return "Make these groups children of sso_servers, as groups.yml in the collection's inventories does, and name the inventory's folder with -i"
 
 
-def _check_topology(env: Environment) -> t.Iterator[str]:
+def _topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     topology, members, databases = env.topology, env.hosts("sso_cluster"), env.hosts("sso_database")
     others = sorted(set((env.topologies or {}).values()) - {topology})
     if others:
         yield f"sso_topology is {topology} on some hosts and {', '.join(others)} on others: an environment has one topology; set it once, for all hosts"
-    if topology == STANDBY:
-        yield from _check_standby_topology(env)
+    if topology == STANDBY_TOPOLOGY:
+        yield from _standby_topology_errors(env)
         return
     named = sorted({*env.hosts("sso_master"), *env.hosts("sso_standbys")})
     if named:
         yield (
-            f"sso_topology is {topology}, and {_names_are(named)} in group sso_master or sso_standbys: in a cluster every member of sso_cluster can "
+            f"sso_topology is {topology}, and {_names_with_is_or_are(named)} in group sso_master or sso_standbys: in a cluster every member of sso_cluster can "
             "be master; empty both groups"
         )
     if len(members) < 2:
@@ -144,7 +144,7 @@ def _check_topology(env: Environment) -> t.Iterator[str]:
         yield "sso_topology is database_cluster: give the database an address of its own with sso_database_address, such as 192.0.2.40/24"
 
 
-def _check_standby_topology(env: Environment) -> t.Iterator[str]:
+def _standby_topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     members, masters = env.hosts("sso_cluster"), env.hosts("sso_master")
     if env.managed:
         yield (
@@ -164,7 +164,7 @@ def _check_standby_topology(env: Environment) -> t.Iterator[str]:
         yield f"group sso_master has {len(masters)} hosts: name exactly one, the master of a new environment (the only host of sso_servers need not be named)"
 
 
-def _check_membership(env: Environment) -> t.Iterator[str]:
+def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     members: dict[str, list[str]] = {}
     for name, environment in sorted(env.server_environments.items()):
         members.setdefault(str(environment.get("id")), []).append(name)
@@ -185,13 +185,13 @@ def _check_membership(env: Environment) -> t.Iterator[str]:
     # site.yml writes the list of servers that PostgreSQL lets in, but only if it manages PostgreSQL.
     if unknown and env.engine == "postgresql":
         yield (
-            f"{_names_are(unknown)} enrolled in this environment and not in group sso_servers, and this run would lock out every server that the "
+            f"{_names_with_is_or_are(unknown)} enrolled in this environment and not in group sso_servers, and this run would lock out every server that the "
             f"inventory does not name. Add {'it' if len(unknown) == 1 else 'them'} to the inventory; or remove what is gone: "
             f"remove_server.yml -e sso_removed_server={unknown[0]}"
         )
 
 
-def _check_database(env: Environment) -> t.Iterator[str]:
+def _empty_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     """An error if the run would begin a new, empty environment, although these servers already have one."""
     holders = [name for name in env.secret_holders if name in env.host_parts]
     in_sqlite = [name for name in holders if "sqlite" in env.host_parts[name]]
@@ -208,25 +208,25 @@ def _check_database(env: Environment) -> t.Iterator[str]:
         )
 
 
-def _check_reachability(env: Environment) -> t.Iterator[str]:
+def _host_reachability_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     databases = [name for name in env.hosts("sso_database") if name in env.unreachable]
     members = [name for name in (*env.hosts("sso_cluster"), *env.hosts("sso_quorum_device")) if name in env.unreachable]
     if members:
-        yield f"{_names_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first"
+        yield f"{_names_with_do_not(members)} answer: a cluster is configured with all its members and its quorum device. Bring the host back first"
     elif databases and env.engine == "postgresql":
-        yield f"{_names_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first"
-    if env.topology == STANDBY and env.first_master in env.unreachable and env.is_new:
+        yield f"{_names_with_do_not(databases)} answer, and the SSO database is there: without it, servers get no new data. Bring the host back first"
+    if env.topology == STANDBY_TOPOLOGY and env.first_master in env.unreachable and env.is_new:
         yield f"{env.first_master} does not answer, and is to be the master of this new environment: bring it back, or name another host in group sso_master"
 
 
-def _abbreviate(names: t.Sequence[str], limit: int = 10) -> str:
+def _abbreviate_name_list(names: t.Sequence[str], limit: int = 10) -> str:
     """The first names, and the number of the others, because an environment can have hundreds of servers."""
     return ", ".join(names) if len(names) <= limit else f"{', '.join(names[:limit])} and {len(names) - limit} more"
 
 
-def _names_are(names: t.Sequence[str]) -> str:
-    return f"{_abbreviate(names)} {'is' if len(names) == 1 else 'are'}"
+def _names_with_is_or_are(names: t.Sequence[str]) -> str:
+    return f"{_abbreviate_name_list(names)} {'is' if len(names) == 1 else 'are'}"
 
 
-def _names_do_not(names: t.Sequence[str]) -> str:
-    return f"{_abbreviate(names)} {'does' if len(names) == 1 else 'do'} not"
+def _names_with_do_not(names: t.Sequence[str]) -> str:
+    return f"{_abbreviate_name_list(names)} {'does' if len(names) == 1 else 'do'} not"

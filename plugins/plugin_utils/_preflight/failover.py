@@ -11,19 +11,24 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups, ServerInfo, candidate_hosts
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
+    STANDBY_TOPOLOGY,
+    Groups,
+    ServerInfo,
+    candidate_hosts,
+)
 
 # A master stops acting this many seconds after its last confirmation in the database. ssod uses the same rule.
 CONFIRMATION_WINDOW = 6.0
 
 
 @dataclasses.dataclass(frozen=True)
-class Failover:
+class FailoverPreflight:
     """The arguments of the filter failover_plan. plugins/filter/failover_plan.yml describes them."""
 
     look: ServerInfo
     groups: Groups
-    topology: str = STANDBY
+    topology: str = STANDBY_TOPOLOGY
     mode: str = "ask"
     environment: str = "default"
     told: str | None = None
@@ -36,21 +41,21 @@ def master_is_active(environment: t.Mapping[str, t.Any] | None) -> bool:
     return seconds is not None and float(seconds) < CONFIRMATION_WINDOW
 
 
-def failover_plan(failover: Failover) -> dict[str, list[str]]:
+def failover_plan(failover: FailoverPreflight) -> dict[str, list[str]]:
     """`standbys` can replace the lost master, in this order. If there are any `refusals`, nothing is done."""
     info, refusals = failover.look, []
     if failover.mode not in ("ask", "promote"):
         refusals.append(f"sso_event_mode is {failover.mode}: use ask or promote")
     if failover.told and failover.told != failover.environment:
         refusals.append(f"the alert is for environment {failover.told}, but this inventory is for {failover.environment}")
-    if failover.topology != STANDBY or (info.get("server") or {}).get("managed_by") == "cluster":
+    if failover.topology != STANDBY_TOPOLOGY or (info.get("server") or {}).get("managed_by") == "cluster":
         refusals.append("a cluster chooses the master here, and replaces a lost one by itself")
     if not info.get("environment"):
         refusals.append("no server that answers reaches the SSO database: it is not known whether the master is active. Bring it back first")
         return {"refusals": refusals, "standbys": []}
     if info["environment"]["master"] is None and failover.mode != "ask" and not failover.is_asked_for:
         refusals.append("no server is the master, because somebody has stepped it down (see ssoctl audit). Promote one with promote_master.yml")
-    candidates = {each["name"]: each for each in _candidates(info)}
+    candidates = {each["name"]: each for each in _failover_candidates(info)}
     standbys = [name for name in candidate_hosts(failover.groups, failover.topology) if name in candidates and candidates[name]["fit"]]
     if not standbys:
         reasons = ". ".join(f"{name}: {'; '.join(each['reasons'])}" for name, each in candidates.items()) or "there is none"
@@ -58,7 +63,7 @@ def failover_plan(failover: Failover) -> dict[str, list[str]]:
     return {"refusals": refusals, "standbys": standbys}
 
 
-def _candidates(info: ServerInfo) -> t.Sequence[t.Mapping[str, t.Any]]:
+def _failover_candidates(info: ServerInfo) -> t.Sequence[t.Mapping[str, t.Any]]:
     """The candidates, as judged by ssod. An earlier version of ssod reports only which servers are standbys. Then a later test shows
     whether the chosen standby can become the master.
     """

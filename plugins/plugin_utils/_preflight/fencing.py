@@ -12,7 +12,7 @@ import re
 import typing as t
 
 # In Debian 13, the package of an agent is named after it, except for these.
-PACKAGE_EXCEPTIONS = {
+IRREGULAR_FENCE_PACKAGES = {
     "fence_epsr2": "fence-agents-eps",
     "fence_evacuate": "fence-agents-compute",
     "fence_idrac": "fence-agents-ipmilan",
@@ -33,7 +33,7 @@ PACKAGE_EXCEPTIONS = {
 }
 # Debian packages with programs and libraries that fence agents use. In Debian 12, installing a fence agent does not install these packages.
 # In Debian 13, it installs most of them.
-DEPENDENCIES = {
+FENCE_AGENT_DEPENDENCIES = {
     "amtterm": "amt",
     "gnutls-bin": "ilo ilo2",
     "ipmitool": "idrac ilo3 ilo4 ilo5 imm ipmilan ipmilanplus",
@@ -57,9 +57,9 @@ DEPENDENCIES = {
     "telnet": ("apc bladecenter brocade cdu drac drac5 hds_cb hpblade ilo3_ssh ilo4_ssh ilo5_ssh ilo_mp ilo_ssh netio raritan raritan_px3 rsa rsb sanbox2 wti"),
 }
 # These agents reach one machine, through its own management controller. They ignore a port, unless `port_as_ip` makes it the address.
-SINGLE_MACHINE_AGENTS = re.compile(r"^fence_(alom|amt|drac|idrac|ilo|ilo2|ilo[345]?(_ssh)?|ilo_mp|imm|ipmilan|ipmilanplus|redfish|rsa|rsb)$")
+SINGLE_MACHINE_FENCE_AGENTS = re.compile(r"^fence_(alom|amt|drac|idrac|ilo|ilo2|ilo[345]?(_ssh)?|ilo_mp|imm|ipmilan|ipmilanplus|redfish|rsa|rsb)$")
 # This option has two names.
-PORT_OPTIONS = ("port", "plug")
+FENCE_PLUG_OPTIONS = ("port", "plug")
 
 Parameters = t.Mapping[str, t.Any]
 
@@ -68,22 +68,22 @@ def fence_packages(agents: t.Iterable[str], release: int) -> list[str]:
     """Debian's packages with these agents and with what they need. `release` is 12 or later."""
     packages = set()
     for agent in agents:
-        agent_package = PACKAGE_EXCEPTIONS.get(agent, agent.replace("fence_", "fence-agents-", 1).replace("_", "-"))
+        agent_package = IRREGULAR_FENCE_PACKAGES.get(agent, agent.replace("fence_", "fence-agents-", 1).replace("_", "-"))
         packages.add(agent_package if release >= 13 or agent_package == "fence-virt" else "fence-agents")
-        packages |= {package for package, users in DEPENDENCIES.items() if agent.replace("fence_", "", 1) in users.split()}
+        packages |= {package for package, users in FENCE_AGENT_DEPENDENCIES.items() if agent.replace("fence_", "", 1) in users.split()}
     return sorted(packages)
 
 
-def format_parameter(value: t.Any) -> str:
+def format_fence_parameter(value: t.Any) -> str:
     """A parameter in Pacemaker's form. People may also write a list or a dictionary in YAML."""
     if isinstance(value, t.Mapping):
-        return ";".join(f"{name}:" + re.sub(r"([\\;:=\s])", r"\\\1", format_parameter(port)) for name, port in value.items())
+        return ";".join(f"{name}:" + re.sub(r"([\\;:=\s])", r"\\\1", format_fence_parameter(port)) for name, port in value.items())
     if isinstance(value, (list, tuple)):
-        return ",".join(format_parameter(part) for part in value)
+        return ",".join(format_fence_parameter(part) for part in value)
     return str(value)
 
 
-def parse_host_map(host_map: str) -> dict[str, str]:
+def parse_pcmk_host_map(host_map: str) -> dict[str, str]:
     """Parse `pcmk_host_map` like Pacemaker: "c1:1;c2=2,3". A backslash escapes the next character."""
     port_by_host = {}
     for entry in re.findall(r"(?:\\.|[^;\s\\])+", host_map):
@@ -93,12 +93,14 @@ def parse_host_map(host_map: str) -> dict[str, str]:
     return port_by_host
 
 
-def agent_arguments(parameters: Parameters, member: str) -> dict[str, str]:
+def fence_agent_arguments(parameters: Parameters, member: str) -> dict[str, str]:
     """The input that Pacemaker gives the agent for this member, without the action (`make_args` in its libstonithd)."""
-    options = {name: format_parameter(value) for name, value in parameters.items() if not name.startswith("pcmk_") and name != "action"}
-    option = format_parameter(parameters.get("pcmk_host_argument", "")) or next((name for name in PORT_OPTIONS if name in options), PORT_OPTIONS[0])
+    options = {name: format_fence_parameter(value) for name, value in parameters.items() if not name.startswith("pcmk_") and name != "action"}
+    option = format_fence_parameter(parameters.get("pcmk_host_argument", "")) or next(
+        (name for name in FENCE_PLUG_OPTIONS if name in options), FENCE_PLUG_OPTIONS[0]
+    )
     if option.lower() != "none" and options.get(option, "dynamic").lower() == "dynamic":
-        options[option] = parse_host_map(format_parameter(parameters.get("pcmk_host_map", ""))).get(member.lower(), member)
+        options[option] = parse_pcmk_host_map(format_fence_parameter(parameters.get("pcmk_host_map", ""))).get(member.lower(), member)
     return {"nodename": member, **options}
 
 
@@ -108,12 +110,12 @@ def fence_device(parameters: Parameters, member: str) -> dict[str, str]:
     # Tell Pacemaker to use the given `plug`. Otherwise it would also add a `port`, and it is undefined which one the agent uses.
     if "plug" in parameters and "port" not in parameters:
         defaults["pcmk_host_argument"] = "plug"
-    return defaults | {name: format_parameter(value) for name, value in parameters.items()}
+    return defaults | {name: format_fence_parameter(value) for name, value in parameters.items()}
 
 
 def fence_status_input(parameters: Parameters, member: str) -> str:
     """The standard input that asks the agent whether this member is on."""
-    lines = {**agent_arguments(parameters, member), "action": format_parameter(parameters.get("pcmk_status_action", "status"))}
+    lines = {**fence_agent_arguments(parameters, member), "action": format_fence_parameter(parameters.get("pcmk_status_action", "status"))}
     return "".join(f"{name}={value}\n" for name, value in lines.items())
 
 
@@ -122,17 +124,17 @@ def fence_errors(devices: t.Mapping[str, tuple[str, Parameters]]) -> list[str]:
     errors = []
     machines: dict[tuple[t.Any, ...], str] = {}
     for member, (agent, parameters) in sorted(devices.items()):
-        listed = {name.lower() for name in re.split(r"[\s,;]+", format_parameter(parameters.get("pcmk_host_list", member)))}
-        known = listed | set(parse_host_map(format_parameter(parameters.get("pcmk_host_map", ""))))
-        if format_parameter(parameters.get("pcmk_host_check", "static-list")) == "static-list" and member.lower() not in known:
+        listed = {name.lower() for name in re.split(r"[\s,;]+", format_fence_parameter(parameters.get("pcmk_host_list", member)))}
+        known = listed | set(parse_pcmk_host_map(format_fence_parameter(parameters.get("pcmk_host_map", ""))))
+        if format_fence_parameter(parameters.get("pcmk_host_check", "static-list")) == "static-list" and member.lower() not in known:
             errors.append(
                 f"the fence device of {member} is for {', '.join(sorted(known))}: name {member} in its pcmk_host_list or pcmk_host_map too,"
                 " or leave pcmk_host_list out"
             )
-        options = agent_arguments(parameters, member)
+        options = fence_agent_arguments(parameters, member)
         del options["nodename"]
-        if SINGLE_MACHINE_AGENTS.match(agent) and "port_as_ip" not in options:
-            options = {name: value for name, value in options.items() if name not in PORT_OPTIONS}
+        if SINGLE_MACHINE_FENCE_AGENTS.match(agent) and "port_as_ip" not in options:
+            options = {name: value for name, value in options.items() if name not in FENCE_PLUG_OPTIONS}
         other = machines.setdefault((agent, *sorted(options.items())), member)
         if other != member:
             errors.append(

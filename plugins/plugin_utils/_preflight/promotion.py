@@ -16,18 +16,23 @@ import dataclasses
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups, ServerInfo, candidate_hosts
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import (
+    STANDBY_TOPOLOGY,
+    Groups,
+    ServerInfo,
+    candidate_hosts,
+)
 
 
 @dataclasses.dataclass(frozen=True)
-class Promotion:
+class PromotionPreflight:
     """The arguments of the filter promotion_errors. plugins/filter/promotion_errors.yml describes them."""
 
     host: str
     groups: Groups
     look: ServerInfo
     trial: t.Mapping[str, t.Any] | None = None
-    topology: str = STANDBY
+    topology: str = STANDBY_TOPOLOGY
     database: str = "postgresql"
     moved: str = ""
     cluster: str = ""
@@ -43,7 +48,7 @@ class Promotion:
         return self.look.get("server") or {}
 
     @property
-    def alternatives(self) -> str:
+    def other_candidates_text(self) -> str:
         """The other hosts that can be the master, for messages."""
         return ", ".join(sorted(name for name in candidate_hosts(self.groups, self.topology) if name != self.host)) or "none"
 
@@ -58,25 +63,25 @@ class Promotion:
         return bool(key_id) and not self.is_already_master and key_id not in (self.server.get("held_key_ids") or ())
 
 
-def promotion_errors(promotion: Promotion) -> list[str]:
+def promotion_errors(promotion: PromotionPreflight) -> list[str]:
     """Every reason against making this host the master. Empty if the promotion may start."""
-    host, alternatives = promotion.host, promotion.alternatives
+    host, alternatives = promotion.host, promotion.other_candidates_text
     if not host:
         return [f"sso_new_master is not set: name the new master with -e sso_new_master=HOST; it can be {alternatives}"]
     if host not in promotion.groups.get("sso_servers", ()):
         return [f"sso_new_master is {host}, which is not in group sso_servers: name one of {alternatives}"]
     if not promotion.server:
         reason = promotion.look.get("msg") or "no reason is known"
-        return [f"{host} does not answer: {reason}. Others that can be the master: {alternatives}", *_check_cluster(promotion)]
-    return [error for check in CHECKS for error in check(promotion)]
+        return [f"{host} does not answer: {reason}. Others that can be the master: {alternatives}", *_cluster_promotion_errors(promotion)]
+    return [error for check in PROMOTION_CHECKS for error in check(promotion)]
 
 
-def _check_cluster(promotion: Promotion) -> t.Iterator[str]:
+def _cluster_promotion_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     host = promotion.host
-    if promotion.topology == STANDBY:
+    if promotion.topology == STANDBY_TOPOLOGY:
         return
     if host not in candidate_hosts(promotion.groups, promotion.topology):
-        yield f"{host} is not a member of the cluster, which chooses the master: choose one of {promotion.alternatives}"
+        yield f"{host} is not a member of the cluster, which chooses the master: choose one of {promotion.other_candidates_text}"
     if promotion.topology == "database_cluster" and promotion.database == "external" and not promotion.is_already_master:
         yield (
             "the master follows a database cluster that others run: move its primary, and the master follows"
@@ -93,20 +98,20 @@ def _is_online_with_quorum(output: str) -> bool:
     return 'with_quorum="true"' in output and output.splitlines()[-1] in re.findall(r'<node name="([^"]+)"[^>]* online="true"', output)
 
 
-def _check_database(promotion: Promotion) -> t.Iterator[str]:
+def _unreachable_database_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     database = promotion.look["database"]
     if not database["reachable"]:
         yield f"the SSO database cannot be reached from {promotion.host}: {database.get('detail') or 'no detail'}"
 
 
-def _check_restore(promotion: Promotion) -> t.Iterator[str]:
+def _secret_restore_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     if promotion.needs_restore:
         if not promotion.server["may_become_master"]:
             yield f"{promotion.host} may not become master: put it into group sso_standbys and run site.yml, or choose a standby"
         yield from promotion.restore
 
 
-def _check_epoch(promotion: Promotion) -> t.Iterator[str]:
+def _unexpected_epoch_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     expected = None if promotion.expected_epoch in (None, "") else int(promotion.expected_epoch)
     epoch = promotion.environment.get("epoch", expected)
     if expected not in (None, epoch) and not promotion.is_already_master:
@@ -116,7 +121,7 @@ def _check_epoch(promotion: Promotion) -> t.Iterator[str]:
         )
 
 
-def _check_dry_run(promotion: Promotion) -> t.Iterator[str]:
+def _promotion_dry_run_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
     dry_run = promotion.trial or {}
     # An older ssod does not support this test before a restore. The test is repeated after the restore.
     if dry_run.get("problem", "malformed-request") != "malformed-request":
@@ -124,4 +129,4 @@ def _check_dry_run(promotion: Promotion) -> t.Iterator[str]:
 
 
 # The conditions for a host that answers, in the order of their messages.
-CHECKS = (_check_cluster, _check_database, _check_restore, _check_epoch, _check_dry_run)
+PROMOTION_CHECKS = (_cluster_promotion_errors, _unreachable_database_errors, _secret_restore_errors, _unexpected_epoch_errors, _promotion_dry_run_errors)

@@ -13,11 +13,11 @@ import json
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY, Groups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, Groups
 
 
 @dataclasses.dataclass(frozen=True)
-class Recovery:
+class RecoveryPreflight:
     """The arguments of the filter recovery_errors. plugins/filter/recovery_errors.yml describes them."""
 
     dump: str
@@ -26,7 +26,7 @@ class Recovery:
     kind: str = ""  # what files/sso-dump-kind prints, such as "postgresql 17"
     sha256: str = ""
     opener_fault: str = ""
-    topology: str = STANDBY
+    topology: str = STANDBY_TOPOLOGY
     engine: str = "postgresql"
     version: int = 0
     holds: t.Mapping[str, t.Sequence[str]] | None = None
@@ -49,12 +49,12 @@ class Recovery:
         return next(iter(self.groups.get("sso_master") or self.groups.get("sso_servers") or ()), "")
 
 
-def recovery_errors(recovery: Recovery) -> list[str]:
+def recovery_errors(recovery: RecoveryPreflight) -> list[str]:
     """Every reason against the recovery."""
-    return [*_check_files(recovery), *_check_inventory(recovery), *_check_dump(recovery), *_check_hosts_are_empty(recovery)]
+    return [*_recovery_file_errors(recovery), *_recovery_inventory_errors(recovery), *_database_dump_errors(recovery), *_host_not_empty_errors(recovery)]
 
 
-def _check_files(recovery: Recovery) -> t.Iterator[str]:
+def _recovery_file_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
     if not os.path.isfile(recovery.dump):
         yield "sso_recover_dump is not a file on this control node: -e sso_recover_dump=FILE, the dump of the SSO database"
     if not os.path.isfile(recovery.secret):
@@ -66,13 +66,13 @@ def _check_files(recovery: Recovery) -> t.Iterator[str]:
         )
 
 
-def _check_inventory(recovery: Recovery) -> t.Iterator[str]:
+def _recovery_inventory_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
     if not recovery.groups.get("sso_servers"):
         yield "group sso_servers is empty: name the hosts to recover to"
     left_out = sorted({recovery.database_host, recovery.master} - {"", *(recovery.holds or ())})
     if recovery.holds and left_out:
         yield f"--limit leaves out {' and '.join(left_out)}, which the recovery needs: run this without --limit"
-    if recovery.topology != STANDBY:
+    if recovery.topology != STANDBY_TOPOLOGY:
         yield (
             f"sso_topology is {recovery.topology}: recover to standby_promotion first, which needs one host; then make the cluster with"
             " site.yml (docs/operations/topologies.md)"
@@ -81,7 +81,7 @@ def _check_inventory(recovery: Recovery) -> t.Iterator[str]:
         yield "sso_database_engine is external: ask the people who run the database to restore the dump; docs/operations/recovery.md has the steps"
 
 
-def _check_dump(recovery: Recovery) -> t.Iterator[str]:
+def _database_dump_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
     if not recovery.dump_engine:
         if os.path.isfile(recovery.dump):
             yield f"{recovery.dump} is neither a dump of PostgreSQL (pg_dump --format=custom) nor an SQLite database"
@@ -97,7 +97,7 @@ def _check_dump(recovery: Recovery) -> t.Iterator[str]:
         )
 
 
-def _check_hosts_are_empty(recovery: Recovery) -> t.Iterator[str]:
+def _host_not_empty_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
     """Hosts that already have an environment, unless it comes from an interrupted recovery of the same dump."""
     for name, parts in (recovery.holds or {}).items():
         if parts and not (recovery.sha256 and recovery.sha256 in parts):

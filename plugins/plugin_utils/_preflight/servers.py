@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-STANDBY = "standby_promotion"
+STANDBY_TOPOLOGY = "standby_promotion"
 
 ServerInfo = t.Mapping[str, t.Any]  # the result of the module server_info on one host, also if it failed
 ServerInfos = t.Mapping[str, ServerInfo]  # by host
@@ -19,7 +19,7 @@ Groups = t.Mapping[str, t.Sequence[str]]
 
 def candidate_hosts(groups: Groups, topology: str) -> list[str]:
     """The hosts that can replace a lost master, in this order."""
-    if topology != STANDBY:
+    if topology != STANDBY_TOPOLOGY:
         return list(groups.get("sso_cluster", ()))
     return [*groups.get("sso_standbys", ()), *groups.get("sso_master", ())]
 
@@ -102,10 +102,10 @@ def addition_errors(host: str, groups: Groups, looks: ServerInfos) -> list[str]:
 
 def restart_order(hosts: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], written: t.Sequence[str] = ()) -> list[str]:
     """The servers that need a restart, in the order in which they get it."""
-    return sorted((name for name in hosts if _is_outdated(hostvars[name], written)), key=lambda name: (_restart_rank(hostvars[name]), name))
+    return sorted((name for name in hosts if _server_needs_restart(hostvars[name], written)), key=lambda name: (_server_restart_rank(hostvars[name]), name))
 
 
-def _is_outdated(variables: t.Mapping[str, t.Any], written: t.Sequence[str]) -> bool:
+def _server_needs_restart(variables: t.Mapping[str, t.Any], written: t.Sequence[str]) -> bool:
     """Whether the server runs another version or configuration than the one on its disk. In check mode, the registered results in `written`
     say whether a real run would change a file that needs a restart.
     """
@@ -114,7 +114,7 @@ def _is_outdated(variables: t.Mapping[str, t.Any], written: t.Sequence[str]) -> 
     return "stopped" not in state and ("outdated" in state or would_change)
 
 
-def _restart_rank(variables: t.Mapping[str, t.Any]) -> int:
+def _server_restart_rank(variables: t.Mapping[str, t.Any]) -> int:
     """Standbys come first: if the new version fails, they still have the keyring on their disk. The master comes last, because the others need it."""
     server = (variables.get("__sso_before") or {}).get("server") or {}
     if (server.get("mastership") or "passive") != "passive":
@@ -124,7 +124,7 @@ def _restart_rank(variables: t.Mapping[str, t.Any]) -> int:
 
 def server_states(info: ServerInfo, proof: ServerInfo | None = None) -> dict[str, t.Any]:
     """The states of all servers, and their names by state. `proof` is a later result of server_info, with a self-test."""
-    servers = _polled_states(proof or {}) or _polled_states(info) or [_reported_state(each) for each in info.get("servers") or ()]
+    servers = _polled_server_states(proof or {}) or _polled_server_states(info) or [_reported_server_state(each) for each in info.get("servers") or ()]
     answering = [each for each in servers if each["answers"]]
     return {
         "servers": servers,
@@ -135,11 +135,11 @@ def server_states(info: ServerInfo, proof: ServerInfo | None = None) -> dict[str
     }
 
 
-def _polled_states(info: ServerInfo) -> list[t.Mapping[str, t.Any]]:
+def _polled_server_states(info: ServerInfo) -> list[t.Mapping[str, t.Any]]:
     return list((info.get("everywhere") or {}).get("servers") or ())
 
 
-def _reported_state(server: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
+def _reported_server_state(server: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
     """The state of a server according to an earlier version of ssod, which knows only the server's last report to the database."""
     state = "attached" if server["attached"] else "detached"
     problem = "ssod on the new master is too old for this: run site.yml"

@@ -19,7 +19,7 @@ import yaml
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # These actions run only on the control node.
 LOCAL = {"assert", "debug", "fail", "include_role", "include_tasks", "import_role", "import_tasks", "meta", "set_fact"}
-LOCAL |= {path.stem for path in (ROLES.parent / "plugins" / "action").glob("*.py") if "(LocalAction)" in path.read_text(encoding="utf-8")}
+LOCAL |= {path.stem for path in (ROLES.parent / "plugins" / "action").glob("*.py") if "(ControlNodeAction)" in path.read_text(encoding="utf-8")}
 
 
 def remote_tasks_that_run_once(tasks: list[dict[str, t.Any]], once: bool = False, delegated: bool = False) -> t.Iterator[str]:

@@ -30,7 +30,7 @@ class DirectoryFiles:
 
 def signing_request(private: bytes | None = None) -> str:
     """A signing request, with a new key by default."""
-    key = serialization.load_pem_private_key(private or ca.generate_key(), None)
+    key = serialization.load_pem_private_key(private or ca.generate_private_key_pem(), None)
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "s1")])
     signed = x509.CertificateSigningRequestBuilder().subject_name(name).sign(key, hashes.SHA256())  # type: ignore[arg-type]
     return signed.public_bytes(serialization.Encoding.PEM).decode()
@@ -46,7 +46,7 @@ def issue(pki: pathlib.Path, host_files: str, *, check: bool = False, **changes:
 
 def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.Path) -> None:
     """The host's certificate may come from any CA, and its file may contain others. Only the list of trusted CAs changes."""
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(key)
     overrides = issue(tmp_path, "")
@@ -58,7 +58,7 @@ def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.P
 
 
 def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pathlib.Path) -> None:
-    authority, key = ca.generate_key(), ca.generate_key()
+    authority, key = ca.generate_private_key_pem(), ca.generate_private_key_pem()
     (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(authority, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(authority)
     certificate = issue(tmp_path, "", request=signing_request(key))["certificate"]
@@ -73,7 +73,7 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
         return inspected["complete"]
 
     assert is_complete()
-    assert not is_complete(private=ca.generate_key())
+    assert not is_complete(private=ca.generate_private_key_pem())
     assert not is_complete(certificate="")
     assert not is_complete(trusted="one CA")
     other = rsa.generate_private_key(65537, 2048)
@@ -83,7 +83,7 @@ def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pat
 
 
 def test_check_mode_issues_no_certificate(tmp_path: pathlib.Path) -> None:
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, NOW))
     (tmp_path / "ca.key").write_bytes(key)
     predicted = issue(tmp_path, "", check=True)

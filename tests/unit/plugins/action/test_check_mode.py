@@ -16,7 +16,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 
 def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathlib.Path) -> None:
-    pki, key = tmp_path / "pki", ca.generate_key()
+    pki, key = tmp_path / "pki", ca.generate_private_key_pem()
     pki.mkdir()
     (pki / "ca.key").write_bytes(key)
     (pki / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, datetime.datetime.now(datetime.UTC)))

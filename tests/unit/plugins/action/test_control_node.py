@@ -11,7 +11,7 @@ import pathlib
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import control_node
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 NOW = datetime.datetime(2026, 12, 1, tzinfo=datetime.UTC)
@@ -32,9 +32,9 @@ class NoVault:
 @pytest.fixture
 def stem(tmp_path: pathlib.Path) -> str:
     """A CA that has revoked a certificate."""
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     certificate = ca.create_ca_certificate(key, "e", 100, NOW)
-    revoked = ca.update_crl(ca.load(certificate, key), None, [ca.Revocation(7, NOW)], NOW)
+    revoked = ca.update_crl(ca.load_ca(certificate, key), None, [ca.Revocation(7, NOW)], NOW)
     for kind, content in {"pem": certificate, "key": key, "crl": revoked}.items():
         (tmp_path / f"ca.{kind}").write_bytes(content or b"")
     return str(tmp_path / "ca")
@@ -47,13 +47,13 @@ def write_merge_conflict(path: pathlib.Path) -> None:
 
 
 def test_a_conflict_in_the_list_of_revoked_certificates_is_refused(stem: str) -> None:
-    files = ControlFiles(NoVault())
-    assert control_node._ca_errors(files, stem, needs_key=True) == []
+    files = ControlNodeFiles(NoVault())
+    assert control_node._unusable_ca_errors(files, stem, needs_key=True) == []
     write_merge_conflict(pathlib.Path(f"{stem}.crl"))
-    assert ["ca.crl is damaged. After a conflict in git" in error for error in control_node._ca_errors(files, stem, needs_key=True)] == [True]
+    assert ["ca.crl is damaged. After a conflict in git" in error for error in control_node._unusable_ca_errors(files, stem, needs_key=True)] == [True]
 
 
 def test_a_conflict_in_the_certificate_of_the_ca_names_the_file(stem: str) -> None:
     write_merge_conflict(pathlib.Path(f"{stem}.pem"))
-    with pytest.raises(ControlFileError, match=r"ca\.pem is damaged"):
-        control_node._read_fingerprints(ControlFiles(NoVault()), f"{stem}.pem")
+    with pytest.raises(ControlNodeFileError, match=r"ca\.pem is damaged"):
+        control_node._read_ca_fingerprints(ControlNodeFiles(NoVault()), f"{stem}.pem")

@@ -16,8 +16,8 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import program_certificate
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_extension, public_bytes
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlFileError, ControlFiles
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_x509_extension, public_key_der
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
@@ -53,7 +53,7 @@ class Issuer:
         self.make_ca("ca")
 
     def make_ca(self, name: str) -> None:
-        key = ca.generate_key()
+        key = ca.generate_private_key_pem()
         (self.pki / f"{name}.key").write_bytes(key)
         (self.pki / f"{name}.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, NOW))
 
@@ -61,7 +61,7 @@ class Issuer:
         action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
         action._task, action._task_vars = types.SimpleNamespace(check_mode=check), {"hostvars": HOSTS}
         needed = {"program": program, "servers": list(HOSTS), "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
-        return action.execute({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlFiles(NoVault()))
+        return action.execute({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlNodeFiles(NoVault()))
 
     def content(self) -> dict[str, bytes]:
         return {path.name: path.read_bytes() for path in self.directory.glob("*")}
@@ -93,14 +93,14 @@ def test_a_certificate_is_issued_once_and_renewed_when_it_is_due(issuer: Issuer)
 def test_a_certificate_identifies_a_client_and_no_server(issuer: Issuer) -> None:
     assert issuer.run("Billing.Example.com")["principal"] == "certificate:billing.example.com"
     certificate = issuer.certificate()
-    assert find_extension(certificate, x509.SubjectAlternativeName).get_values_for_type(x509.DNSName) == ["billing.example.com"]
-    assert list(find_extension(certificate, x509.ExtendedKeyUsage)) == [x509.ExtendedKeyUsageOID.CLIENT_AUTH]
+    assert find_x509_extension(certificate, x509.SubjectAlternativeName).get_values_for_type(x509.DNSName) == ["billing.example.com"]
+    assert list(find_x509_extension(certificate, x509.ExtendedKeyUsage)) == [x509.ExtendedKeyUsageOID.CLIENT_AUTH]
 
 
 @pytest.mark.parametrize("name", ["m1", "m2", "M1.example.com", "m2.example.com", "sso.example.com"])
 def test_no_program_gets_a_name_of_a_server(issuer: Issuer, name: str) -> None:
     """PostgreSQL would let a program with the name of a server log in to the SSO database."""
-    with pytest.raises(ControlFileError, match=f"refused: {name.lower()} is a name of the host"):
+    with pytest.raises(ControlNodeFileError, match=f"refused: {name.lower()} is a name of the host"):
         issuer.run(name)
     assert issuer.content() == {}
 
@@ -113,12 +113,12 @@ def name_pattern_of_ssod() -> str:
 
 @pytest.mark.parametrize(("name", "is_allowed"), [("app_1", True), ("a" * 128, True), ("a" * 129, False), ("*.a", False), ("../a", False)])
 def test_programs_have_the_names_that_ssod_can_revoke(issuer: Issuer, name: str, is_allowed: bool) -> None:
-    assert program_certificate.PROGRAM_NAME.pattern == name_pattern_of_ssod()
+    assert program_certificate.PROGRAM_NAME_PATTERN.pattern == name_pattern_of_ssod()
     if is_allowed:
         assert issuer.run(name)["changed"]
         assert not issuer.run(name)["changed"]
     else:
-        with pytest.raises(ControlFileError, match="cannot be the name of a program"):
+        with pytest.raises(ControlNodeFileError, match="cannot be the name of a program"):
             issuer.run(name)
 
 
@@ -134,18 +134,18 @@ def test_the_next_ca_issues_new_certificates_while_both_are_trusted(issuer: Issu
 def test_a_control_node_without_the_ca_is_refused(issuer: Issuer, missing: str) -> None:
     (issuer.pki / missing).unlink()
     for check in (True, False):
-        with pytest.raises(ControlFileError, match=f"does not have the environment's CA .missing: .*{missing}"):
+        with pytest.raises(ControlNodeFileError, match=f"does not have the environment's CA .missing: .*{missing}"):
             issuer.run(check=check)
 
 
 def test_a_signing_request_keeps_the_key_where_it_is(issuer: Issuer, tmp_path: pathlib.Path) -> None:
     file = tmp_path / "billing.csr"
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     file.write_bytes(ca.create_csr(key))
     assert [pathlib.Path(path).name for path in issuer.run(request=str(file))["files"]] == ["client.pem", "ca.pem"]
     assert not issuer.run(request=str(file))["changed"]
     assert sorted(issuer.content()) == ["ca.pem", "client.pem"]
-    assert public_bytes(issuer.certificate().public_key()) == public_bytes(load_pem_private_key(key, None).public_key())
+    assert public_key_der(issuer.certificate().public_key()) == public_key_der(load_pem_private_key(key, None).public_key())
 
 
 def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer, tmp_path: pathlib.Path) -> None:
@@ -153,5 +153,5 @@ def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer
     weak = x509.CertificateSigningRequestBuilder(x509.Name([])).sign(rsa.generate_private_key(65537, 1024), hashes.SHA256())
     for content, error in ((weak.public_bytes(Encoding.PEM), "RSA key has 1024 bits"), (weak.public_bytes(Encoding.DER), "is not in PEM")):
         file.write_bytes(content)
-        with pytest.raises(ControlFileError, match=error):
+        with pytest.raises(ControlNodeFileError, match=error):
             issuer.run(request=str(file))

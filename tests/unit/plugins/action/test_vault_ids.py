@@ -32,7 +32,7 @@ PROD_VAULT_ID = VaultLib([("prod", VaultSecret(b"password of prod"))])
 @pytest.fixture
 def folder(tmp_path: pathlib.Path) -> pathlib.Path:
     """Two passwords, and a CA whose key is not encrypted."""
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     (tmp_path / "pki").mkdir()
     (tmp_path / "pki/ca.key").write_bytes(key)
     (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.UTC)))

@@ -50,7 +50,7 @@ def test_credential_file_that_others_can_access_is_refused(tmp_path: pathlib.Pat
     """The error contains the mode and the command that corrects it."""
     path = private_file(tmp_path / "p", b"canary", mode)
     with pytest.raises(SsodError) as raised:
-        _credentials.read_credential(path)
+        _credentials.read_credential_file(path)
     assert raised.value.next_step == f"chmod 0600 {path}"
     assert f"{mode:04o}" in raised.value.detail
     assert "canary" not in raised.value.full_message()
@@ -62,11 +62,11 @@ def test_unusable_credential_file_is_refused(tmp_path: pathlib.Path) -> None:
     files = {
         "No such file": str(tmp_path / "none"),
         "not a regular file": str(tmp_path / "pipe"),
-        "bytes is too large": private_file(tmp_path / "large", b"x" * (_credentials.MAX_CREDENTIAL_BYTES + 1)),
+        "bytes is too large": private_file(tmp_path / "large", b"x" * (_credentials.MAX_CREDENTIAL_FILE_BYTES + 1)),
     }
     for reason, path in files.items():
         with pytest.raises(SsodError, match=reason) as raised:
-            _credentials.read_credential(path)
+            _credentials.read_credential_file(path)
         assert raised.value.problem == "credential-unusable"
         assert raised.value.next_step
 
@@ -105,6 +105,6 @@ def test_error_names_a_missing_directory(tmp_path: pathlib.Path) -> None:
 @pytest.mark.parametrize("mode", [400, 440, 444, 600, 640, 644, 660, 664, 700, 755])
 def test_a_mode_without_quotes_is_octal_or_refused(mode: int) -> None:
     """YAML reads 0640 as octal, and 640 as a decimal number."""
-    assert f"mode is the number {mode}" in (_files.mode_error(mode) or "")
-    assert _files.mode_error(int(str(mode), 8)) is None
-    assert _files.mode_error(str(mode)) is None
+    assert f"mode is the number {mode}" in (_files.file_mode_error(mode) or "")
+    assert _files.file_mode_error(int(str(mode), 8)) is None
+    assert _files.file_mode_error(str(mode)) is None

@@ -107,7 +107,7 @@ def test_socket_without_a_listener_is_reported(rig: Rig) -> None:
 
 def test_denied_socket_access_suggests_another_user() -> None:
     """Permission denied means that the task has the wrong user, and not that the daemon fails."""
-    error = _ssod._connection_error("/run/ssod/ssod.sock", PermissionError(13, "denied"))
+    error = _ssod._ssod_connection_error("/run/ssod/ssod.sock", PermissionError(13, "denied"))
     assert "may not open" in error.detail
     assert "become_user" in error.next_step
 
@@ -210,7 +210,7 @@ def test_root_connects_as_the_given_caller(rig: Rig) -> None:
 @pytest.mark.needs("root")
 def test_only_root_can_name_another_caller() -> None:
     """An ordinary user who names another caller gets an error with the next step."""
-    with _ssod.impersonate("nobody"), pytest.raises(_ssod.SsodUnreachable) as raised, _ssod.impersonate("daemon"):
+    with _ssod.impersonate_unix_user("nobody"), pytest.raises(_ssod.SsodUnreachable) as raised, _ssod.impersonate_unix_user("daemon"):
         pass
     assert raised.value.problem == "caller-needs-root"
     assert "become: true" in raised.value.next_step

@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from pathlib import Path
 
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_bytes, staged_file
+from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists, staged_file
 
 CONTENT = b"a backup" * 10_000
 
@@ -20,5 +20,5 @@ def test_staged_file_is_read_back_from_the_disk() -> None:
     with tempfile.TemporaryDirectory(dir="/var/tmp") as directory, staged_file(f"{directory}/backup.age") as staged:
         staged.write(CONTENT)
         before = bytes_read_from_disks()
-        assert read_bytes(staged.path) == CONTENT
+        assert read_file_if_exists(staged.path) == CONTENT
         assert bytes_read_from_disks() - before >= len(CONTENT)

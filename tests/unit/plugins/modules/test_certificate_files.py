@@ -11,7 +11,7 @@ import ipaddress
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.modules.certificate_files import check_files
+from ansible_collections.holdfast.sso.plugins.modules.certificate_files import check_certificate_files
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -54,5 +54,5 @@ def test_the_limits_of_a_ca_are_checked(name: str, address: str, length: int | N
         "/tls/ca.pem": root[0].public_bytes(Encoding.PEM),
     }
     options = {"certificate": "/tls/sso.pem", "key": "/tls/sso.key", "ca": "/tls/ca.pem", "server_name": name, "database_login": name, "reached_at": [address]}
-    result = check_files({**options, "usages": ["serverAuth", "clientAuth"]}, files.__getitem__)
+    result = check_certificate_files({**options, "usages": ["serverAuth", "clientAuth"]}, files.__getitem__)
     assert (f"OpenSSL refuses /tls/sso.pem: {error}" in result["msg"]) if error else result == {}

@@ -84,7 +84,7 @@ def live_cib(request: pytest.FixtureRequest) -> ET.Element:
 
 
 def desired_configuration(password: str = CANARY) -> ET.Element:
-    return cib.parse_desired(DESIRED.format(password=password))
+    return cib.parse_desired_cib(DESIRED.format(password=password))
 
 
 def configuration_element(live_cib: ET.Element) -> ET.Element:
@@ -95,7 +95,7 @@ def configuration_element(live_cib: ET.Element) -> ET.Element:
 
 def configured_cib(live_cib: ET.Element) -> ET.Element:
     """The CIB after the change."""
-    return cib.apply_changes(live_cib, cib.plan_present(configuration_element(live_cib), desired_configuration(), {"stonith-enabled": True}))
+    return cib.cib_with_changes(live_cib, cib.plan_cib_updates(configuration_element(live_cib), desired_configuration(), {"stonith-enabled": True}))
 
 
 def error_message(plan: t.Callable[..., t.Any], *arguments: t.Any) -> str:
@@ -106,16 +106,16 @@ def error_message(plan: t.Callable[..., t.Any], *arguments: t.Any) -> str:
 
 def test_missing_elements_are_added_without_other_changes(live_cib: ET.Element) -> None:
     """Missing sections are created with their first element. The epoch increases by one."""
-    changes = cib.plan_present(configuration_element(live_cib), desired_configuration(), {"stonith-enabled": True})
+    changes = cib.plan_cib_updates(configuration_element(live_cib), desired_configuration(), {"stonith-enabled": True})
     assert [(change.action, change.section, change.id) for change in changes] == [
         ("add", "resources", "sso-fence-b1"),
         ("add", "constraints", "sso-fence-b1-not-itself"),
         ("add", "rsc_defaults", "sso-defaults"),
         ("add", "crm_config", "cib-bootstrap-options-stonith-enabled"),
     ]
-    before = cib.canonical_form(live_cib)
-    new = cib.apply_changes(live_cib, changes)
-    assert cib.canonical_form(live_cib) == before
+    before = cib.canonical_cib_element(live_cib)
+    new = cib.cib_with_changes(live_cib, changes)
+    assert cib.canonical_cib_element(live_cib) == before
     assert (new.get("epoch"), new.get("num_updates")) == ("8", "0")
     assert [element.get("id") for element in new.iterfind("configuration/resources/*")] == ["pgsqld-clone", "vip", "sso-fence-b1"]
     pair = new.find(".//nvpair[@name='stonith-enabled']")
@@ -130,8 +130,10 @@ def test_owned_elements_are_removed_when_no_longer_wanted(live_cib: ET.Element) 
           <constraints><rsc_colocation id="vip-with-pgsqld"/></constraints>
         </configuration>"""
     )
-    obsolete = cib.obsolete_elements(owned, desired_configuration())
-    changes = cib.plan_present(configuration_element(live_cib), desired_configuration(), {}) + cib.plan_absent(configuration_element(live_cib), obsolete)
+    obsolete = cib.obsolete_cib_elements(owned, desired_configuration())
+    changes = cib.plan_cib_updates(configuration_element(live_cib), desired_configuration(), {}) + cib.plan_cib_removals(
+        configuration_element(live_cib), obsolete
+    )
     assert [(change.action, change.id) for change in changes] == [
         ("add", "sso-fence-b1"),
         ("add", "sso-fence-b1-not-itself"),
@@ -139,20 +141,20 @@ def test_owned_elements_are_removed_when_no_longer_wanted(live_cib: ET.Element) 
         ("remove", "vip"),
         ("remove", "vip-with-pgsqld"),
     ]
-    new = cib.apply_changes(live_cib, changes)
+    new = cib.cib_with_changes(live_cib, changes)
     assert [element.get("id") for element in new.iterfind("configuration/resources/*")] == ["pgsqld-clone", "sso-fence-b1"]
 
 
 def test_existing_elements_are_not_changed_again(live_cib: ET.Element) -> None:
     """White space, comments and the order of attributes are not differences."""
     again = ET.fromstring(ET.tostring(configured_cib(live_cib)))
-    assert cib.plan_present(configuration_element(again), desired_configuration(), {"stonith-enabled": "true"}) == []
+    assert cib.plan_cib_updates(configuration_element(again), desired_configuration(), {"stonith-enabled": "true"}) == []
 
 
 def test_replaced_element_keeps_its_position(live_cib: ET.Element) -> None:
     """The whole element is replaced."""
     existing = configured_cib(live_cib)
-    new = cib.apply_changes(existing, cib.plan_present(configuration_element(existing), desired_configuration("another-password"), {}))
+    new = cib.cib_with_changes(existing, cib.plan_cib_updates(configuration_element(existing), desired_configuration("another-password"), {}))
     names = [element.get("id") for element in new.iterfind("configuration/resources/*")]
     assert names == ["pgsqld-clone", "vip", "sso-fence-b1"]
     assert [pair.get("value") for pair in new.iter("nvpair") if pair.get("name") == "password"] == ["another-password"]
@@ -162,7 +164,7 @@ def test_reordered_children_are_a_change() -> None:
     """The members of a group start in their order."""
     one = ET.fromstring('<group id="g"><primitive id="a"/><primitive id="b"/></group>')
     other = ET.fromstring('<group id="g"><primitive id="b"/><primitive id="a"/></group>')
-    assert cib.canonical_form(one) != cib.canonical_form(other)
+    assert cib.canonical_cib_element(one) != cib.canonical_cib_element(other)
 
 
 @pytest.mark.parametrize(
@@ -177,8 +179,8 @@ def test_reordered_children_are_a_change() -> None:
 )
 def test_resource_is_refused_if_its_id_is_taken(live_cib: ET.Element, element: str, named: str) -> None:
     """The existing resource has another type or agent, or is in another place of the configuration."""
-    wanted = cib.parse_desired(f"<configuration><resources>{element}</resources></configuration>")
-    text = error_message(cib.plan_present, configuration_element(live_cib), wanted, {})
+    wanted = cib.parse_desired_cib(f"<configuration><resources>{element}</resources></configuration>")
+    text = error_message(cib.plan_cib_updates, configuration_element(live_cib), wanted, {})
     assert "existing resource of the same name" in text
     assert named in text
 
@@ -186,8 +188,8 @@ def test_resource_is_refused_if_its_id_is_taken(live_cib: ET.Element, element: s
 def test_a_fence_device_may_change_its_agent(live_cib: ET.Element) -> None:
     """It still fences the same host, and must not be missing for a moment. So it is replaced, not removed and added."""
     existing = configured_cib(live_cib)
-    other = cib.parse_desired(DESIRED.format(password=CANARY).replace("fence_redfish", "fence_ipmilan"))
-    assert [change.action for change in cib.plan_present(configuration_element(existing), other, {})] == ["replace"]
+    other = cib.parse_desired_cib(DESIRED.format(password=CANARY).replace("fence_redfish", "fence_ipmilan"))
+    assert [change.action for change in cib.plan_cib_updates(configuration_element(existing), other, {})] == ["replace"]
 
 
 def test_removal_restores_the_original_configuration(live_cib: ET.Element) -> None:
@@ -196,29 +198,29 @@ def test_removal_restores_the_original_configuration(live_cib: ET.Element) -> No
     constraints = existing.find("configuration/constraints")
     assert constraints is not None
     ET.SubElement(constraints, "rsc_location", {"id": "cli-prefer-sso-fence-b1", "rsc": "sso-fence-b1", "node": "b2"})
-    new = cib.apply_changes(existing, cib.plan_absent(configuration_element(existing), desired_configuration()))
+    new = cib.cib_with_changes(existing, cib.plan_cib_removals(configuration_element(existing), desired_configuration()))
     former = ET.SubElement(live_cib.find("configuration/crm_config/cluster_property_set"), "nvpair")  # type: ignore[arg-type]
     former.attrib.update({"id": "cib-bootstrap-options-stonith-enabled", "name": "stonith-enabled", "value": "true"})
-    assert cib.canonical_form(configuration_element(new)) == cib.canonical_form(configuration_element(live_cib))
-    assert cib.plan_absent(configuration_element(new), desired_configuration()) == []
+    assert cib.canonical_cib_element(configuration_element(new)) == cib.canonical_cib_element(configuration_element(live_cib))
+    assert cib.plan_cib_removals(configuration_element(new), desired_configuration()) == []
 
 
 def test_an_id_is_enough_for_a_removal(live_cib: ET.Element) -> None:
     """The element's type is compared only if it is given."""
     resources = '<resources><primitive id="sso-fence-b1"/></resources>'
     constraints = '<constraints><rsc_location id="sso-fence-b1-not-itself"/></constraints>'
-    wanted = cib.parse_desired(f"<configuration>{resources}{constraints}</configuration>")
-    changes = cib.plan_absent(configuration_element(configured_cib(live_cib)), wanted)
+    wanted = cib.parse_desired_cib(f"<configuration>{resources}{constraints}</configuration>")
+    changes = cib.plan_cib_removals(configuration_element(configured_cib(live_cib)), wanted)
     assert [change.id for change in changes] == ["sso-fence-b1", "sso-fence-b1-not-itself"]
 
 
 def test_resource_with_references_is_not_removed(live_cib: ET.Element) -> None:
     """An element that has the same id but another type is not removed either."""
     clone = '<configuration><resources><clone id="pgsqld-clone"/></resources></configuration>'
-    text = error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(clone))
+    text = error_message(cib.plan_cib_removals, configuration_element(live_cib), cib.parse_desired_cib(clone))
     assert text == "rsc_colocation vip-with-pgsqld in section constraints still refers to pgsqld-clone"
     group = '<configuration><resources><group id="vip"/></resources></configuration>'
-    assert "must not remove it" in error_message(cib.plan_absent, configuration_element(live_cib), cib.parse_desired(group))
+    assert "must not remove it" in error_message(cib.plan_cib_removals, configuration_element(live_cib), cib.parse_desired_cib(group))
 
 
 @pytest.mark.parametrize(
@@ -231,13 +233,13 @@ def test_resource_with_references_is_not_removed(live_cib: ET.Element) -> None:
     ],
 )
 def test_invalid_configuration_xml_is_refused(xml: str, error: str) -> None:
-    assert error in error_message(cib.parse_desired, xml)
+    assert error in error_message(cib.parse_desired_cib, xml)
 
 
 def test_diff_masks_secrets(live_cib: ET.Element) -> None:
     """It still shows whether a hidden value changes."""
     existing = configured_cib(live_cib)
-    diff = cib.format_diff(cib.plan_present(configuration_element(existing), desired_configuration("another-password"), {"stonith-enabled": "false"}))
+    diff = cib.format_cib_diff(cib.plan_cib_updates(configuration_element(existing), desired_configuration("another-password"), {"stonith-enabled": "false"}))
     assert CANARY not in str(diff) and "another-password" not in str(diff)
     assert 'name="password" value="********"/>' in diff["before"]
     assert 'name="password" value="******** (changed)"/>' in diff["after"]
@@ -247,7 +249,7 @@ def test_diff_masks_secrets(live_cib: ET.Element) -> None:
 
 
 def test_secrets_are_masked_in_messages_of_tools() -> None:
-    assert cib.mask_secrets(f"bad value {CANARY} here", desired_configuration()) == "bad value ******** here"
+    assert cib.mask_cib_secrets(f"bad value {CANARY} here", desired_configuration()) == "bad value ******** here"
 
 
 # Replacements for Pacemaker's tools, with a CIB in a file. They support only what the module uses. A patch consists of the version that it

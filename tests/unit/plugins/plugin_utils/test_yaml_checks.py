@@ -15,18 +15,18 @@ import typing as t
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.holdfast.sso.plugins.action.role_variables import (
-    LIMITS,
     NON_ROLE_VARIABLES,
+    VARIABLE_RANGES,
     load_variable_specs,
-    range_errors,
-    typo_warnings,
-    unknown_key_errors,
+    unknown_dict_key_errors,
+    variable_range_errors,
+    variable_typo_warnings,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
     FileReader,
-    check_number_variable,
-    check_text_options,
-    check_text_variable,
+    number_variable_yaml_errors,
+    text_option_yaml_errors,
+    text_variable_yaml_errors,
 )
 
 
@@ -35,7 +35,7 @@ def option_errors(file: pathlib.Path, text: str) -> list[str]:
     file.write_text(text)
     loader = DataLoader()
     options: dict[str, t.Any] = loader.load_from_file(str(file))
-    return check_text_options(options, ("text", "texts"), loader.get_text_file_contents)
+    return text_option_yaml_errors(options, ("text", "texts"), loader.get_text_file_contents)
 
 
 @pytest.mark.parametrize(
@@ -65,7 +65,7 @@ def test_value_that_yaml_cuts_off_at_a_hash_is_found(tmp_path: pathlib.Path, nam
     file = tmp_path / "v.yml"
     file.write_text(f"{name}:\n  pin: {written}\n")
     loader = DataLoader()
-    errors = check_text_options(loader.load_from_file(str(file)), (name,), loader.get_text_file_contents)
+    errors = text_option_yaml_errors(loader.load_from_file(str(file)), (name,), loader.get_text_file_contents)
     assert [f"{name}.pin " in each and "begins a comment" in each for each in errors] == [True] * is_refused
 
 
@@ -84,7 +84,7 @@ def test_account_with_a_single_backslash_in_quotes_is_refused(tmp_path: pathlib.
     loader = DataLoader()
     for written, is_refused in (f'"CORP\\{account}"', True), (f'"CORP\\\\{account}"', False), (f"CORP\\{account}", False):
         file.write_text(f"external_id: {written}\n")
-        errors = check_text_options(loader.load_from_file(str(file), cache="none"), ("external_id",), loader.get_text_file_contents)
+        errors = text_option_yaml_errors(loader.load_from_file(str(file), cache="none"), ("external_id",), loader.get_text_file_contents)
         assert ["control character" in each for each in errors] == [True] * is_refused
 
 
@@ -117,7 +117,7 @@ def variable_errors(file: pathlib.Path, check: t.Callable[[str, t.Any, FileReade
     ],
 )
 def test_text_that_yaml_changes_is_refused(tmp_path: pathlib.Path, written: str, error: str) -> None:
-    (errors,) = variable_errors(tmp_path / "v.yml", check_text_variable, written)
+    (errors,) = variable_errors(tmp_path / "v.yml", text_variable_yaml_errors, written)
     assert errors.startswith("sso_x")
     assert f"is {error}" in errors
     assert "YAML" in errors
@@ -127,12 +127,12 @@ def test_text_that_yaml_changes_is_refused(tmp_path: pathlib.Path, written: str,
     "written", ["2026", "-1", "1.5", "2026-12-24", '"0470"', "'on'", "m1 #master", "&a m1", "[group:a, 2026]", "{ssl: true, ipport: 623}", "", "[]"]
 )
 def test_text_that_yaml_keeps_is_accepted(tmp_path: pathlib.Path, written: str) -> None:
-    assert variable_errors(tmp_path / "v.yml", check_text_variable, written) == []
+    assert variable_errors(tmp_path / "v.yml", text_variable_yaml_errors, written) == []
 
 
 def test_variable_with_an_invisible_character_is_refused(tmp_path: pathlib.Path) -> None:
     """It comes along when people copy an address from a web page."""
-    (errors,) = variable_errors(tmp_path / "v.yml", check_text_variable, "[m1, m2\u200b]")
+    (errors,) = variable_errors(tmp_path / "v.yml", text_variable_yaml_errors, "[m1, m2\u200b]")
     assert errors.startswith("sso_x[1] ")
     assert "an invisible character" in errors
 
@@ -142,7 +142,7 @@ def test_variable_with_an_invisible_character_is_refused(tmp_path: pathlib.Path)
     [("07443", True), ("1:30", True), ("7443", False), ("0", False), ("0.5", False), ("1_000", False), ("0x1F", False), ('"07443"', False)],
 )
 def test_octal_and_base_60_numbers_are_refused(tmp_path: pathlib.Path, written: str, is_refused: bool) -> None:
-    assert len(variable_errors(tmp_path / "v.yml", check_number_variable, written)) == is_refused
+    assert len(variable_errors(tmp_path / "v.yml", number_variable_yaml_errors, written)) == is_refused
 
 
 def test_variables_are_checked_wherever_they_are_set(tmp_path: pathlib.Path) -> None:
@@ -191,13 +191,13 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
 def test_misspelt_variable_names_cause_a_warning() -> None:
     """People may have other variables that begin with sso_."""
     known = load_variable_specs().keys() | NON_ROLE_VARIABLES
-    assert typo_warnings({"sso_databse_host", "sso_team", "sso_port", "sso_store_host", "port"}, known) == [
+    assert variable_typo_warnings({"sso_databse_host", "sso_team", "sso_port", "sso_store_host", "port"}, known) == [
         "no role uses the variable sso_databse_host: did you mean sso_database_host?"
     ]
 
 
 def test_every_number_has_limits() -> None:
-    assert {name for name, option in load_variable_specs().items() if option["type"] in ("int", "float")} == set(LIMITS)
+    assert {name for name, option in load_variable_specs().items() if option["type"] in ("int", "float")} == set(VARIABLE_RANGES)
 
 
 @pytest.mark.parametrize(
@@ -205,7 +205,7 @@ def test_every_number_has_limits() -> None:
 )
 def test_a_port_is_at_most_65535(value: t.Any, is_refused: bool) -> None:
     """The role's argument specification already refuses values that are not numbers."""
-    assert bool(range_errors("sso_port", value)) == is_refused
+    assert bool(variable_range_errors("sso_port", value)) == is_refused
 
 
 @pytest.mark.parametrize(
@@ -218,7 +218,7 @@ def test_a_port_is_at_most_65535(value: t.Any, is_refused: bool) -> None:
     ],
 )
 def test_misspelt_key_is_refused_with_the_nearest_one(name: str, value: t.Any, expected: list[str]) -> None:
-    assert unknown_key_errors(name, value, load_variable_specs()[name]["options"]) == expected
+    assert unknown_dict_key_errors(name, value, load_variable_specs()[name]["options"]) == expected
 
 
 def test_names_that_yaml_changes_are_refused(tmp_path: pathlib.Path) -> None:

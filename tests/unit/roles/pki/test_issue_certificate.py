@@ -20,7 +20,7 @@ VAULT = VaultLib([("default", VaultSecret(b"a password"))])
 
 @pytest.mark.slow
 def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Path) -> None:
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     (tmp_path / "pki").mkdir()
     (tmp_path / "pki/ca.key").write_bytes(VAULT.encrypt(key))
     (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.UTC)))

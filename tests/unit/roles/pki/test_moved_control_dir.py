@@ -23,7 +23,7 @@ MOVED = ("-e", "sso_control_dir=shared")
 
 
 def make_ca(folder: pathlib.Path) -> None:
-    key = ca.generate_key()
+    key = ca.generate_private_key_pem()
     (folder / "pki").mkdir(parents=True)
     (folder / "pki/ca.key").write_bytes(key)
     (folder / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "prod", 3650, datetime.datetime.now(datetime.UTC)))

@@ -13,7 +13,7 @@ import sys
 
 import pytest
 import yaml
-from ansible_collections.holdfast.sso.plugins.action.role_variables import ROLES, load_variable_specs, variables_with_default
+from ansible_collections.holdfast.sso.plugins.action.role_variables import ROLES_DIR, load_variable_specs, variables_with_default
 
 FACTS = {"python": {"version": {"major": 3, "minor": 11}}, "service_mgr": "systemd", "user_id": "root", "architecture": "x86_64"}
 
@@ -23,7 +23,7 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """A directory with a file for each server: its faults, and its ssod.toml."""
     tmp_path = tmp_path_factory.mktemp("written")
     empty = dict.fromkeys(load_variable_specs().keys() - variables_with_default())
-    defaults = yaml.safe_load((ROLES / "server/defaults/main.yml").read_text(encoding="utf-8"))
+    defaults = yaml.safe_load((ROLES_DIR / "server/defaults/main.yml").read_text(encoding="utf-8"))
     url = "postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&password=pw"
     inventory = {
         "all": {"vars": defaults},
@@ -31,12 +31,12 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "sso_database": {"hosts": {"db1": {}}},
     }
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
-    task = yaml.safe_load((ROLES / "server/tasks/preflight.yml").read_text(encoding="utf-8"))[2]
-    content = "{{ _sso_faults | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (ROLES / "server/templates/ssod.toml.j2")
+    task = yaml.safe_load((ROLES_DIR / "server/tasks/preflight.yml").read_text(encoding="utf-8"))[2]
+    content = "{{ _sso_faults | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (ROLES_DIR / "server/templates/ssod.toml.j2")
     play = {
         "hosts": "sso_servers",
         "gather_facts": False,
-        "vars_files": [str(ROLES / "server/vars/main.yml")],
+        "vars_files": [str(ROLES_DIR / "server/vars/main.yml")],
         "tasks": [{"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/{{{{ inventory_hostname }}}}"}, "vars": task["vars"]}],
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))

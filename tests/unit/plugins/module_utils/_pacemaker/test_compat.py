@@ -40,7 +40,7 @@ def make_cib(schema: str = "pacemaker-3.9", symmetric: str | None = None) -> ET.
 
 
 def adapt(existing: ET.Element, nodes: t.Sequence[str] = (), **properties: t.Any) -> ET.Element:
-    return compat.adapt_to_cluster(ET.fromstring(DESIRED), existing, nodes, properties)
+    return compat.adapt_cib_to_cluster(ET.fromstring(DESIRED), existing, nodes, properties)
 
 
 def adapted_xml(desired: ET.Element) -> str:
@@ -53,7 +53,7 @@ def placements(desired: ET.Element) -> dict[str, str]:
 
 @pytest.mark.parametrize("schema", ["pacemaker-3.7", "pacemaker-3.10", "pacemaker-4.0", "pacemaker-next", "none"])
 def test_recent_schema_gets_the_configuration_unchanged(schema: str) -> None:
-    assert cib.canonical_form(adapt(make_cib(schema))) == cib.canonical_form(ET.fromstring(DESIRED))
+    assert cib.canonical_cib_element(adapt(make_cib(schema))) == cib.canonical_cib_element(ET.fromstring(DESIRED))
 
 
 @pytest.mark.parametrize(
@@ -74,14 +74,14 @@ def test_configuration_is_translated_for_older_schemas(schema: str, has: list[st
 def test_old_and_new_role_names_are_equivalent() -> None:
     """So an upgrade of the cluster's schema does not change our configuration."""
     older, newer = adapt(make_cib("pacemaker-3.6")), adapt(make_cib("pacemaker-3.7"))
-    assert adapted_xml(older) != adapted_xml(newer) and cib.canonical_form(older) == cib.canonical_form(newer)
+    assert adapted_xml(older) != adapted_xml(newer) and cib.canonical_cib_element(older) == cib.canonical_cib_element(newer)
 
 
 def test_unsupported_influence_on_a_foreign_resource_is_refused() -> None:
     """The resource belongs to somebody else, so its settings cannot be changed instead."""
     desired = '<configuration><constraints><rsc_colocation id="c" rsc="other" with-rsc="db" influence="false"/></constraints></configuration>'
     with pytest.raises(cib.CibError) as caught:
-        compat.adapt_to_cluster(ET.fromstring(desired), make_cib("pacemaker-3.0"), [], {})
+        compat.adapt_cib_to_cluster(ET.fromstring(desired), make_cib("pacemaker-3.0"), [], {})
     assert "pacemaker-3.0" in str(caught.value) and "cibadmin --upgrade" in caught.value.next_step
 
 
@@ -113,5 +113,5 @@ def test_our_node_constraints_are_recognized_by_their_ids() -> None:
     existing.find("configuration/constraints").extend(made)  # type: ignore[union-attr]
     configuration = existing.find("configuration")
     assert configuration is not None
-    assert [each.get("id") for each in compat.placement_constraints(configuration, {"master"})] == ["master-on-a", "master-on-b"]
-    assert compat.placement_constraints(configuration, {"another"}) == []
+    assert [each.get("id") for each in compat.find_placement_constraints(configuration, {"master"})] == ["master-on-a", "master-on-b"]
+    assert compat.find_placement_constraints(configuration, {"another"}) == []

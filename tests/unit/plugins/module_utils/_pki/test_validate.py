@@ -57,11 +57,11 @@ ISSUING = make_certificate("Corp Issuing CA", ROOT)
 LEAF = make_certificate("m1", ISSUING, names=NAMES, usages=[OIDS.SERVER_AUTH, OIDS.CLIENT_AUTH])
 OTHER = make_certificate("m1", ISSUING, names=NAMES)
 CHAIN = LEAF.pem + ISSUING.pem
-REQUIREMENTS = validate.Requirements("m1", "m1", ["m1.example.com"], ["serverAuth", "clientAuth"])
+REQUIREMENTS = validate.CertificateRequirements("m1", "m1", ["m1.example.com"], ["serverAuth", "clientAuth"])
 
 
 def validate_files(
-    certificate: bytes = CHAIN, key: bytes | None = None, ca: bytes = ROOT.pem, requirements: validate.Requirements = REQUIREMENTS, later: int = 0
+    certificate: bytes = CHAIN, key: bytes | None = None, ca: bytes = ROOT.pem, requirements: validate.CertificateRequirements = REQUIREMENTS, later: int = 0
 ) -> list[str]:
     files = [validate.PemFile(f"/tls/{name}", content) for name, content in {"sso.pem": certificate, "sso.key": key or LEAF.key_as(), "ca.pem": ca}.items()]
     return validate.certificate_errors(*files, requirements, NOW + later * DAY)
@@ -74,8 +74,8 @@ VALID_CASES = {
     "the root in both": {"certificate": CHAIN + ROOT.pem},
     "lines of Windows": {"certificate": CHAIN.replace(b"\n", b"\r\n"), "ca": ROOT.pem.replace(b"\n", b"\r\n")},
     "words before the certificate": {"certificate": b"subject=CN = m1\n" + CHAIN},
-    "the server's name in another place and case": {"requirements": validate.Requirements("M1.example.com", None, [], [])},
-    "an address in another spelling": {"requirements": validate.Requirements("m1", "m1", ["[2001:DB8:0::1]"], [])},
+    "the server's name in another place and case": {"requirements": validate.CertificateRequirements("M1.example.com", None, [], [])},
+    "an address in another spelling": {"requirements": validate.CertificateRequirements("m1", "m1", ["[2001:DB8:0::1]"], [])},
 }
 
 
@@ -115,7 +115,7 @@ INVALID_CASES = {
     ),
     "not valid yet": ({"later": -11}, ["m1 in /tls/sso.pem is not valid before 2026-11-19", "Corp Issuing CA"]),
     "another name": (
-        {"requirements": validate.Requirements("m2", "m2", ["192.0.2.1"], [])},
+        {"requirements": validate.CertificateRequirements("m2", "m2", ["192.0.2.1"], [])},
         ["sso.pem is for m1, m1.example.com, and the other servers know this host as m2", "the common name in /tls/sso.pem is m1", "not for 192.0.2.1"],
     ),
 }
@@ -132,7 +132,7 @@ def test_each_certificate_error_has_its_own_message(case: str) -> None:
 def test_server_only_certificate_is_refused_for_a_client() -> None:
     leaf = make_certificate("m1", ROOT, names=NAMES, usages=[OIDS.SERVER_AUTH])
     assert ["clientAuth" in error for error in validate_files(leaf.pem, leaf.key_as())] == [True]
-    assert validate_files(leaf.pem, leaf.key_as(), requirements=validate.Requirements(None, None, ["m1"], ["serverAuth"])) == []
+    assert validate_files(leaf.pem, leaf.key_as(), requirements=validate.CertificateRequirements(None, None, ["m1"], ["serverAuth"])) == []
 
 
 def test_a_signature_of_a_windows_ca_is_verified_on_debian_12() -> None:

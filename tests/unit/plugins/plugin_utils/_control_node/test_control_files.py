@@ -12,8 +12,8 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import (
-    ControlFileError,
-    ControlFiles,
+    ControlNodeFileError,
+    ControlNodeFiles,
     VaultPasswordError,
 )
 
@@ -41,8 +41,8 @@ class FakeVault:
         return b"$ANSIBLE_VAULT;" + password + b";" + content[::-1]
 
 
-def files(*passwords: str) -> ControlFiles:
-    return ControlFiles(FakeVault(*passwords))
+def files(*passwords: str) -> ControlNodeFiles:
+    return ControlNodeFiles(FakeVault(*passwords))
 
 
 @pytest.fixture
@@ -75,15 +75,15 @@ def test_new_secret_uses_the_vault_password_of_the_existing_files(path: str, tmp
     passphrase = str(tmp_path / "passphrase")
     files("dev", "prod").write_secret(passphrase, SECRET, like=path)
     assert files("prod").read(passphrase) == SECRET
-    with pytest.raises(ControlFileError, match="no vault password of this run opens"):
+    with pytest.raises(ControlNodeFileError, match="no vault password of this run opens"):
         files("dev").read(passphrase)
 
 
 def test_error_names_the_file_that_cannot_be_read(path: str) -> None:
-    with pytest.raises(ControlFileError, match=r"ca\.key cannot be read: No such file"):
+    with pytest.raises(ControlNodeFileError, match=r"ca\.key cannot be read: No such file"):
         files().read(path)
     files("default").write_secret(path, SECRET, like=path)
-    with pytest.raises(ControlFileError, match=r"ca\.key is encrypted .* --vault-password-file"):
+    with pytest.raises(ControlNodeFileError, match=r"ca\.key is encrypted .* --vault-password-file"):
         files().read(path)
 
 
@@ -115,7 +115,7 @@ def test_failed_write_keeps_the_old_file(path: str, monkeypatch: t.Any) -> None:
         raise OSError(28, "No space left on device")
 
     monkeypatch.setattr(os, "fsync", full)
-    with pytest.raises(ControlFileError, match="No space left on device"):
+    with pytest.raises(ControlNodeFileError, match="No space left on device"):
         files().write_public(path, b"new")
     assert content(path) == b"old"
     assert os.listdir(os.path.dirname(path)) == ["ca.key"]

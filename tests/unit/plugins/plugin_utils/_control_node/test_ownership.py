@@ -11,7 +11,11 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import ControlNode, Host, fingerprint
+from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import (
+    ControlNodePki,
+    HostTrust,
+    certificate_fingerprint,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 
@@ -20,29 +24,29 @@ SERVER_CA_FILE, DATABASE_CA_FILE, MONITORING_CA_FILE = "/etc/ssod/tls/ca.pem", "
 
 
 def new_ca(environment: str = "prod") -> x509.Certificate:
-    return x509.load_pem_x509_certificate(ca.create_ca_certificate(ca.generate_key(), environment, 10, NOW))
+    return x509.load_pem_x509_certificate(ca.create_ca_certificate(ca.generate_private_key_pem(), environment, 10, NOW))
 
 
 OUR_CA, NEXT_CA, OTHER_CA, ELSEWHERE = new_ca(), new_ca(), new_ca(), new_ca("test")
 
 
-def host(name: str, *authorities: x509.Certificate, path: str = SERVER_CA_FILE, **more: t.Any) -> Host:
-    return Host(name, {path: authorities} if authorities else {}, **more)
+def host(name: str, *authorities: x509.Certificate, path: str = SERVER_CA_FILE, **more: t.Any) -> HostTrust:
+    return HostTrust(name, {path: authorities} if authorities else {}, **more)
 
 
-def node(*known: x509.Certificate, **more: t.Any) -> ControlNode:
-    return ControlNode("prod", "/home/a/prod/pki", {fingerprint(each) for each in known}, has_ca=bool(known), **more)
+def node(*known: x509.Certificate, **more: t.Any) -> ControlNodePki:
+    return ControlNodePki("prod", "/home/a/prod/pki", {certificate_fingerprint(each) for each in known}, has_ca=bool(known), **more)
 
 
 LOST = ["/home/a/prod/pki/ca.pem", "/home/a/prod/pki/ca.key", "/home/a/prod/backup/passphrase"]
-UNREACHABLE = Host("m1", unreachable_reason="no route to host")
+UNREACHABLE = HostTrust("m1", unreachable_reason="no route to host")
 
 ALLOWED = {
     "a new environment": (node(missing=LOST), [host("m1"), host("db1")]),
     "an environment that is here": (node(OUR_CA), [host("m1", OUR_CA), host("db1", OUR_CA, path=DATABASE_CA_FILE), host("new")]),
     "between two CAs": (node(OUR_CA, NEXT_CA), [host("m1", OUR_CA, NEXT_CA), host("m2", OUR_CA)]),
     "a host that does not answer, where the CA is here": (node(OUR_CA), [UNREACHABLE, host("m2", OUR_CA)]),
-    "a new environment whose Prometheus does not answer": (node(), [host("m1"), Host("mon", unreachable_reason="timeout", is_monitoring_only=True)]),
+    "a new environment whose Prometheus does not answer": (node(), [host("m1"), HostTrust("mon", unreachable_reason="timeout", is_monitoring_only=True)]),
     "a new environment, one server of which does not answer": (node(), [UNREACHABLE, host("db1", is_first=True)]),
     "a new environment, as somebody says": (node(is_new=True), [UNREACHABLE, host("m2")]),
     "a CA that was made before the hosts": (node(OUR_CA), [host("m1")]),
@@ -66,7 +70,7 @@ REFUSED = {
     "only one that watches tells": (node(), [host("m1"), host("mon", OUR_CA, path=MONITORING_CA_FILE, is_monitoring_only=True)], ["mon: environment prod"]),
     "PostgreSQL is of another one": (node(OUR_CA), [host("m1", OUR_CA), host("db1", OTHER_CA, path=DATABASE_CA_FILE)], ["db1", DATABASE_CA_FILE]),
     "the environment was renamed": (
-        node(others={fingerprint(ELSEWHERE): "/home/a/test"}),
+        node(others={certificate_fingerprint(ELSEWHERE): "/home/a/test"}),
         [host("m1", ELSEWHERE)],
         ["that CA is in /home/a/test", "set sso_environment back"],
     ),
@@ -82,21 +86,21 @@ REFUSED = {
 
 @pytest.mark.parametrize("case", ALLOWED)
 def test_control_node_may_change_new_hosts_and_its_own(case: str) -> None:
-    assert ownership.check_ownership(*ALLOWED[case]).refusals == []
+    assert ownership.check_host_ownership(*ALLOWED[case]).refusals == []
 
 
 @pytest.mark.parametrize("case", REFUSED)
 def test_control_node_without_the_environments_files_is_refused(case: str) -> None:
     here, hosts, words = REFUSED[case]
-    refusals = ownership.check_ownership(here, hosts).refusals
+    refusals = ownership.check_host_ownership(here, hosts).refusals
     assert "nothing was changed" in refusals[0]
     assert [word for word in words if word not in "\n".join(refusals)] == []
 
 
 def test_previous_ca_on_a_prometheus_host_counts_as_known() -> None:
     """The role that replaces the CA on this host checks no other host. So it must know both CAs."""
-    verdict = ownership.check_ownership(*ALLOWED["who watches still has the CA of before"])
-    assert set(verdict.known) == {fingerprint(OUR_CA), fingerprint(NEXT_CA)}
+    verdict = ownership.check_host_ownership(*ALLOWED["who watches still has the CA of before"])
+    assert set(verdict.known) == {certificate_fingerprint(OUR_CA), certificate_fingerprint(NEXT_CA)}
 
 
 @pytest.mark.parametrize(
@@ -109,7 +113,7 @@ def test_folder_that_ansible_reads_as_inventory_is_detected(directory: str, is_r
 
 def test_cas_of_the_first_release_are_recognised() -> None:
     for name in ("Holdfast prod CA", "Holdfast prod CA 2026-11-29", OUR_CA.subject.rfc4514_string().removeprefix("CN=")):
-        host_files = ownership._HOLDFAST_CA_NAME.fullmatch(name)
+        host_files = ownership._HOLDFAST_CA_NAME_PATTERN.fullmatch(name)
         assert host_files
         assert host_files["environment"] == "prod"
 
@@ -120,8 +124,8 @@ def test_certificates_are_parsed_from_the_output_of_a_host() -> None:
     files = ownership.parse_host_files(output)
     assert files["/etc/ssod/tls/server.pem"] == ownership.HostFile("644 root root", b"x")
     assert files[SERVER_CA_FILE].permissions == "600 root root"
-    assert Host.from_output("m1", output) == Host("m1", {SERVER_CA_FILE: [OUR_CA, NEXT_CA]})
-    assert Host.from_output("m1", "") == Host("m1")
+    assert HostTrust.from_output("m1", output) == HostTrust("m1", {SERVER_CA_FILE: [OUR_CA, NEXT_CA]})
+    assert HostTrust.from_output("m1", "") == HostTrust("m1")
 
 
 def x509_pem(certificate: x509.Certificate) -> str:

@@ -11,11 +11,11 @@ import ipaddress
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
+    certificate_expiry,
+    certificate_valid_from,
     common_name,
-    find_extension,
+    find_x509_extension,
     is_issued_by,
-    not_after,
-    not_before,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
@@ -28,8 +28,8 @@ DAY = datetime.timedelta(days=1)
 
 
 def make_ca(days: int = 3650, environment: str = "prod") -> ca.CertificateAuthority:
-    key = ca.generate_key()
-    return ca.load(ca.create_ca_certificate(key, environment, days, NOW), key)
+    key = ca.generate_private_key_pem()
+    return ca.load_ca(ca.create_ca_certificate(key, environment, days, NOW), key)
 
 
 def signing_request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
@@ -38,18 +38,18 @@ def signing_request(key: ec.EllipticCurvePrivateKey | None = None) -> bytes:
 
 
 def certificate_spec(days: int = 397, *names: str) -> ca.CertificateSpec:
-    return ca.CertificateSpec("m1", ca.alternative_names(["DNS:m1", *names]), days)
+    return ca.CertificateSpec("m1", ca.subject_alternative_names(["DNS:m1", *names]), days)
 
 
 def names(*written: str) -> list[str]:
-    return [str(name.value) for name in ca.alternative_names(["DNS:m1", *written])][1:]
+    return [str(name.value) for name in ca.subject_alternative_names(["DNS:m1", *written])][1:]
 
 
 def test_two_cas_of_one_environment_have_different_names_and_keys() -> None:
     one, other = make_ca(), make_ca()
     assert one.certificate.subject != other.certificate.subject
     assert one.identifier != other.identifier
-    assert find_extension(one.certificate, x509.AuthorityKeyIdentifier) == one.identifier
+    assert find_x509_extension(one.certificate, x509.AuthorityKeyIdentifier) == one.identifier
 
 
 @pytest.mark.parametrize("environment", ["p" * 200, "ü" * 60, "🚢" * 30])
@@ -61,48 +61,48 @@ def test_ca_shortens_a_long_environment_name(environment: str) -> None:
 
 def test_new_certificates_are_valid_on_hosts_with_a_slow_clock() -> None:
     issuer = make_ca()
-    issued = ca.issue(issuer, signing_request(), certificate_spec(), NOW)
+    issued = ca.issue_certificate(issuer, signing_request(), certificate_spec(), NOW)
     revoked = x509.load_pem_x509_crl(ca.update_crl(issuer, None, [], NOW) or b"")
-    for begins in (not_before(issuer.certificate), not_before(issued), revoked.last_update_utc):
+    for begins in (certificate_valid_from(issuer.certificate), certificate_valid_from(issued), revoked.last_update_utc):
         assert begins <= NOW - datetime.timedelta(hours=12)
 
 
 def test_ca_ignores_the_name_in_a_signing_request() -> None:
     issuer = make_ca()
-    issued = ca.issue(issuer, signing_request(), certificate_spec(397, "192.0.2.1"), NOW)
+    issued = ca.issue_certificate(issuer, signing_request(), certificate_spec(397, "192.0.2.1"), NOW)
     assert is_issued_by(issued, issuer.certificate)
     assert common_name(issued.subject) == "m1"
-    alternatives = find_extension(issued, x509.SubjectAlternativeName)
+    alternatives = find_x509_extension(issued, x509.SubjectAlternativeName)
     assert alternatives.get_values_for_type(x509.DNSName) == ["m1"]
     assert alternatives.get_values_for_type(x509.IPAddress) == [ipaddress.ip_address("192.0.2.1")]
 
 
 def test_no_certificate_outlives_its_ca() -> None:
     issuer = make_ca(days=100)
-    assert not_after(ca.issue(issuer, signing_request(), certificate_spec(397), NOW)) == issuer.expires_at
+    assert certificate_expiry(ca.issue_certificate(issuer, signing_request(), certificate_spec(397), NOW)) == issuer.expires_at
 
 
 def test_an_expired_ca_issues_nothing() -> None:
     with pytest.raises(ca.CaError, match="expired"):
-        ca.issue(make_ca(days=10), signing_request(), certificate_spec(), NOW + 11 * DAY)
+        ca.issue_certificate(make_ca(days=10), signing_request(), certificate_spec(), NOW + 11 * DAY)
 
 
 @pytest.mark.parametrize(
     ("days", "later", "words"), [(3650, 0, None), (397, 0, None), (396, 0, "in 396 days"), (30, 0, "rotate_ca"), (30, 31, "expired on 2026-12-29")]
 )
 def test_warning_appears_if_the_ca_expires_before_new_certificates(days: int, later: int, words: str | None) -> None:
-    warning = ca.expiry_warning(make_ca(days).certificate, 397, NOW + later * DAY)
+    warning = ca.ca_expiry_warning(make_ca(days).certificate, 397, NOW + later * DAY)
     assert (warning is None) == (words is None)
     assert (words or "") in (warning or "")
 
 
 def test_certificate_is_renewed_only_if_necessary() -> None:
     issuer, csr = make_ca(), signing_request()
-    issued = ca.issue(issuer, csr, certificate_spec(), NOW)
+    issued = ca.issue_certificate(issuer, csr, certificate_spec(), NOW)
 
     def is_due(**changes: object) -> bool:
         arguments = {"current": issued, "authority": issuer.certificate, "request": csr, "spec": certificate_spec(), "renew_days": 30, "now": NOW} | changes
-        return ca.needs_renewal(**arguments)  # type: ignore[arg-type]
+        return ca.certificate_needs_renewal(**arguments)  # type: ignore[arg-type]
 
     assert not is_due()
     assert is_due(current=None)
@@ -116,16 +116,16 @@ def test_certificate_is_renewed_only_if_necessary() -> None:
 
 def test_certificate_that_expires_with_its_ca_is_not_renewed() -> None:
     issuer, csr = make_ca(days=20), signing_request()
-    issued = ca.issue(issuer, csr, certificate_spec(), NOW)
+    issued = ca.issue_certificate(issuer, csr, certificate_spec(), NOW)
     for later in (0, 10, 21):  # also when both have expired, because then only a new CA helps
-        assert not ca.needs_renewal(issued, issuer.certificate, csr, certificate_spec(), 30, NOW + later * DAY)
+        assert not ca.certificate_needs_renewal(issued, issuer.certificate, csr, certificate_spec(), 30, NOW + later * DAY)
 
 
 def test_a_certificate_that_outlives_its_ca_is_replaced() -> None:
-    key, csr = ca.generate_key(), signing_request()
-    long, short = (ca.load(ca.create_ca_certificate(key, "prod", days, NOW), key) for days in (3650, 100))
-    issued = ca.issue(long, csr, certificate_spec(), NOW)
-    assert ca.needs_renewal(issued, short.certificate, csr, certificate_spec(), 30, NOW)
+    key, csr = ca.generate_private_key_pem(), signing_request()
+    long, short = (ca.load_ca(ca.create_ca_certificate(key, "prod", days, NOW), key) for days in (3650, 100))
+    issued = ca.issue_certificate(long, csr, certificate_spec(), NOW)
+    assert ca.certificate_needs_renewal(issued, short.certificate, csr, certificate_spec(), 30, NOW)
 
 
 @pytest.mark.parametrize(
@@ -148,7 +148,7 @@ def test_certificate_names_are_accepted_in_common_notations(written: list[str], 
 
 
 def test_server_name_keeps_its_upper_case_letters() -> None:
-    assert [name.value for name in ca.alternative_names(["DNS:M1.Example", "m1.example"])] == ["M1.Example", "m1.example"]
+    assert [name.value for name in ca.subject_alternative_names(["DNS:M1.Example", "m1.example"])] == ["M1.Example", "m1.example"]
 
 
 @pytest.mark.parametrize("written", ["IP:m1", "2001:db8::zz", "10.0.0.1:7443", "DNS:"])
@@ -177,6 +177,6 @@ def test_revocation_list_of_another_ca_is_ignored() -> None:
 
 
 def test_ca_certificate_with_the_wrong_key_is_refused() -> None:
-    one, other = ca.generate_key(), ca.generate_key()
+    one, other = ca.generate_private_key_pem(), ca.generate_private_key_pem()
     with pytest.raises(ca.CaError, match="does not match its certificate"):
-        ca.load(ca.create_ca_certificate(one, "prod", 10, NOW), other)
+        ca.load_ca(ca.create_ca_certificate(one, "prod", 10, NOW), other)

@@ -62,7 +62,7 @@ def test_several_agents_share_their_packages() -> None:
     ],
 )
 def test_fence_agent_gets_the_same_arguments_as_from_pacemaker(parameters: dict[str, t.Any], expected: dict[str, str]) -> None:
-    assert fencing.agent_arguments(parameters, "c1") == {"nodename": "c1", **expected}
+    assert fencing.fence_agent_arguments(parameters, "c1") == {"nodename": "c1", **expected}
 
 
 def test_fence_agent_is_asked_for_its_status() -> None:
