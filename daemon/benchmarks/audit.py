@@ -14,9 +14,9 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.audit.journald import JournalMirror
-from ssod.audit.reserved_file import ReservedFile
-from ssod.audit.writer import AuditWriter, no_mirror
+from ssod.audit.journald import AuditJournalMirror
+from ssod.audit.reserved_file import LogFileWithReserve
+from ssod.audit.writer import AuditWriter, no_audit_mirror
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.audit import AuditLine
@@ -40,7 +40,7 @@ def best(write: Callable[[], None]) -> float:
 def main() -> None:
     with tempfile.TemporaryDirectory(dir=sys.argv[1] if len(sys.argv) > 1 else None) as name:
         root = Path(name)
-        plain, encode = ReservedFile(str(root / "plain"), 0), msgspec.json.Encoder().encode
+        plain, encode = LogFileWithReserve(str(root / "plain"), 0), msgspec.json.Encoder().encode
 
         def unchained() -> None:
             line = AuditLine(1, time.time_ns(), CALL.tracking_id, CALL.caller.name, "decrypt", "billing", KEY_ID, "allowed")
@@ -49,9 +49,9 @@ def main() -> None:
         print(f"as JSON alone      {best(unchained):6.2f} us a line")
         listening = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         listening.bind(str(root / "journal"))
-        journal = JournalMirror(everything=False, monotonic=time.monotonic, path=str(root / "journal"))
+        journal = AuditJournalMirror(everything=False, monotonic=time.monotonic, path=str(root / "journal"))
         for what, copy, act in (
-            ("chained", no_mirror, "decrypt"),
+            ("chained", no_audit_mirror, "decrypt"),
             ("with the journal", journal, "decrypt"),
             ("of a disclosure", journal, "reveal configuration"),
         ):

@@ -72,7 +72,7 @@ async def follow(peers: PeerClient, master: ServerRecord, etag: str) -> None:
 def _clients(directory: Path) -> list[PeerClient]:
     ca = str(directory / "ca.pem")
     files = [TlsConfig(str(each), str(each.with_suffix(".key")), ca) for each in sorted(directory.glob("more*.pem"))]
-    return [PeerClient(partial(tls.client_context, each)) for each in files]
+    return [PeerClient(partial(tls.create_client_tls_context, each)) for each in files]
 
 
 async def run(directory: Path, name: str, address: str, attached: Path) -> None:

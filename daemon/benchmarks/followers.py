@@ -32,7 +32,7 @@ import uvloop
 from ssod import __version__
 from ssod.config import TlsConfig
 from ssod.core.crypto.keyring import Keyring
-from ssod.db.changes import CHANNEL, decode_changes
+from ssod.db.changes import CHANGE_NOTIFY_CHANNEL, decode_changes
 from ssod.system import tls
 
 WAIT_SECONDS = 60
@@ -61,7 +61,7 @@ class Database:
     @classmethod
     async def connect(cls, url: str) -> Database:
         reads, line = [await psycopg.AsyncConnection.connect(url, autocommit=True) for _ in range(2)]
-        await line.execute(f"LISTEN {CHANNEL}")
+        await line.execute(f"LISTEN {CHANGE_NOTIFY_CHANNEL}")
         return cls(reads, line)
 
     async def master(self) -> str | None:
@@ -80,8 +80,8 @@ class Follower:
     def __init__(self, certificate: Path, masters: Mapping[str, str], database: Database) -> None:
         self.name = certificate.stem
         files = TlsConfig(str(certificate), str(certificate.with_suffix(".key")), str(certificate.with_name("ca.pem")))
-        self.context = tls.server_context(files)
-        self._client_context = tls.client_context(files)
+        self.context = tls.create_server_tls_context(files)
+        self._client_context = tls.create_client_tls_context(files)
         self._masters = masters
         self._database = database
         self._master: str | None = None

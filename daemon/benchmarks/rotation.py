@@ -32,7 +32,7 @@ from servers import IDENTITY, OWN_GROUP, Server, make_ready  # noqa: E402
 from ssod.core.crypto.secretbytes import SecretBytes  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
 from ssod.mappings.service import credential_place  # noqa: E402
-from ssod.seal.keys import FILE, InMemoryKey  # noqa: E402
+from ssod.seal.keys import FILE, InMemorySealingKey  # noqa: E402
 from ssod.seal.sealed_file import SealedCopy  # noqa: E402
 
 MEMORY_MB = 150
@@ -43,7 +43,7 @@ CONFIGS = 100
 def fill(server: Server, url: str, count: int) -> None:
     """Store `count` credentials, encrypted in the same way as ssod does it."""
     key = SecretBytes((server.root / "sealing.key").read_bytes())
-    kept = SealedCopy(server.sealed, [InMemoryKey(FILE, key, os.urandom)]).read()
+    kept = SealedCopy(server.sealed, [InMemorySealingKey(FILE, key, os.urandom)]).read()
     assert kept is not None
     keyring = kept.keyring
     with psycopg.connect(url.replace("+psycopg", "")) as connection, connection.cursor() as cursor:
@@ -56,7 +56,9 @@ def fill(server: Server, url: str, count: int) -> None:
         with cursor.copy(f"COPY mapping_value ({columns}) FROM STDIN") as copy:
             for number in range(count):
                 principal = f"user:u{number}"
-                sealed = keyring.seal(credential_place("people", principal, "password"), os.urandom(12).hex().encode(), os.urandom)
+                sealed = keyring.encrypt(
+                    credential_place("people", principal, "password"), os.urandom(12).hex().encode(), os.urandom
+                )
                 copy.write_row(("people", principal, "password", keyring.current.id, sealed))
         connection.commit()
         connection.autocommit = True

@@ -37,8 +37,8 @@ from processes import cpu_seconds, resident_mb, running  # noqa: E402
 from servers import OWN_GROUP, Server, back_up  # noqa: E402
 from waiting import wait_for  # noqa: E402
 
-from ssod.core.crypto.envelope import from_text, read_key_id  # noqa: E402
-from ssod.db.changes import CHANNEL  # noqa: E402
+from ssod.core.crypto.envelope import envelope_from_text, read_envelope_key_id  # noqa: E402
+from ssod.db.changes import CHANGE_NOTIFY_CHANNEL  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
 
 APPLICATION = "billing"
@@ -90,7 +90,7 @@ def key_in_use(connection: http.client.HTTPConnection) -> str:
     response = connection.getresponse()
     body = response.read()
     assert response.status == 200, body
-    return read_key_id(from_text(json.loads(body)["ciphertext"])).hex()
+    return read_envelope_key_id(envelope_from_text(json.loads(body)["ciphertext"])).hex()
 
 
 def switch(servers: list[Server], url: str) -> float:
@@ -103,7 +103,7 @@ def switch(servers: list[Server], url: str) -> float:
     assert len(old) == 1, old
     switched: list[object] = []
     with psycopg.connect(url, autocommit=True) as line:
-        line.execute(f"LISTEN {CHANNEL}")
+        line.execute(f"LISTEN {CHANGE_NOTIFY_CHANNEL}")
         body = {"timeout": 30}
         thread = threading.Thread(target=lambda: switched.append(master.call("POST", "/v1/secret/rotation/switch", body)))
         thread.start()

@@ -29,7 +29,7 @@ from postgres import Postgres  # noqa: E402
 from servers import OWN_GROUP, Server, make_ready  # noqa: E402
 
 from ssod.db.database import Database  # noqa: E402
-from ssod.db.engine import connect  # noqa: E402
+from ssod.db.engine import create_database_engine  # noqa: E402
 from ssod.db.migrations import migrate  # noqa: E402
 from ssod.mappings.repository import MappingRepository  # noqa: E402
 
@@ -113,7 +113,7 @@ ANALYZE;
 def filled(postgres: Postgres, count: int) -> MappingRepository:
     url = postgres.url()
     migrate(url)
-    database = Database(connect(url))
+    database = Database(create_database_engine(url))
     # Do not use ssod's own connections, because their time limits are too short for this.
     postgres.execute(_FILL % {"count": count}, url.partition("@/")[2].partition("?")[0])
     return MappingRepository(database)
@@ -123,7 +123,7 @@ def microseconds(repository: MappingRepository, principals: Sequence[str]) -> li
     took = []
     for principal in principals:
         began = time.perf_counter()
-        found = repository.find_first("app", {principal})
+        found = repository.find_first_by_position("app", {principal})
         took.append((time.perf_counter() - began) * 1e6)
         assert found is not None and len(found.envelopes) == len(FIELDS)
     return took

@@ -32,49 +32,57 @@ from ssod.api import requests as d
 from ssod.api.app import Request, Route
 from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerResolver
-from ssod.api.peer_client import _decode_problem, decode_notice_answer
+from ssod.api.peer_client import _decode_problem_document, decode_notice_answer
 from ssod.api.protocol import UnixPeer
 from ssod.api.response import json_response
-from ssod.api.route_spec import ANYBODY, DRY_RUN, WAIT, RouteSpec
+from ssod.api.route_spec import DRY_RUN_PARAMETER, OPEN_TO_ANYBODY, WAIT_PARAMETER, RouteSpec
 from ssod.audit import files
 from ssod.audit.writer import AuditWriter
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.json_input import read_json_object
-from ssod.cli.formats.csv_reader import LineError, read_rows
+from ssod.cli.formats.csv_reader import InputLineError, read_csv_mappings
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
-from ssod.cli.formats.import_batches import split_batches
-from ssod.cli.formats.mapping_reader import Format, read_mappings
+from ssod.cli.formats.import_batches import split_import_batches
+from ssod.cli.formats.mapping_reader import MappingFileFormat, read_mappings
 from ssod.cli.server import audit as cli_audit
 from ssod.client.exchange import Response, decrypt, get_config, get_credentials, issue_ticket
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.ports import Call
 from ssod.core import tickets
 from ssod.core.access import Caller
-from ssod.core.audit import EMPTY_HEAD, AuditLine, ChainVerifier, encode_line, parse_line
+from ssod.core.audit import EMPTY_AUDIT_LOG_HEAD, AuditChainVerifier, AuditLine, encode_audit_line, parse_audit_line
 from ssod.core.crypto import envelope
-from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.core.ha.cache_expiry import LastConfirmed
+from ssod.core.ha.cache_expiry import KeyringConfirmation
 from ssod.db.changes import Change, decode_changes, encode_change
-from ssod.errors import DECODE_ERRORS, CiphertextRejected, ConfigurationRefused, Malformed, NoSuchPath, TicketRejected, UnknownKeyId
+from ssod.errors import (
+    MSGSPEC_DECODE_ERRORS,
+    CiphertextRejected,
+    ConfigurationRefused,
+    MalformedRequest,
+    NoSuchPath,
+    TicketRejected,
+    UnknownKeyId,
+)
 from ssod.export.document import Store
 from ssod.schemas.status import Status
-from ssod.seal.keys import CREDENTIAL, InMemoryKey
-from ssod.seal.sealed_file import MAGIC, MAGIC_CACHE, SealedCopy, UnsealError
-from ssod.secret.age_process import AgeRequest, _decrypt
+from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
+from ssod.seal.sealed_file import SEALED_CACHE_MAGIC, SEALED_COPY_MAGIC_V1, SealedCopy, UnsealError
+from ssod.secret.age_process import AgeRequest, _decrypt_age_file
 from ssod.system.clock import SystemClock
-from ssod.unit_credentials.unit_peer import parse_address, unit_from_cgroup
+from ssod.unit_credentials.unit_peer import parse_systemd_peer_address, unit_from_cgroup
 
 EXAMPLES = int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200"))
 
-PLACE = Place("sftp", "config", "inbound", "password")
+PLACE = CiphertextPlace("sftp", "config", "inbound", "password")
 KEYRING = make_keyring(1, 2)
-SEALING_KEYS = [InMemoryKey(CREDENTIAL, SecretBytes(b"k" * 32), counting_random())]
-SEALED = KEYRING.seal(PLACE, b"value", counting_random())
+SEALING_KEYS = [InMemorySealingKey(SEALING_KEY_CREDENTIAL, SecretBytes(b"k" * 32), counting_random())]
+SEALED = KEYRING.encrypt(PLACE, b"value", counting_random())
 NOBODY = Caller("user:nobody", frozenset())
 CALL = Call(NOBODY, "t-1")
-TICKET = tickets.encode(tickets.Ticket(b"i" * 16, "m1", "user:alice", ["user:alice", "group:staff"], 1, 121))
+TICKET = tickets.encode_ticket(tickets.Ticket(b"i" * 16, "m1", "user:alice", ["user:alice", "group:staff"], 1, 121))
 
 fuzzed = settings(max_examples=EXAMPLES)
 
@@ -109,7 +117,7 @@ def file_parser(parse: Callable[[Path], object], name: str = "file") -> Callable
 
 
 def open_age_file(content: bytes) -> None:
-    answered = _decrypt(AgeRequest("open", content, identity=str(IDENTITY)))
+    answered = _decrypt_age_file(AgeRequest("open", content, identity=str(IDENTITY)))
     assert (answered.content is None) == (answered.failure in {"wrong-passphrase", "damaged"})
 
 
@@ -120,7 +128,7 @@ def sealed_copy(content: bytes) -> object:
     return file_parser(lambda path: SealedCopy(path, SEALING_KEYS).read())(content)
 
 
-def sealed_copy_file(vouched: LastConfirmed | None = None) -> bytes:
+def sealed_copy_file(vouched: KeyringConfirmation | None = None) -> bytes:
     with TemporaryDirectory() as directory:
         path = Path(directory, "keyring.sealed")
         SealedCopy(path, SEALING_KEYS).write(KEYRING, vouched)
@@ -128,10 +136,10 @@ def sealed_copy_file(vouched: LastConfirmed | None = None) -> bytes:
 
 
 def audit_file() -> bytes:
-    content, chain = b"", EMPTY_HEAD.chain
+    content, chain = b"", EMPTY_AUDIT_LOG_HEAD.chain
     for number in range(1, 4):
         line = AuditLine(number, 1_800_000_000_000_000_000, f"t-{number}", "user:alice", "decrypt", "app", "0" * 32, "allowed")
-        raw, chain = encode_line(line, chain)
+        raw, chain = encode_audit_line(line, chain)
         content += raw
     return content
 
@@ -150,16 +158,16 @@ def open_log_with_checkpoint(path: Path) -> None:
 
 
 def check_audit_log(content: bytes) -> None:
-    checker = ChainVerifier({"elsewhere": EMPTY_HEAD})
+    checker = AuditChainVerifier({"elsewhere": EMPTY_AUDIT_LOG_HEAD})
     for number, raw in enumerate(content.split(b"\n")):
-        for entry in [parse_line(raw)]:
+        for entry in [parse_audit_line(raw)]:
             if entry is not None:
-                cli_audit._format_line(entry.line)
+                cli_audit._format_audit_line(entry.line)
         checker.check_line(str(number), raw)
-    checker.check_end()
+    checker.check_end_against_anchors()
 
 
-def mapping_parser(form: Format) -> Callable[[bytes], object]:
+def mapping_parser(form: MappingFileFormat) -> Callable[[bytes], object]:
     return lambda content: list(read_mappings(BytesIO(content), form))
 
 
@@ -167,7 +175,7 @@ ROUTE = Route(
     "GET",
     "/v1/applications/{application}/config/{config}",
     lambda _: json_response({}),
-    RouteSpec("Any", ANYBODY, dict, query=(DRY_RUN, WAIT)),
+    RouteSpec("Any", OPEN_TO_ANYBODY, dict, query=(DRY_RUN_PARAMETER, WAIT_PARAMETER)),
 )
 APP = create_app([ROUTE], None)
 
@@ -178,8 +186,8 @@ def make_request(query: dict[str, str], headers: list[tuple[bytes, bytes]]) -> R
 
 def read_query(content: bytes) -> None:
     request = make_request(APP._parse_query(content, ROUTE), [])
-    request.flag("dry_run")
-    assert 0 <= request.seconds("wait", 5.0) <= 5.0
+    request.query_flag("dry_run")
+    assert 0 <= request.query_seconds("wait", 5.0) <= 5.0
 
 
 def response_parser(question: client.exchange.Request[Any], status: int) -> Callable[[bytes], object]:
@@ -190,7 +198,7 @@ def store_file(path: Path) -> None:
     with open_seekable(path) as stream:
         store = ExportFile(path, stream, lambda *_: None)
         for is_there in (None, lambda _: False):
-            for part in split_batches(store, is_there):
+            for part in split_import_batches(store, is_there):
                 msgspec.json.encode(part.body)
 
 
@@ -291,7 +299,7 @@ def sample(kind: Any) -> Any:
 
 def body_parsers() -> Iterator[Parser]:
     for kind in BODIES:
-        yield Parser(f"body {kind.__name__}", body_decoder(kind), mutated_json(json.dumps(sample(kind)).encode()), Malformed)
+        yield Parser(f"body {kind.__name__}", body_decoder(kind), mutated_json(json.dumps(sample(kind)).encode()), MalformedRequest)
 
 
 def json_parser(kind: type[Any]) -> Callable[[bytes], object]:
@@ -299,39 +307,43 @@ def json_parser(kind: type[Any]) -> Callable[[bytes], object]:
 
 
 PARSERS = [
-    Parser("envelope", lambda content: KEYRING.open(PLACE, content), mutated(SEALED), CiphertextRejected, UnknownKeyId),
-    Parser("envelope, id", envelope.read_key_id, mutated(SEALED), CiphertextRejected),
+    Parser("envelope", lambda content: KEYRING.decrypt(PLACE, content), mutated(SEALED), CiphertextRejected, UnknownKeyId),
+    Parser("envelope, id", envelope.read_envelope_key_id, mutated(SEALED), CiphertextRejected),
     Parser(
         "envelope text",
-        text_parser(lambda text: KEYRING.open(PLACE, envelope.from_text(text))),
-        mutated(envelope.to_text(SEALED).encode()),
+        text_parser(lambda text: KEYRING.decrypt(PLACE, envelope.envelope_from_text(text))),
+        mutated(envelope.envelope_to_text(SEALED).encode()),
         CiphertextRejected,
         UnknownKeyId,
     ),
     Parser(
         "ticket text",
-        text_parser(lambda text: envelope.from_text(text, tickets.TEXT_PREFIX)),
-        mutated(envelope.to_text(SEALED, tickets.TEXT_PREFIX).encode()),
+        text_parser(lambda text: envelope.envelope_from_text(text, tickets.TICKET_PREFIX)),
+        mutated(envelope.envelope_to_text(SEALED, tickets.TICKET_PREFIX).encode()),
         CiphertextRejected,
     ),
-    Parser("ticket", tickets.decode, mutated_json(TICKET), TicketRejected),
+    Parser("ticket", tickets.decode_ticket, mutated_json(TICKET), TicketRejected),
     Parser("keyring document", Keyring.from_document, mutated_json(KEYRING.to_document()), InvalidKeyring),
-    Parser("sealed copy", sealed_copy, mutated(sealed_copy_file(), MAGIC), UnsealError),
-    Parser("sealed cache", sealed_copy, mutated(sealed_copy_file(LastConfirmed(1.0, 2.0)), MAGIC_CACHE), UnsealError),
+    Parser("sealed copy", sealed_copy, mutated(sealed_copy_file(), SEALED_COPY_MAGIC_V1), UnsealError),
+    Parser("sealed cache", sealed_copy, mutated(sealed_copy_file(KeyringConfirmation(1.0, 2.0)), SEALED_CACHE_MAGIC), UnsealError),
     Parser("age file", open_age_file, mutated(pyrage.encrypt(b"content", [IDENTITY.to_public()]))),
     *body_parsers(),
-    Parser("store, imported", body_decoder(Store), mutated_json(STORE), Malformed),
+    Parser("store, imported", body_decoder(Store), mutated_json(STORE), MalformedRequest),
     Parser(
         "store, in a file",
         file_parser(store_file),
         st.sampled_from(ODD_STORE_FILES) | mutated(STORE_FILE, *ODD_STORE_FILES),
         CliError,
     ),
-    Parser("query", read_query, mutated(b"dry_run=true&wait=5", b"wait=%35"), Malformed),
-    Parser("path", APP._match_pattern, mutated(b"/v1/applications/a%2Fb/config/n"), Malformed, NoSuchPath),
+    Parser("query", read_query, mutated(b"dry_run=true&wait=5", b"wait=%35"), MalformedRequest),
+    Parser("path", APP._match_pattern, mutated(b"/v1/applications/a%2Fb/config/n"), MalformedRequest, NoSuchPath),
     Parser("url", lambda content: APP.find_fast_route(b"GET", content), mutated(b"/v1/applications/a/config/n?wait=1")),
-    Parser("If-None-Match", lambda content: make_request({}, [(b"if-none-match", content)]).entity_tags(), mutated(b'W/"7", "8"')),
-    Parser("address of a unit", parse_address, mutated(b"\x00f1e2/unit/job.service/password"), Malformed),
+    Parser(
+        "If-None-Match",
+        lambda content: make_request({}, [(b"if-none-match", content)]).if_none_match_tags(),
+        mutated(b'W/"7", "8"'),
+    ),
+    Parser("address of a unit", parse_systemd_peer_address, mutated(b"\x00f1e2/unit/job.service/password"), MalformedRequest),
     Parser(
         "control groups", text_parser(unit_from_cgroup), mutated(b"0::/system.slice/job.service\n", b"1:name=systemd:/init.scope\n")
     ),
@@ -339,18 +351,18 @@ PARSERS = [
         "notification",
         text_parser(lambda text: decode_changes([text])),
         mutated_json(encode_change(Change("config", "app", "in")).encode()),
-        *DECODE_ERRORS,
+        *MSGSPEC_DECODE_ERRORS,
     ),
     Parser("cursor", text_parser(parse_cursor), mutated(b"session-1")),
-    Parser("answer to a notice", decode_notice_answer, mutated_json(NOTICE), *DECODE_ERRORS),
-    Parser("another server's problem", _decode_problem, mutated_json(PROBLEM)),
-    Parser("configuration file", file_parser(config.load), mutated(CONFIGURATION), ConfigurationRefused),
+    Parser("answer to a notice", decode_notice_answer, mutated_json(NOTICE), *MSGSPEC_DECODE_ERRORS),
+    Parser("another server's problem", _decode_problem_document, mutated_json(PROBLEM)),
+    Parser("configuration file", file_parser(config.read_config_file), mutated(CONFIGURATION), ConfigurationRefused),
     Parser("audit log, opened", file_parser(open_audit_log), mutated(audit_file())),
-    Parser("audit log, anchor", file_parser(open_log_with_checkpoint), mutated_json(msgspec.json.encode(EMPTY_HEAD))),
+    Parser("audit log, anchor", file_parser(open_log_with_checkpoint), mutated_json(msgspec.json.encode(EMPTY_AUDIT_LOG_HEAD))),
     Parser("audit log, checked", check_audit_log, mutated(audit_file())),
     Parser(
         "audit log, compressed",
-        file_parser(files.read_head, "audit.log.1.gz"),
+        file_parser(files.read_log_file_head, "audit.log.1.gz"),
         mutated(gzip.compress(audit_file())),
         OSError,
         EOFError,
@@ -358,13 +370,13 @@ PARSERS = [
     ),
     Parser(
         "audit show, --since",
-        text_parser(lambda text: cli_audit._parse_time(text, datetime.now(UTC))),
+        text_parser(lambda text: cli_audit._parse_since_option(text, datetime.now(UTC))),
         mutated(b"12h", b"2026-11-23", b"9" * 6 + b"d", b"9" * 12 + b"d"),
         CliError,
     ),
-    Parser("audit verify, --anchor", text_parser(cli_audit._parse_anchor), mutated(b"12:" + b"0" * 64), CliError),
-    Parser("mappings in YAML", mapping_parser(Format.YAML), mutated(YAML), LineError),
-    Parser("mappings in CSV", mapping_parser(Format.CSV), mutated(CSV), LineError),
+    Parser("audit verify, --anchor", text_parser(cli_audit._parse_audit_anchor), mutated(b"12:" + b"0" * 64), CliError),
+    Parser("mappings in YAML", mapping_parser(MappingFileFormat.YAML), mutated(YAML), InputLineError),
+    Parser("mappings in CSV", mapping_parser(MappingFileFormat.CSV), mutated(CSV), InputLineError),
     Parser("object of a file", file_parser(lambda path: read_json_object(path, "it")), mutated_json(b'{"host": "h"}'), CliError),
     Parser(
         "client, configuration",
@@ -388,7 +400,7 @@ PARSERS = [
     Parser(
         "client, problem", response_parser(get_credentials("app"), 503), mutated_json(PROBLEM), client.NotUnderstood, client.Problem
     ),
-    Parser("ssoctl, status", json_parser(Status), mutated_json(b'{"server": {}, "database": {}}'), *DECODE_ERRORS),
+    Parser("ssoctl, status", json_parser(Status), mutated_json(b'{"server": {}, "database": {}}'), *MSGSPEC_DECODE_ERRORS),
 ]
 
 
@@ -405,7 +417,7 @@ def test_parsers_raise_only_documented_errors(parser: Parser, data: st.DataObjec
 
 def test_configuration_with_a_number_of_5000_digits_is_refused() -> None:
     with pytest.raises(ConfigurationRefused):
-        file_parser(config.load)(b"[server]\nname = " + b"9" * 5000)
+        file_parser(config.read_config_file)(b"[server]\nname = " + b"9" * 5000)
 
 
 @pytest.mark.parametrize("content", ODD_STORE_FILES)
@@ -427,7 +439,7 @@ def test_a_huge_file_is_refused_without_reading_all_of_it(tmp_path: Path) -> Non
     with huge.open("wb") as file:
         file.truncate(1 << 33)
     with pytest.raises(ConfigurationRefused) as refusal:
-        config.load(huge)
+        config.read_config_file(huge)
     assert "1 MiB" in refusal.value.conditions[0]
-    with huge.open(encoding="utf-8") as text, pytest.raises(LineError, match="too long for a heading"):
-        next(read_rows(text, list))
+    with huge.open(encoding="utf-8") as text, pytest.raises(InputLineError, match="too long for a heading"):
+        next(read_csv_mappings(text, list))

@@ -18,7 +18,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files i
 from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
-# The names that ssod accepts when it revokes a certificate (VALID_NAME in its core/names.py).
+# The names that ssod accepts when it revokes a certificate (VALID_NAME_PATTERN in its core/names.py).
 PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")
 # Matches the host variables whose names and addresses may be in the host's certificate.
 ADDRESS_VARIABLE_PATTERN = re.compile(r"ansible_host|sso_(.*_)?(address|host|names)")

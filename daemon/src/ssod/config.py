@@ -12,21 +12,21 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from ssod.core.access import Grants, check_principal, reject_joined_principals
-from ssod.core.ha.state import CONFIRMATION_WINDOW
+from ssod.core.access import RoleGrants, check_principal, reject_joined_principals
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
 from ssod.core.text import NotText, decode_file
 from ssod.core.validation_messages import PORT_PATTERN, explain_validation_error, unusual_character_hint
-from ssod.errors import DECODE_ERRORS, ConfigurationRefused, InvalidValue
+from ssod.errors import MSGSPEC_DECODE_ERRORS, ConfigurationRefused, InvalidValue
 
 # Patterns end with \Z, not with `$`, which would allow a line end after the text.
-Name = Annotated[str, msgspec.Meta(pattern=r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?\Z")]
+ServerName = Annotated[str, msgspec.Meta(pattern=r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?\Z")]
 HostPort = Annotated[str, msgspec.Meta(pattern=rf"^(\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT_PATTERN}\Z")]
 
 OptionalHostPort = Annotated[str, msgspec.Meta(pattern=rf"^((\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT_PATTERN})?\Z")]
 
 
 class ServerConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    name: Name
+    name: ServerName
     address: HostPort
     listen: HostPort = "0.0.0.0:7443"
     may_become_master: bool = False
@@ -48,7 +48,7 @@ class TlsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 class MasterConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """`takeover_after` is how many seconds the master may be silent before a standby takes over. It is at least
-    CONFIRMATION_WINDOW. If the master is lost, the standby with the lowest `takeover_rank` is the first to take over.
+    MASTER_LEASE_SECONDS. If the master is lost, the standby with the lowest `takeover_rank` is the first to take over.
     """
 
     refresh_interval: Annotated[float, msgspec.Meta(ge=1, le=3600)] = 60.0
@@ -56,7 +56,7 @@ class MasterConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     managed_by: Literal["operator", "cluster"] = "operator"
     mandate_file: str = "/run/ssod.mandate"
     promotion: Literal["manual", "automatic"] = "manual"
-    takeover_after: Annotated[float, msgspec.Meta(ge=CONFIRMATION_WINDOW, le=86400)] = 10.0
+    takeover_after: Annotated[float, msgspec.Meta(ge=MASTER_LEASE_SECONDS, le=86400)] = 10.0
     takeover_rank: Annotated[int, msgspec.Meta(ge=0, le=100_000)] = 0
 
 
@@ -99,7 +99,7 @@ class EventsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     secret_days: Annotated[int, msgspec.Meta(ge=1, le=36500)] = 365
 
 
-class PageConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class StatusPageConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """`listen` is the address of the status page for users of this host, over plain HTTP. If it is empty, there is no such page."""
 
     listen: OptionalHostPort = ""
@@ -122,21 +122,21 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     sealing: SealingConfig = SealingConfig()
     audit: AuditConfig = AuditConfig()
     events: EventsConfig = EventsConfig()
-    page: PageConfig = PageConfig()
+    page: StatusPageConfig = StatusPageConfig()
     local_api: LocalApiConfig = LocalApiConfig()
 
     @property
-    def grants(self) -> Grants:
+    def grants(self) -> RoleGrants:
         access = self.access
-        return Grants(
+        return RoleGrants(
             frozenset(access.sso_administrators), frozenset(access.sso_affiliate_administrators), frozenset(access.sso_auditors)
         )
 
 
-PASSWORD_IN_URL = "it holds a password; put that into a file and name it in database.password_file"  # noqa: S105  a message
+PASSWORD_IN_URL_MESSAGE = "it holds a password; put that into a file and name it in database.password_file"  # noqa: S105  a message
 
 
-def _find_errors(config: Config) -> list[str]:
+def _find_config_errors(config: Config) -> list[str]:
     problems = []
     try:
         url = urlsplit(config.database.url)
@@ -149,13 +149,13 @@ def _find_errors(config: Config) -> list[str]:
     elif url.scheme != "sqlite" or not config.database.url.startswith("sqlite:////"):
         problems.append("database.url: write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH")
     if url.password:
-        problems.append(f"database.url: {PASSWORD_IN_URL}")
+        problems.append(f"database.url: {PASSWORD_IN_URL_MESSAGE}")
     if not config.access.sso_administrators:
         problems.append("access.sso_administrators: it is empty; nobody could administer this server")
-    problems.extend(_principal_errors(config.access, check_principal))
+    problems.extend(_access_config_errors(config.access, check_principal))
     if config.master.promotion == "automatic" and config.master.managed_by == "cluster":
         problems.append('master.promotion: the cluster decides which server is the master; leave it at "manual"')
-    problems.extend(_webhook_errors(config.events))
+    problems.extend(_webhook_config_errors(config.events))
     if config.page.listen and not _is_loopback(config.page.listen):
         problems.append(
             f"page.listen: {config.page.listen!r} is not a loopback address; write 127.0.0.1:PORT, and use `ssh -L` from other hosts"
@@ -182,13 +182,13 @@ def _find_errors(config: Config) -> list[str]:
     return problems
 
 
-def find_warnings(config: Config) -> list[str]:
+def find_config_warnings(config: Config) -> list[str]:
     """Mistakes in a configuration that only cause a warning, because earlier versions have accepted them."""
-    warnings = [f"database.url: {PASSWORD_IN_URL}"] if re.search("[?&]password=", config.database.url) else []
-    return warnings + _principal_errors(config.access, lambda principal: reject_joined_principals([principal]))
+    warnings = [f"database.url: {PASSWORD_IN_URL_MESSAGE}"] if re.search("[?&]password=", config.database.url) else []
+    return warnings + _access_config_errors(config.access, lambda principal: reject_joined_principals([principal]))
 
 
-def _principal_errors(access: AccessConfig, check: Callable[[str], object]) -> list[str]:
+def _access_config_errors(access: AccessConfig, check: Callable[[str], object]) -> list[str]:
     problems = []
     for field in AccessConfig.__struct_fields__:
         for principal in getattr(access, field):
@@ -199,7 +199,7 @@ def _principal_errors(access: AccessConfig, check: Callable[[str], object]) -> l
     return problems
 
 
-def _webhook_errors(events: EventsConfig) -> list[str]:
+def _webhook_config_errors(events: EventsConfig) -> list[str]:
     problems = []
     webhook = events.webhook
     if webhook is not None:
@@ -229,17 +229,17 @@ def _is_loopback(address: str) -> bool:
 
 
 # The greatest size of the file (bytes).
-MAX_FILE_BYTES = 1024 * 1024
+MAX_CONFIG_FILE_BYTES = 1024 * 1024
 
 
-def load(path: str | os.PathLike[str]) -> Config:
+def read_config_file(path: str | os.PathLike[str]) -> Config:
     """Read the configuration in `path`. Raises ConfigurationRefused with the problems in `conditions`."""
     try:
         with Path(path).open("rb") as file:
-            content = file.read(MAX_FILE_BYTES + 1)
+            content = file.read(MAX_CONFIG_FILE_BYTES + 1)
     except OSError as error:
         raise ConfigurationRefused(f"{path}: {error.strerror}", conditions=[f"{path}: {error.strerror}"]) from None
-    if len(content) > MAX_FILE_BYTES:
+    if len(content) > MAX_CONFIG_FILE_BYTES:
         raise ConfigurationRefused(f"{path} is refused", conditions=["it has more than 1 MiB, which is the limit"])
     text = ""
     try:
@@ -249,13 +249,13 @@ def load(path: str | os.PathLike[str]) -> Config:
         raise ConfigurationRefused(f"{path} is refused", conditions=[str(error)]) from None
     except msgspec.ValidationError as error:
         raise ConfigurationRefused(f"{path} is refused", conditions=[explain_validation_error(str(error), struct=Config)]) from None
-    except (*DECODE_ERRORS, ValueError) as error:  # Python raises ValueError for a number with thousands of digits
+    except (*MSGSPEC_DECODE_ERRORS, ValueError) as error:  # Python raises ValueError for a number with thousands of digits
         line = re.search(r"at line (\d+)", str(error))
         odd = unusual_character_hint(text.split("\n")[int(line[1]) - 1]) if line else ""
         if "Invalid value" in str(error) and not odd:
             odd = ": put text in quotes, and write true or false in lower case"
         raise ConfigurationRefused(f"{path} is refused", conditions=[f"{error}{odd}"]) from None
-    problems = _find_errors(config)
+    problems = _find_config_errors(config)
     if problems:
         raise ConfigurationRefused(f"{path} is refused", conditions=problems)
     return config

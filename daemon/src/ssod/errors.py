@@ -3,21 +3,21 @@
 SsodError
 ├── Refused                    409  a rule forbids the request in the present state
 │   ├── StaleEpoch                  another master has been activated
-│   ├── StaleKey                    the master secret has changed meanwhile
+│   ├── StaleMasterSecret                    the master secret has changed meanwhile
 │   ├── VersionConflict             somebody else wrote first
-│   ├── SecretExists / NoSecret
+│   ├── MasterSecretExists / NoMasterSecret
 │   ├── NotMaster
 │   ├── ActivationRefused           lists every failed condition
 │   ├── RotationRefused             lists every failed condition
 │   ├── RestoreRefused              lists every failed condition
 │   ├── ApplicationInUse
 │   ├── ImportRefused               lists every failed condition
-│   ├── DataLoss                    lists everything that would be lost
-│   ├── WouldLockOut
+│   ├── WouldLoseData                    lists everything that would be lost
+│   ├── WouldLockOutCaller
 │   ├── UnitCredentialTaken
 │   ├── ExternalIdTaken             the external account belongs to another principal
 │   ├── NoCredentials
-│   └── ServerIsMaster, LastCertificate
+│   └── ServerIsMaster, LastCertificateOfServer
 ├── Rejected                   422  the input can be read, but is wrong
 │   ├── CiphertextRejected, UnknownKeyId
 │   ├── TicketRejected
@@ -25,7 +25,7 @@ SsodError
 │   ├── ApplicationIncomplete       lists everything that is missing
 │   └── InvalidValue
 ├── Malformed                  400  the request is wrong (subclasses: 405, 408, 412, 413, 415, 421, 431)
-│   └── NotSupported                a part of the OpenBao API that ssod does not have
+│   └── OpenBaoFeatureNotSupported                a part of the OpenBao API that ssod does not have
 ├── Forbidden                  403  UnknownCaller, CertificateRevoked, NotEnrolled, SsoDisabled, ApplicationDisabled
 │   └── MappingDisabled, TicketsNotAllowed
 ├── NotFound                   404  the only answer that means that something does not exist
@@ -34,7 +34,7 @@ SsodError
 │   ├── DatabaseUnavailable, DatabaseRolledBack, MastershipUnconfirmed
 │   ├── Busy                        too many large requests at the moment
 │   └── AuditUnavailable
-├── SchemaRefused                   the database's schema does not fit this version; not an answer of the API
+├── DatabaseSchemaRefused                   the database's schema does not fit this version; not an answer of the API
 └── ConfigurationRefused            the configuration is not valid; not an answer of the API
 """
 
@@ -45,7 +45,7 @@ from collections.abc import Iterable, Sequence
 import msgspec
 
 # What msgspec raises for bytes that it cannot read.
-DECODE_ERRORS = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
+MSGSPEC_DECODE_ERRORS = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
 
 
 class SsodError(Exception):
@@ -80,7 +80,7 @@ class StaleEpoch(Refused):
         self.ours, self.database, self.master = ours, database, master
 
 
-class StaleKey(Refused):
+class StaleMasterSecret(Refused):
     """A value was encrypted with a master secret that is no longer the current one. Get the new keyring, and encrypt the value
     again.
     """
@@ -92,11 +92,11 @@ class VersionConflict(Refused):
     problem, title = "version-conflict", "somebody else wrote first"
 
 
-class SecretExists(Refused):
+class MasterSecretExists(Refused):
     problem, title = "secret-exists", "the environment has a master secret"
 
 
-class NoSecret(Refused):
+class NoMasterSecret(Refused):
     problem, title = "no-secret", "the environment has no master secret"
 
 
@@ -120,11 +120,11 @@ class ApplicationInUse(Refused):
     problem, title = "application-in-use", "the application still has data"
 
 
-class DataLoss(Refused):
+class WouldLoseData(Refused):
     problem, title = "data-loss", "stored data would be lost"
 
 
-class WouldLockOut(Refused):
+class WouldLockOutCaller(Refused):
     problem, title = "would-lock-out", "the caller would lose the role that this takes"
 
 
@@ -148,7 +148,7 @@ class ServerIsMaster(Refused):
     problem, title = "server-is-master", "the server is the master"
 
 
-class LastCertificate(Refused):
+class LastCertificateOfServer(Refused):
     problem, title = "last-certificate", "it is the only certificate of an enrolled server"
 
 
@@ -196,35 +196,35 @@ class InvalidValue(Rejected):
     problem, title = "invalid-value", "a value is not allowed"
 
 
-class Malformed(SsodError):
+class MalformedRequest(SsodError):
     status, problem, title = 400, "malformed-request", "the request cannot be read"
 
 
-class NotSupported(Malformed):
+class OpenBaoFeatureNotSupported(MalformedRequest):
     problem, title = "not-supported", "ssod does not have this part of the OpenBao API"
 
 
-class PreconditionNotSupported(Malformed):
+class PreconditionNotSupported(MalformedRequest):
     status, problem, title = 412, "precondition-failed", "this request takes no condition in a header"
 
 
-class BodyTooLarge(Malformed):
+class BodyTooLarge(MalformedRequest):
     status, problem, title = 413, "body-too-large", "the body is too large"
 
 
-class HeadTooLarge(Malformed):
+class RequestHeadTooLarge(MalformedRequest):
     status, problem, title = 431, "head-too-large", "the path and the headers are too large"
 
 
-class RequestStalled(Malformed):
+class RequestStalled(MalformedRequest):
     status, problem, title = 408, "request-timeout", "the request did not arrive in time"
 
 
-class WrongContentType(Malformed):
+class WrongContentType(MalformedRequest):
     status, problem, title = 415, "wrong-content-type", "the body must be application/json"
 
 
-class MethodNotAllowed(Malformed):
+class MethodNotAllowed(MalformedRequest):
     status, problem, title = 405, "method-not-allowed", "this path does not know that method"
 
     def __init__(self, path: str, allowed: Iterable[str]) -> None:
@@ -232,7 +232,7 @@ class MethodNotAllowed(Malformed):
         super().__init__(f"{path} takes {self.allowed}")
 
 
-class WrongHost(Malformed):
+class WrongHostHeader(MalformedRequest):
     status, problem, title = 421, "wrong-host", "the request is for another host"
 
 
@@ -347,7 +347,7 @@ class MastershipUnconfirmed(Unavailable):
     problem, title = "mastership-unconfirmed", "this master cannot confirm its mastership in the SSO database"
 
 
-class Busy(Unavailable):
+class ServerBusy(Unavailable):
     problem, title = "too-busy", "this server is being sent too much at once"
 
 
@@ -359,5 +359,5 @@ class ConfigurationRefused(SsodError):
     problem, title = "configuration-refused", "the configuration is refused"
 
 
-class SchemaRefused(SsodError):
+class DatabaseSchemaRefused(SsodError):
     """This version of ssod cannot use the schema of the SSO database, or must not update it."""

@@ -25,24 +25,24 @@ def repository(database: Database) -> AccessRepository:
 
 
 def test_new_environment_has_no_role_members_and_is_enabled(repository: AccessRepository) -> None:
-    assert repository.read() == AccessPolicy((), {}, None)
+    assert repository.read_policy() == AccessPolicy((), {}, None)
 
 
 def test_one_read_returns_applications_roles_and_the_state_of_sso(repository: AccessRepository, database: Database) -> None:
     application = ApplicationRepository(database).put(APP, 0)
-    repository.put_members("sso_auditor", ["user:eve"])
-    repository.set_disabled(NOW)
-    assert repository.read() == AccessPolicy((application,), {"sso_auditor": frozenset({"user:eve"})}, NOW)
+    repository.replace_role_members("sso_auditor", ["user:eve"])
+    repository.set_sso_disabled(NOW)
+    assert repository.read_policy() == AccessPolicy((application,), {"sso_auditor": frozenset({"user:eve"})}, NOW)
 
 
 def test_new_members_replace_only_those_of_the_same_role(repository: AccessRepository) -> None:
     """The caller gets the previous members."""
-    repository.put_members("sso_administrator", ["group:a"])
-    assert repository.put_members("sso_auditor", ["user:b", "user:a", "user:b"]) == frozenset()
-    assert repository.put_members("sso_auditor", ["user:c"]) == {"user:a", "user:b"}
-    assert repository.read().members == {"sso_administrator": {"group:a"}, "sso_auditor": {"user:c"}}
-    assert repository.put_members("sso_auditor", []) == {"user:c"}
-    assert repository.read().members == {"sso_administrator": {"group:a"}}
+    repository.replace_role_members("sso_administrator", ["group:a"])
+    assert repository.replace_role_members("sso_auditor", ["user:b", "user:a", "user:b"]) == frozenset()
+    assert repository.replace_role_members("sso_auditor", ["user:c"]) == {"user:a", "user:b"}
+    assert repository.read_policy().members == {"sso_administrator": {"group:a"}, "sso_auditor": {"user:c"}}
+    assert repository.replace_role_members("sso_auditor", []) == {"user:c"}
+    assert repository.read_policy().members == {"sso_administrator": {"group:a"}}
 
 
 def test_simultaneous_changes_to_the_members_are_not_mixed(
@@ -51,26 +51,28 @@ def test_simultaneous_changes_to_the_members_are_not_mixed(
     """One of the lists is stored as a whole, and there is no error about the database."""
     lists = [[f"user:{n}a", f"user:{n}b"] for n in range(8)]
     writers = [AccessRepository(open_database()) for _ in lists]
-    outcomes = run_concurrently([partial(w.put_members, "sso_auditor", each) for w, each in zip(writers, lists, strict=True)])
+    outcomes = run_concurrently(
+        [partial(w.replace_role_members, "sso_auditor", each) for w, each in zip(writers, lists, strict=True)]
+    )
     assert all(isinstance(each, frozenset) for each in outcomes), outcomes
-    assert repository.read().members["sso_auditor"] in [frozenset(each) for each in lists]
+    assert repository.read_policy().members["sso_auditor"] in [frozenset(each) for each in lists]
 
 
 def test_disabling_sso_again_keeps_the_first_time(repository: AccessRepository) -> None:
     """The time stays the same until SSO is enabled. Enabling it again is not a change."""
-    assert repository.set_disabled(NOW) == NOW
-    assert repository.set_disabled(NOW + timedelta(hours=1)) == NOW
-    assert repository.set_disabled(None) is None
-    assert repository.set_disabled(None) is None
-    assert repository.read().disabled_at is None
+    assert repository.set_sso_disabled(NOW) == NOW
+    assert repository.set_sso_disabled(NOW + timedelta(hours=1)) == NOW
+    assert repository.set_sso_disabled(None) is None
+    assert repository.set_sso_disabled(None) is None
+    assert repository.read_policy().disabled_at is None
 
 
 def test_principal_that_the_database_cannot_store_is_an_input_error(repository: AccessRepository, database: Database) -> None:
     """PostgreSQL cannot store a NUL character, and SQLite can."""
-    if database.kind == "postgresql":
+    if database.dialect_name == "postgresql":
         with pytest.raises(InvalidValue, match="cannot be kept by the SSO database"):
-            repository.put_members("sso_auditor", ["user:a\0b"])
-        assert repository.read().members == {}
+            repository.replace_role_members("sso_auditor", ["user:a\0b"])
+        assert repository.read_policy().members == {}
     else:
-        repository.put_members("sso_auditor", ["user:a\0b"])
-        assert repository.read().members == {"sso_auditor": {"user:a\0b"}}
+        repository.replace_role_members("sso_auditor", ["user:a\0b"])
+        assert repository.read_policy().members == {"sso_auditor": {"user:a\0b"}}

@@ -15,7 +15,7 @@ from ssod.access.repository import AccessRepository
 from ssod.applications.plan import ApplicationSpec
 from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
-from ssod.core.access import Grants
+from ssod.core.access import RoleGrants
 from ssod.db.records import AccessPolicy, Application
 from ssod.errors import ApplicationNotFound
 
@@ -28,8 +28,8 @@ class CountingRepository(AccessRepository):
 
     read_ones = 0
 
-    def read(self, names: Collection[str] | None = None) -> AccessPolicy:
-        policy = super().read(names)
+    def read_policy(self, names: Collection[str] | None = None) -> AccessPolicy:
+        policy = super().read_policy(names)
         self.read_ones += len(policy.applications)
         return policy
 
@@ -42,7 +42,7 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         reads, executor = CountingRepository(m1.database), BlockingExecutor(1)
-        authorizer = Authorizer(reads, executor, Grants(frozenset({"group:admins"})), m1.audit)
+        authorizer = Authorizer(reads, executor, RoleGrants(frozenset({"group:admins"})), m1.audit)
         await authorizer.reload()
         use, before = (
             ApplicationService(replace(m1.context, authorizer=authorizer, executor=executor), m1.application_repository),
@@ -54,14 +54,14 @@ def test_changing_an_application_reads_no_other_application(run: Run) -> None:
                 await use.put(ADMIN, spec, None, accept_loss=False, dry_run=False)
         assert reads.read_ones - before == 40
         m1.application_repository.put(Application("theirs", "", "", True, (), (), (), 0), None)
-        assert (await authorizer.get_application("theirs")).enabled
+        assert (await authorizer.load_application("theirs")).enabled
         await authorizer.reload([])
         assert reads.read_ones - before == 41
         m1.application_repository.delete("theirs", with_data=False)
         await authorizer.reload(["theirs", "a1"])
         with pytest.raises(ApplicationNotFound):
-            await authorizer.get_application("theirs")
-        assert (await authorizer.get_application("a1")).contact == "y"
+            await authorizer.load_application("theirs")
+        assert (await authorizer.load_application("a1")).contact == "y"
         executor.close()
 
     run(scenario)
@@ -88,7 +88,7 @@ def test_slow_read_does_not_overwrite_a_newer_one(run: Run, first: list[str] | N
         (m1,) = await world.servers("m1")
         m1.application_repository.put(Application("app", "", "", True, (), (), (), 0), None)
         executor = DelayedExecutor()
-        authorizer = Authorizer(m1.access_repository, executor, Grants(), m1.audit)
+        authorizer = Authorizer(m1.access_repository, executor, RoleGrants(), m1.audit)
 
         async def begin(names: list[str] | None) -> tuple[asyncio.Task[None], asyncio.Event]:
             return asyncio.create_task(authorizer.reload(names)), await executor.reads.get()

@@ -7,14 +7,14 @@ from collections.abc import Awaitable, Callable
 import pytest
 from simulation import ADMIN, APP, NOBODY, World
 
-from ssod.applications.configs import Configuration
+from ssod.applications.configs import DecryptedConfig
 from ssod.errors import Forbidden
 from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
 
-def shape(found: Configuration) -> bytes:
+def shape(found: DecryptedConfig) -> bytes:
     return found.properties["host"].encode()
 
 

@@ -14,7 +14,7 @@ from ssod.access.revocation_repository import CertificateRepository
 from ssod.db.database import Database
 from ssod.db.environment import ServerRepository
 from ssod.db.records import Certificate, Revocation
-from ssod.errors import LastCertificate
+from ssod.errors import LastCertificateOfServer
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 LATER = NOW + timedelta(days=400)
@@ -31,7 +31,7 @@ class World:
         self.servers.enrol("s1", "s1:1", False, NOW)
 
     def revocations(self) -> list[tuple[str, str]]:
-        return [(each.key[0], each.serial) for each in self.standing.read().revoked]
+        return [(each.key[0], each.serial) for each in self.standing.read_policy().revoked]
 
 
 @pytest.fixture
@@ -45,7 +45,7 @@ def test_removing_a_server_revokes_its_certificates(world: World) -> None:
         world.certificates.record(certificate, NOW)
     assert world.revocations() == []
     world.servers.remove("s1", NOW)
-    assert world.standing.read().revoked == (Revocation(*FIRST, revoked_at=NOW), Revocation(*RENEWED, revoked_at=NOW))
+    assert world.standing.read_policy().revoked == (Revocation(*FIRST, revoked_at=NOW), Revocation(*RENEWED, revoked_at=NOW))
 
 
 def test_new_server_may_have_the_name_of_a_removed_one(world: World) -> None:
@@ -56,7 +56,7 @@ def test_new_server_may_have_the_name_of_a_removed_one(world: World) -> None:
     world.certificates.record(REPLACED, NOW)
     assert world.revocations() == [("a", "1")]
     world.servers.remove("s1", NOW + timedelta(days=1))
-    assert [(each.key[0], each.revoked_at) for each in world.standing.read().revoked] == [
+    assert [(each.key[0], each.revoked_at) for each in world.standing.read_policy().revoked] == [
         ("a", NOW),
         ("b", NOW + timedelta(days=1)),
     ]
@@ -101,17 +101,17 @@ def test_revoked_certificate_of_a_program_can_be_restored(world: World) -> None:
     job = Certificate("job", "c" * 64, "9", LATER)
     for moment in (NOW, LATER - timedelta(days=1)):
         world.certificates.revoke(job, moment)
-    assert world.standing.read().revoked == (Revocation(*job, revoked_at=NOW),)
-    world.certificates.restore(job.name, job.key, {})
+    assert world.standing.read_policy().revoked == (Revocation(*job, revoked_at=NOW),)
+    world.certificates.cancel_revocation(job.name, job.key, {})
     assert world.revocations() == []
 
 
 def test_last_certificate_of_an_enrolled_server_cannot_be_revoked(world: World) -> None:
     """Otherwise an enrolled server would be locked out. If it has another certificate, the old one can be revoked."""
     world.certificates.record(FIRST, NOW)
-    with pytest.raises(LastCertificate, match="s1"):
+    with pytest.raises(LastCertificateOfServer, match="s1"):
         world.certificates.revoke(FIRST, NOW)
-    with pytest.raises(LastCertificate, match="s1"):
+    with pytest.raises(LastCertificateOfServer, match="s1"):
         world.certificates.revoke(Certificate("another", FIRST.key, "7", LATER), NOW)
     assert world.revocations() == []
     world.certificates.record(REPLACED, NOW)

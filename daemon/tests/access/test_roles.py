@@ -8,8 +8,8 @@ import pytest
 from simulation import ADMIN, APP, NOBODY, Host, World
 
 from ssod.common.ports import Call
-from ssod.core.access import Caller, Grants
-from ssod.errors import DatabaseUnavailable, Forbidden, InvalidValue, RoleNotFound, SsoDisabled, WouldLockOut
+from ssod.core.access import Caller, RoleGrants
+from ssod.errors import DatabaseUnavailable, Forbidden, InvalidValue, RoleNotFound, SsoDisabled, WouldLockOutCaller
 from ssod.schemas.access import MemberChanges, Role
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -18,7 +18,7 @@ ALICE = Call(Caller("user:alice", frozenset({"user:alice"})), "t-3")
 
 
 async def put(host: Host, role: str, *members: str, call: Call = ADMIN, dry_run: bool = False) -> MemberChanges:
-    return (await host.roles.put(call, role, members, dry_run=dry_run)).changes
+    return (await host.roles.replace_members(call, role, members, dry_run=dry_run)).changes
 
 
 def test_members_in_the_database_have_the_role_on_every_server(run: Run) -> None:
@@ -67,7 +67,7 @@ def test_administrators_cannot_remove_their_own_role(run: Run, members: Sequence
         (m1,) = await world.servers("m1")
         await put(m1, "sso_administrator", "user:alice")
         for dry_run in (True, False):
-            with pytest.raises(WouldLockOut, match="user:alice would not be"):
+            with pytest.raises(WouldLockOutCaller, match="user:alice would not be"):
                 await put(m1, "sso_administrator", *members, call=ALICE, dry_run=dry_run)
         assert await put(m1, "sso_administrator", "user:alice", "user:bob", call=ALICE) == MemberChanges(
             added=["user:bob"], removed=[]
@@ -84,7 +84,7 @@ def test_changed_configuration_file_keeps_role_members_of_the_database(run: Run)
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         await put(m1, "sso_auditor", "user:alice")
-        m1.authorizer.configure(Grants(frozenset({"user:root"})))
+        m1.authorizer.set_configured_grants(RoleGrants(frozenset({"user:root"})))
         m1.authorizer.authorize(ALICE, "read audit", audit="never")
         with pytest.raises(Forbidden):
             m1.authorizer.authorize(ADMIN, "manage roles", audit="never")
@@ -99,7 +99,7 @@ def test_administrators_from_the_file_can_manage_a_foreign_database(run: Run) ->
 
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        m1.access_repository.put_members("sso_administrator", ["group:administrators-of-the-lost-site"])
+        m1.access_repository.replace_role_members("sso_administrator", ["group:administrators-of-the-lost-site"])
         changed = await put(m2, "sso_administrator", "group:administrators-here")
         assert changed == MemberChanges(added=["group:administrators-here"], removed=["group:administrators-of-the-lost-site"])
 
@@ -117,7 +117,7 @@ def test_unknown_roles_and_invalid_members_are_refused(run: Run) -> None:
             await put(m1, "sso_auditor", "alice")
         with pytest.raises(Forbidden):
             await put(m1, "root", "alice", call=ALICE)
-        assert m1.access_repository.read().members == {}
+        assert m1.access_repository.read_policy().members == {}
 
     run(scenario)
 
@@ -129,7 +129,7 @@ def test_several_members_in_one_text_are_refused_unless_they_are_stored(run: Run
         (m1,) = await world.servers("m1")
         with pytest.raises(InvalidValue):
             await put(m1, "sso_auditor", "user:a,user:b")
-        m1.access_repository.put_members("sso_auditor", ["user:a,user:b"])
+        m1.access_repository.replace_role_members("sso_auditor", ["user:a,user:b"])
         assert await put(m1, "sso_auditor", "user:a,user:b", "user:c") == MemberChanges(added=["user:c"], removed=[])
 
     run(scenario)
@@ -142,7 +142,7 @@ def test_repeated_request_and_dry_run_change_no_role_members(run: Run) -> None:
         lines = len(m1.audit.lines)
         assert await put(m1, "sso_auditor", "user:alice", "user:alice") == MemberChanges(added=[], removed=[])
         assert await put(m1, "sso_auditor", "user:bob", dry_run=True) == MemberChanges(added=["user:bob"], removed=["user:alice"])
-        assert m1.access_repository.read().members == {"sso_auditor": {"user:alice"}}
+        assert m1.access_repository.read_policy().members == {"sso_auditor": {"user:alice"}}
         assert len(m1.audit.lines) == lines
 
     run(scenario)

@@ -14,8 +14,8 @@ from ssod.alerts.repository import AlertRepository
 from ssod.alerts.service import AlertService
 from ssod.common.executor import BlockingExecutor
 from ssod.core.alerts.alertmanager import AlertEvent
-from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, Thresholds
-from ssod.core.ha.staleness import STALE_AFTER_SECONDS
+from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertThresholds
+from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
 from ssod.db import schema as t
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -29,7 +29,7 @@ class Alerter:
         self.news: list[AlertEvent] = []
         host.node.certificate.set_expiry(host.node.clock.now().utc + timedelta(days=100))
         repository = AlertRepository(host.database)
-        self.events = AlertService(host.node, repository, BlockingExecutor(1), Thresholds(), self.news.append)
+        self.events = AlertService(host.node, repository, BlockingExecutor(1), AlertThresholds(), self.news.append)
 
     @property
     def sent_alerts(self) -> list[tuple[str, str, bool]]:
@@ -41,14 +41,14 @@ async def create_alerters(world: World, *names: str) -> list[Alerter]:
     world.clock.start_time = datetime.now(UTC) - timedelta(seconds=world.clock.seconds)
     made = [Alerter(host) for host in await world.servers(*names)]
     for teller in made:
-        await teller.events.check()
+        await teller.events.check_and_notify()
     return made
 
 
 async def check_all(create_alerters: list[Alerter]) -> None:
     for teller in create_alerters:
         await teller.host.ha.fetcher.refresh()
-        await teller.events.check()
+        await teller.events.check_and_notify()
 
 
 def sent_by_all(create_alerters: list[Alerter]) -> list[tuple[str, str, bool]]:
@@ -100,7 +100,7 @@ def test_repeated_loss_of_the_master_is_reported_after_a_pause(run: Run) -> None
         await lose()
         assert one.sent_alerts == [LOST, FOUND]
         with one.host.database.transaction() as connection:
-            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
+            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - ALERT_HOLD_OFF_SECONDS))
         await check_all(every)
         assert one.sent_alerts == [LOST, FOUND, LOST]
 
@@ -116,12 +116,12 @@ def test_attached_standby_reports_a_frozen_master(run: Run) -> None:
         with m2.database.transaction() as connection:
             connection.execute(update(t.environment).values(confirmed_at=t.environment.c.confirmed_at - 20))
         await m2.ha.node_sync.sync()
-        await two.events.check()
+        await two.events.check_and_notify()
         assert two.sent_alerts == []
         world.clock.seconds += 15
         for expected in ([], [LOST]):
             await m2.ha.node_sync.sync()
-            await two.events.check()
+            await two.events.check_and_notify()
             assert m2.node.is_attached
             assert two.sent_alerts == expected
             world.clock.seconds += 5
@@ -162,7 +162,7 @@ def test_master_reports_a_silent_server_and_its_return(run: Run) -> None:
     async def scenario(world: World) -> None:
         one, two = await create_alerters(world, "m1", "s1")
         with one.host.database.transaction() as connection:
-            silent = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 1)
+            silent = datetime.now(UTC) - timedelta(seconds=REPORT_STALE_AFTER_SECONDS + 1)
             connection.execute(update(t.server).where(t.server.c.name == "s1").values(last_seen=silent))
         await check_all([one])
         world.clock.seconds += 59
@@ -186,7 +186,7 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
         for teller in every:
             teller.host.database.lost = True
         await check_all(every)
-        world.clock.seconds += STALE_AFTER_SECONDS + 1
+        world.clock.seconds += REPORT_STALE_AFTER_SECONDS + 1
         for teller in every:
             teller.host.database.lost = False
         with every[0].host.database.transaction() as connection:
@@ -195,9 +195,9 @@ def test_no_server_is_reported_as_lost_after_a_database_outage(run: Run) -> None
             connection.execute(update(t.environment).values(confirmed_at=long_ago.timestamp()))
         # The master is the last one to reach the database. None of the others has reported by then.
         for teller in every[1:]:
-            await teller.events.check()
+            await teller.events.check_and_notify()
             await teller.host.ha.node_sync.sync()
-            await teller.events.check()
+            await teller.events.check_and_notify()
         for _ in range(3):
             await check_all(every)
             world.clock.seconds += 60
@@ -255,7 +255,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
             for host in (m1.host, s1.host):
                 await host.ha.fetcher.refresh()
             asked.clear()
-            await s1.events.check()
+            await s1.events.check_and_notify()
             return len(asked)
 
         assert await check_after(0) == 0
@@ -278,7 +278,7 @@ def test_server_without_a_new_problem_does_not_query_the_database(run: Run) -> N
             await check_after(seconds)
         assert len(s1.sent_alerts) == 2, "it is held off"
         with s1.host.database.transaction() as connection:
-            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - HOLD_OFF_SECONDS))
+            connection.execute(update(t.told_event).values(ended_at=t.told_event.c.ended_at - ALERT_HOLD_OFF_SECONDS))
         assert await check_after(5) > 0, "and not forgotten"
         assert len(s1.sent_alerts) == 3
         assert m1.sent_alerts == []
@@ -297,7 +297,7 @@ def test_only_the_master_reads_the_reports_of_other_servers(run: Run) -> None:
             engine = teller.host.database.engine
             event.listen(engine, "before_cursor_execute", lambda _c, _k, statement, *_, listen=listen: listen(statement))
         for teller in every:
-            await teller.events.check()
+            await teller.events.check_and_notify()
         assert any("FROM server" in each for each in asked["m1"])
         assert not any("FROM server" in each for each in asked["s1"])
 

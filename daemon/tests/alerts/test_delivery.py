@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from waiting import wait_for
 
-from ssod.alerts.delivery import MAX_QUEUED, DeliveryQueue
-from ssod.alerts.exec_sink import ExecSink, find_unsafe_reason
-from ssod.common.ports import DeliveryFailed
+from ssod.alerts.delivery import MAX_QUEUED_ALERTS, AlertDeliveryQueue
+from ssod.alerts.exec_sink import AlertProgramSink, find_unsafe_program_reason
+from ssod.common.ports import AlertDeliveryFailed
 
 
 class Receiver:
@@ -25,14 +25,14 @@ class Receiver:
     async def __call__(self, body: bytes) -> None:
         self.got.append(body)
         if len(self.got) <= self.refusals:
-            raise DeliveryFailed("it answered 500")
+            raise AlertDeliveryFailed("it answered 500")
 
 
 @pytest.mark.parametrize(("refusals", "attempts", "delivered"), [(0, 1, True), (3, 4, True), (4, 4, False), (9, 4, False)])
 def test_delivery_is_tried_four_times(refusals: int, attempts: int, delivered: bool, capfd: pytest.CaptureFixture[str]) -> None:
     counted: list[bool] = []
     receiver = Receiver(refusals)
-    queue = DeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
+    queue = AlertDeliveryQueue("webhook", receiver, counted.append, (0.0, 0.0, 0.0))
 
     async def scenario() -> None:
         queue.put("SsoMasterLost", b"body")
@@ -47,17 +47,17 @@ def test_message_is_dropped_and_counted_if_the_queue_is_full() -> None:
     """The waiting messages are still delivered in order."""
     counted: list[bool] = []
     receiver = Receiver(0)
-    queue = DeliveryQueue("webhook", receiver, counted.append)
+    queue = AlertDeliveryQueue("webhook", receiver, counted.append)
 
     async def scenario() -> None:
-        for number in range(MAX_QUEUED + 1):
+        for number in range(MAX_QUEUED_ALERTS + 1):
             queue.put("SsoMasterLost", str(number).encode())
         assert counted == [False]
-        for _ in range(MAX_QUEUED):
+        for _ in range(MAX_QUEUED_ALERTS):
             await queue.deliver_next()
 
     asyncio.run(scenario())
-    assert receiver.got == [str(number).encode() for number in range(MAX_QUEUED)]
+    assert receiver.got == [str(number).encode() for number in range(MAX_QUEUED_ALERTS)]
 
 
 def write_program(path: Path, script: str) -> Path:
@@ -68,18 +68,18 @@ def write_program(path: Path, script: str) -> Path:
 
 def test_program_reads_the_message_and_writes_to_standard_error(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     """Under systemd, standard error goes to the journal. So the program's output and errors both go there."""
-    ExecSink(str(write_program(tmp_path / "program", f"cat >{tmp_path}/got; echo said; echo complained >&2; pwd")))(b"body")
+    AlertProgramSink(str(write_program(tmp_path / "program", f"cat >{tmp_path}/got; echo said; echo complained >&2; pwd")))(b"body")
     assert (tmp_path / "got").read_bytes() == b"body"
     assert capfd.readouterr() == ("", "said\ncomplained\n/\n")
 
 
 def test_program_may_ignore_the_message(tmp_path: Path) -> None:
-    ExecSink(str(write_program(tmp_path / "program", "exec true")))(b"x" * 1_000_000)
+    AlertProgramSink(str(write_program(tmp_path / "program", "exec true")))(b"x" * 1_000_000)
 
 
 def test_program_inherits_no_environment_variables(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", "/run/credentials/ssod.service")
-    ExecSink(str(write_program(tmp_path / "program", f"env >{tmp_path}/got")))(b"")
+    AlertProgramSink(str(write_program(tmp_path / "program", f"env >{tmp_path}/got")))(b"")
     given = (tmp_path / "got").read_text()
     assert "PATH=/usr/local/bin:/usr/bin:/bin" in given
     assert "CREDENTIALS" not in given
@@ -88,19 +88,19 @@ def test_program_inherits_no_environment_variables(tmp_path: Path, monkeypatch: 
 def test_program_inherits_no_open_files(tmp_path: Path) -> None:
     """The program inherits no sockets and no database files."""
     with (tmp_path / "ours").open("w"):
-        ExecSink(str(write_program(tmp_path / "program", f"ls -l /proc/$$/fd >{tmp_path}/got")))(b"")
+        AlertProgramSink(str(write_program(tmp_path / "program", f"ls -l /proc/$$/fd >{tmp_path}/got")))(b"")
     assert "ours" not in (tmp_path / "got").read_text().replace(str(tmp_path / "got"), "")
 
 
 def test_message_is_not_delivered_if_the_program_fails(tmp_path: Path) -> None:
-    with pytest.raises(DeliveryFailed, match="it ended with 3"):
-        ExecSink(str(write_program(tmp_path / "program", "exit 3")))(b"")
+    with pytest.raises(AlertDeliveryFailed, match="it ended with 3"):
+        AlertProgramSink(str(write_program(tmp_path / "program", "exit 3")))(b"")
 
 
 def test_hanging_program_is_killed_with_its_child_processes(tmp_path: Path) -> None:
     program = write_program(tmp_path / "program", f"sleep 1000 & echo $! >{tmp_path}/child; wait")
-    with pytest.raises(DeliveryFailed, match="did not end within"):
-        ExecSink(str(program), timeout=1.0)(b"")
+    with pytest.raises(AlertDeliveryFailed, match="did not end within"):
+        AlertProgramSink(str(program), timeout=1.0)(b"")
     child = int((tmp_path / "child").read_text())
 
     def is_gone() -> bool:
@@ -117,33 +117,33 @@ def test_program_that_other_users_can_change_is_not_started(tmp_path: Path) -> N
     directory = tmp_path / "directory"
     directory.mkdir(mode=0o755)
     program = write_program(directory / "program", "true")
-    assert find_unsafe_reason(str(program)) is None
+    assert find_unsafe_program_reason(str(program)) is None
     link = tmp_path / "link"
     link.symlink_to(program)
-    assert find_unsafe_reason(str(link)) is None
+    assert find_unsafe_program_reason(str(link)) is None
     for path, mode in ((program, 0o775), (program, 0o757), (directory, 0o777), (directory, 0o775)):
         before = path.stat().st_mode
         path.chmod(mode)
         for name in (program, link):
-            assert "can be written by others" in str(find_unsafe_reason(str(name)))
-        with pytest.raises(DeliveryFailed):
-            ExecSink(str(program))(b"")
+            assert "can be written by others" in str(find_unsafe_program_reason(str(name)))
+        with pytest.raises(AlertDeliveryFailed):
+            AlertProgramSink(str(program))(b"")
         path.chmod(before)
     program.chmod(0o644)
-    assert "is not a file that ssod may run" in str(find_unsafe_reason(str(program)))
-    assert "is not a file that ssod may run" in str(find_unsafe_reason(str(directory)))
-    assert "No such file" in str(find_unsafe_reason(str(tmp_path / "absent")))
+    assert "is not a file that ssod may run" in str(find_unsafe_program_reason(str(program)))
+    assert "is not a file that ssod may run" in str(find_unsafe_program_reason(str(directory)))
+    assert "No such file" in str(find_unsafe_program_reason(str(tmp_path / "absent")))
 
 
 @pytest.mark.needs("root")
 def test_a_program_of_another_user_is_not_started(tmp_path: Path) -> None:
     program = write_program(tmp_path / "program", f"touch {tmp_path}/started")
     os.chown(program, 65534, 65534)
-    with pytest.raises(DeliveryFailed, match="can be written by others"):
-        ExecSink(str(program))(b"")
+    with pytest.raises(AlertDeliveryFailed, match="can be written by others"):
+        AlertProgramSink(str(program))(b"")
     assert not (tmp_path / "started").exists()
 
 
 def test_message_is_not_delivered_if_a_signal_ends_the_program(tmp_path: Path) -> None:
-    with pytest.raises(DeliveryFailed, match=f"it ended with -{signal.SIGTERM.value}"):
-        ExecSink(str(write_program(tmp_path / "program", "kill $$")))(b"")
+    with pytest.raises(AlertDeliveryFailed, match=f"it ended with -{signal.SIGTERM.value}"):
+        AlertProgramSink(str(write_program(tmp_path / "program", "kill $$")))(b"")

@@ -19,7 +19,7 @@ from waiting import LIMIT
 from webhook_server import running_webhook
 
 from ssod.alerts.webhook_sink import WebhookSink
-from ssod.common.ports import DeliveryFailed
+from ssod.common.ports import AlertDeliveryFailed
 
 Post = Callable[..., None]
 
@@ -52,13 +52,13 @@ def test_webhook_error_or_redirect_counts_as_not_delivered(post: Post, status: i
     """ssod does not follow a redirect."""
     with running_webhook() as listener:
         listener.statuses = [status]
-        with pytest.raises(DeliveryFailed, match=f"it answered {status}"):
+        with pytest.raises(AlertDeliveryFailed, match=f"it answered {status}"):
             post(listener.url)
     assert len(listener.paths) == 1
 
 
 def test_unreachable_webhook_counts_as_not_delivered(post: Post) -> None:
-    with pytest.raises(DeliveryFailed):
+    with pytest.raises(AlertDeliveryFailed):
         post(f"http://127.0.0.1:{free_port()}/")
 
 
@@ -74,12 +74,12 @@ def test_request_to_an_unresponsive_webhook_times_out(post: Post, client_certifi
     async def scenario() -> None:
         server = await asyncio.start_server(slow_response, "127.0.0.1", 0)
         port = server.sockets[0].getsockname()[1]
-        with pytest.raises(DeliveryFailed):
+        with pytest.raises(AlertDeliveryFailed):
             await WebhookSink(f"http://127.0.0.1:{port}/", None, client_certificate, 0.5)(b"{}")
         server.close()
 
     asyncio.run(asyncio.wait_for(scenario(), LIMIT))
-    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(DeliveryFailed, match=r"no answer within 0\.5 s"):
+    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(AlertDeliveryFailed, match=r"no answer within 0\.5 s"):
         post(f"http://127.0.0.1:{silent.getsockname()[1]}/", seconds=0.5)
 
 
@@ -91,19 +91,19 @@ def test_webhook_certificate_must_come_from_the_configured_ca(post: Post, author
     with running_webhook(context) as listener:
         post(listener.url, ca)
         for wrong in (stranger, None, tmp_path / "absent"):
-            with pytest.raises(DeliveryFailed):
+            with pytest.raises(AlertDeliveryFailed):
                 post(listener.url, wrong)
     assert len(listener.bodies) == 1
     misnamed = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     misnamed.load_cert_chain(
         *write(tmp_path / "misnamed", issue_for_name("hook", IssuedCertificate(authority.certificate, authority.key)))
     )
-    with running_webhook(misnamed) as listener, pytest.raises(DeliveryFailed, match=r"not valid for '127\.0\.0\.1'"):
+    with running_webhook(misnamed) as listener, pytest.raises(AlertDeliveryFailed, match=r"not valid for '127\.0\.0\.1'"):
         post(listener.url, ca)
     assert listener.bodies == []
     expired = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     expired.load_cert_chain(*authority.issue(tmp_path, "late", days=-1))
-    with running_webhook(expired) as listener, pytest.raises(DeliveryFailed, match="expired"):
+    with running_webhook(expired) as listener, pytest.raises(AlertDeliveryFailed, match="expired"):
         post(listener.url, ca)
     assert listener.bodies == []
 
@@ -121,7 +121,7 @@ def test_webhook_ca_may_be_an_intermediate_or_lack_key_usage(post: Post, tmp_pat
     with running_webhook(context) as listener:
         post(listener.url, ca)
         ca.write_bytes(root.certificate.public_bytes(Encoding.DER))
-        with pytest.raises(DeliveryFailed, match=r"hook-ca\.pem is DER or PKCS#12, and not PEM"):
+        with pytest.raises(AlertDeliveryFailed, match=r"hook-ca\.pem is DER or PKCS#12, and not PEM"):
             post(listener.url, ca)
     assert len(listener.bodies) == 1
 
@@ -140,6 +140,6 @@ def test_webhook_can_verify_the_certificate_of_the_server(post: Post, authority:
     stranger.load_cert_chain(*authority.issue(tmp_path, "hook"))
     stranger.verify_mode = ssl.CERT_REQUIRED
     stranger.load_verify_locations(Authority("another CA").write(tmp_path / "stranger.pem"))
-    with running_webhook(stranger) as listener, pytest.raises(DeliveryFailed):
+    with running_webhook(stranger) as listener, pytest.raises(AlertDeliveryFailed):
         post(listener.url, ca)
     assert listener.bodies == []

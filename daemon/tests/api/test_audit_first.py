@@ -11,7 +11,7 @@ from uvicorn.server import ServerState
 
 from ssod.api.app import Request, Route
 from ssod.api.listeners import uvicorn_config
-from ssod.api.protocol import Peer, PeerProtocol, UnixPeer
+from ssod.api.protocol import HttpConnection, Peer, UnixPeer
 from ssod.api.response import Response, json_response
 from ssod.api.route_spec import RouteSpec
 from ssod.core.access import Caller
@@ -26,7 +26,7 @@ class AliceResolver:
         return Caller("user:alice", frozenset())
 
 
-class AliceProtocol(PeerProtocol):
+class AliceProtocol(HttpConnection):
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
         return UnixPeer(1, 1)
 
@@ -38,7 +38,7 @@ class Client(asyncio.Transport):
         super().__init__()
         self.received = b""
         self.is_handled = False
-        self.written: audit_barrier.Batch = asyncio.get_running_loop().create_future()
+        self.written: audit_barrier.AuditBatch = asyncio.get_running_loop().create_future()
         route = Route("GET", "/", self._disclose, RouteSpec("Disclose", "decrypt", str), fast=fast)
         app = create_app([route], AliceResolver())
         self.server = AliceProtocol(uvicorn_config(app, AliceProtocol), ServerState(), {})
@@ -46,7 +46,7 @@ class Client(asyncio.Transport):
 
     def _disclose(self, _request: Request) -> Response:
         self.is_handled = True
-        audit_barrier.track(self.written)
+        audit_barrier.track_audit_batch(self.written)
         return json_response("s3cret")
 
     def write(self, data: Any) -> None:

@@ -13,7 +13,7 @@ from servers import OWN_USER, Server
 from waiting import LIMIT
 
 from ssod.core.crypto import envelope
-from ssod.core.limits import BATCH, BODY_BYTES, FIELD_CHARACTERS, RECIPIENTS
+from ssod.core.limits import MAX_BACKUP_RECIPIENTS, MAX_BATCH_ENTRIES, MAX_FIELD_VALUE_LENGTH, MAX_REQUEST_BODY_BYTES
 
 pytestmark = pytest.mark.usefixtures("no_side_effects")
 
@@ -73,14 +73,20 @@ BAD_REQUESTS = [
     malformed("an empty context", ENCRYPT | {"context": ""}),
     malformed("a long context", ENCRYPT | {"context": CANARY + "x" * 512}),
     malformed("an empty application", ENCRYPT | {"application": ""}),
-    malformed("a long value", {"properties": {"host": "x" * (FIELD_CHARACTERS + 1)}}, "/v1/applications/app/config/in", "PUT"),
+    malformed(
+        "a long value", {"properties": {"host": "x" * (MAX_FIELD_VALUE_LENGTH + 1)}}, "/v1/applications/app/config/in", "PUT"
+    ),
     malformed("a batch of none", {"application": "app", "context": CANARY, "plaintexts": []}, "/v1/encrypt-batch"),
     malformed(
-        "a batch of too many", {"application": "app", "context": CANARY, "plaintexts": [SECRET] * (BATCH + 1)}, "/v1/encrypt-batch"
+        "a batch of too many",
+        {"application": "app", "context": CANARY, "plaintexts": [SECRET] * (MAX_BATCH_ENTRIES + 1)},
+        "/v1/encrypt-batch",
     ),
     malformed("none to decrypt", {"application": "app", "context": CANARY, "ciphertexts": []}, "/v1/decrypt-batch"),
     malformed(
-        "too many to decrypt", {"application": "app", "context": CANARY, "ciphertexts": ["hf1."] * (BATCH + 1)}, "/v1/decrypt-batch"
+        "too many to decrypt",
+        {"application": "app", "context": CANARY, "ciphertexts": ["hf1."] * (MAX_BATCH_ENTRIES + 1)},
+        "/v1/decrypt-batch",
     ),
     malformed("a body for nothing", {"x": CANARY}, "/v1/refresh"),
     malformed("a path that is no UTF-8", None, "/v1/applications/%ff", "GET"),
@@ -107,7 +113,7 @@ BAD_REQUESTS = [
     put("a condition on a change", "/v1/applications/x", {}, 412, "precondition-failed", {"If-None-Match": "*"}),
     BadRequest("a compressed body", "POST", "/v1/encrypt", ENCRYPT, 415, "wrong-content-type", JSON | {"Content-Encoding": "gzip"}),
     malformed("a query that is no UTF-8", None, "/v1/watch?application=%ff", "GET"),
-    malformed("many recipients", {"recipients": ["age1"] * (RECIPIENTS + 1)}, "/v1/secret/backup"),
+    malformed("many recipients", {"recipients": ["age1"] * (MAX_BACKUP_RECIPIENTS + 1)}, "/v1/secret/backup"),
     BadRequest("no such application", "GET", f"/v1/applications/{CANARY}", None, 404, "application-not-found"),
     post("no such application to encrypt for", "/v1/encrypt", ENCRYPT | {"application": CANARY}, 404, "application-not-found"),
     BadRequest("no such configuration", "GET", f"/v1/applications/app/config/{CANARY}", None, 404, "config-not-found"),
@@ -184,10 +190,10 @@ def test_oversized_body_is_refused_before_it_is_complete(m1: Server, admin_files
         connection.putheader("Transfer-Encoding", "chunked")
         connection.endheaders()
         piece = b"10000\r\n" + bytes(0x10000) + b"\r\n"
-        for _ in range(BODY_BYTES // 0x10000 + 1):
+        for _ in range(MAX_REQUEST_BODY_BYTES // 0x10000 + 1):
             connection.send(piece)
     else:
-        connection.putheader("Content-Length", str(BODY_BYTES + 1))
+        connection.putheader("Content-Length", str(MAX_REQUEST_BODY_BYTES + 1))
         connection.endheaders()
     response = connection.getresponse()
     assert_problem(response.status, response.getheader("Content-Type"), response.read(), 413, "body-too-large")
@@ -204,15 +210,15 @@ def test_content_type_may_include_a_charset(m1: Server, admin_files: Files | Non
 
 def altered_ciphertexts(ciphertext: str) -> dict[str, tuple[str, str, str]]:
     """Returns wrong ciphertexts. The key says what is wrong, and the value is (context, ciphertext, expected problem)."""
-    content = envelope.from_text(ciphertext)
+    content = envelope.envelope_from_text(ciphertext)
     unknown = content[:1] + bytes(16) + content[17:]
     return {
         "cut": ("right", ciphertext[:-1], "ciphertext-rejected"),
-        "cut by whole bytes": ("right", envelope.to_text(content[:-3]), "ciphertext-rejected"),
-        "flipped": ("right", envelope.to_text(content[:-1] + bytes([content[-1] ^ 1])), "ciphertext-rejected"),
+        "cut by whole bytes": ("right", envelope.envelope_to_text(content[:-3]), "ciphertext-rejected"),
+        "flipped": ("right", envelope.envelope_to_text(content[:-1] + bytes([content[-1] ^ 1])), "ciphertext-rejected"),
         "padded": ("right", ciphertext + "=", "ciphertext-rejected"),
         "of another context": ("wrong", ciphertext, "ciphertext-rejected"),
-        "of an unknown key": ("right", envelope.to_text(unknown), "unknown-key-id"),
+        "of an unknown key": ("right", envelope.envelope_to_text(unknown), "unknown-key-id"),
     }
 
 
@@ -250,7 +256,7 @@ def test_ciphertext_is_bound_to_its_application(
 
 def test_largest_batch_returns_its_results_in_order(m1: Server, admin_files: Files | None) -> None:
     """The largest batch has 1,000 values."""
-    values = [base64.b64encode(b"%d" % number).decode() for number in range(BATCH)]
+    values = [base64.b64encode(b"%d" % number).decode() for number in range(MAX_BATCH_ENTRIES)]
     common = {"application": "app", "context": "c"}
     status, answer = m1.call("POST", "/v1/encrypt-batch", common | {"plaintexts": values}, files=admin_files)
     assert status == 200

@@ -14,7 +14,7 @@ from api_requests import Files
 from servers import Server
 from waiting import LIMIT, wait_for
 
-from ssod.core.limits import HEAD_BYTES
+from ssod.core.limits import MAX_REQUEST_HEAD_BYTES
 
 CONFIG = "/v1/applications/app/config/in"
 
@@ -117,13 +117,15 @@ def test_missing_duplicate_or_invalid_host_header_is_refused(m1: Server, path: s
 
 def test_oversized_path_or_header_is_refused(m1: Server) -> None:
     """The server keeps them in memory, even for unknown callers."""
-    fits, more = "x" * (HEAD_BYTES - 1000), "x" * HEAD_BYTES
+    fits, more = "x" * (MAX_REQUEST_HEAD_BYTES - 1000), "x" * MAX_REQUEST_HEAD_BYTES
     assert exchange(m1, get("/v1/health", f"X-Any: {fits}")).startswith(b"HTTP/1.1 200 ")
     assert b"urn:holdfast:problem:head-too-large" in exchange(m1, get("/v1/health", f"X-Any: {more}"))
     assert b"urn:holdfast:problem:head-too-large" in exchange(m1, get("/v1/health?" + more))
 
 
-@pytest.mark.parametrize("behind", [b"no HTTP\r\n\r\n", b"GET /v1/health HTTP/1.1\r\n\r\n", b"GET /" + bytes(HEAD_BYTES)])
+@pytest.mark.parametrize(
+    "behind", [b"no HTTP\r\n\r\n", b"GET /v1/health HTTP/1.1\r\n\r\n", b"GET /" + bytes(MAX_REQUEST_HEAD_BYTES)]
+)
 def test_request_is_answered_even_if_an_invalid_one_follows(m1: Server, behind: bytes) -> None:
     asked = b"POST /v1/selftest HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}"
     assert exchange(m1, asked + behind).startswith(b"HTTP/1.1 200 ")

@@ -14,7 +14,7 @@ import pytest
 from waiting import LIMIT
 
 from ssod.api.listeners import Listeners, listen_tcp
-from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import ConfigurationRefused
 
 
@@ -81,4 +81,7 @@ def test_slow_client_can_read_largest_answer_after_connection_was_closed(tmp_pat
 
     with asyncio.Runner(loop_factory=RecordingLoop) as runner:
         runner.run(start_and_stop())
-    assert RecordingLoop.options["ssl_shutdown_timeout"] * STALL_BYTES / STALL_SECONDS >= SEALED_BODY_BYTES
+    assert (
+        RecordingLoop.options["ssl_shutdown_timeout"] * MIN_BODY_BYTES_PER_TIMEOUT / REQUEST_STALL_TIMEOUT_SECONDS
+        >= MAX_CIPHERTEXT_BODY_BYTES
+    )

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 import pytest
 from api_requests import acting_as
 
-from ssod.api.loopback_peer import SOCKET_TABLES, find_peer, find_uids, get_endpoints
+from ssod.api.loopback_peer import PROC_TCP_TABLES, find_connection_uids, find_loopback_peer, get_tcp_endpoints
 from ssod.api.protocol import LoopbackPeer
 
 NOBODY = pwd.getpwnam("nobody").pw_uid
@@ -46,7 +46,7 @@ MAPPED = (socket.AF_INET6, "::ffff:127.0.0.1")
 def test_local_tcp_connection_is_attributed_to_its_user(listening: Address, to: Address, uid: int) -> None:
     """This is the user who created the socket, for IPv4 and IPv6."""
     with connection_pair(listening, to, uid) as (ours, _):
-        assert find_peer(get_endpoints(ours)) == LoopbackPeer(uid)
+        assert find_loopback_peer(get_tcp_endpoints(ours)) == LoopbackPeer(uid)
 
 
 @pytest.mark.needs("root")
@@ -55,7 +55,7 @@ def test_closed_client_socket_has_no_user() -> None:
     with connection_pair(IPV4, IPV4, NOBODY) as (ours, theirs):
         theirs.close()
         assert ours.recv(1) == b""
-        assert find_peer(get_endpoints(ours)) == LoopbackPeer(None)
+        assert find_loopback_peer(get_tcp_endpoints(ours)) == LoopbackPeer(None)
 
 
 def test_reset_connection_has_no_user() -> None:
@@ -65,7 +65,7 @@ def test_reset_connection_has_no_user() -> None:
         theirs.close()
         with pytest.raises(ConnectionResetError):
             ours.recv(1)
-        assert find_peer(get_endpoints(ours)) == LoopbackPeer(None)
+        assert find_loopback_peer(get_tcp_endpoints(ours)) == LoopbackPeer(None)
 
 
 def test_table_lines_of_other_connections_are_ignored() -> None:
@@ -75,7 +75,7 @@ def test_table_lines_of_other_connections_are_ignored() -> None:
 
     def uids(port: str = "ABCD", state: str = "01", inode: str = "4711") -> list[int]:
         table = "  sl  local_address rem_address\n" + line.format(port=port, state=state, inode=inode)
-        return find_uids(table.encode(), here, there)
+        return find_connection_uids(table.encode(), here, there)
 
     assert uids() == [1000]
     assert uids(port="ABCE") == uids(state="06") == uids(inode="0") == []
@@ -83,4 +83,4 @@ def test_table_lines_of_other_connections_are_ignored() -> None:
 
 def test_connection_tables_are_read_from_proc_self() -> None:
     """ssod's unit has ProcSubset=pid, so /proc contains only processes."""
-    assert all(str(table).startswith("/proc/self/") for table in SOCKET_TABLES)
+    assert all(str(table).startswith("/proc/self/") for table in PROC_TCP_TABLES)

@@ -9,7 +9,7 @@ import pytest
 from api_tables import API, documented_operations, render_page
 from servers import Server
 
-from ssod.api.route_spec import ANYBODY, RouteSpec
+from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
 
 # Clients of the OpenBao API use PUT instead of POST.
 OPENBAO = re.compile("/v1/(auth|kv|secret/(meta)?data|sys|transit)/")
@@ -73,4 +73,4 @@ def test_route_description_with_an_unknown_action_is_refused() -> None:
     """A typing error in an action's name is found when the route is created."""
     with pytest.raises(ValueError, match="not an action"):
         RouteSpec("Do it", "no such act", dict)
-    assert RouteSpec("Do it", ANYBODY, dict).all_problems
+    assert RouteSpec("Do it", OPEN_TO_ANYBODY, dict).all_problems

@@ -10,7 +10,7 @@ import msgspec
 from openapi_spec import description
 
 from ssod.api.peer_client import NoticeAnswer
-from ssod.core.crypto.keyring import DOCUMENT_FORMAT, _KeyringDocument
+from ssod.core.crypto.keyring import KEYRING_DOCUMENT_FORMAT, _KeyringDocument
 
 # This file records the message formats that all releases have used. An older server refuses a keyring or a notification with an
 # additional field, and does not send fields that only newer servers have. So a new message needs its own URL path. Its sender must
@@ -42,7 +42,7 @@ def message_formats() -> dict[str, Any]:
                     "answer": resolve_references(operation["responses"]["200"].get("content", {})),
                 }
     _, parts = msgspec.json.schema_components([_KeyringDocument, NoticeAnswer], ref_template="{name}")
-    formats["format of the keyring"] = DOCUMENT_FORMAT
+    formats["format of the keyring"] = KEYRING_DOCUMENT_FORMAT
     formats["as it is read"] = {name: {key: each for key, each in part.items() if key != "title"} for name, part in parts.items()}
     return formats
 

@@ -11,10 +11,10 @@ from pki import Authority
 from waiting import LIMIT
 
 from ssod.api import peer_pools
-from ssod.api.peer_pools import PeerPools
+from ssod.api.peer_pools import PeerConnectionPools
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
-from ssod.system.tls import client_context, server_context
+from ssod.system.tls import create_client_tls_context, create_server_tls_context
 
 ANSWER = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 
@@ -38,10 +38,10 @@ def test_an_idle_connection_is_closed_without_another_request(tmp_path: Path, mo
 
     async def scenario() -> int:
         ended: asyncio.Queue[int] = asyncio.Queue()
-        server = await asyncio.start_server(partial(_serve, ended), "127.0.0.1", 0, ssl=server_context(files))
+        server = await asyncio.start_server(partial(_serve, ended), "127.0.0.1", 0, ssl=create_server_tls_context(files))
         address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
         record = ServerRecord("s1", address, False, None, None, None, None, None, None)
-        pools = PeerPools(client_context(files))
+        pools = PeerConnectionPools(create_client_tls_context(files))
         for _ in range(2):
             response = await pools.request(record, "GET", f"https://{address}/", extensions={"sni_hostname": "s1"})
             assert response.content == b"ok"

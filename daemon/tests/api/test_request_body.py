@@ -18,14 +18,20 @@ from uvicorn.server import ServerState
 from ssod.api import requests as d
 from ssod.api.app import Route
 from ssod.api.listeners import uvicorn_config
-from ssod.api.protocol import PeerProtocol, UnixPeer
-from ssod.api.request_body import MEMORY_WAIT_SECONDS, BodyBudget, BodyReader
+from ssod.api.protocol import HttpConnection, UnixPeer
+from ssod.api.request_body import BODY_MEMORY_WAIT_SECONDS, BodyMemoryBudget, BodyReader
 from ssod.api.response import Response
-from ssod.api.route_spec import ENROLLED, RouteSpec
-from ssod.applications.config_routes import get_ciphertexts
+from ssod.api.route_spec import ENROLLED_SERVERS_ONLY, RouteSpec
+from ssod.applications.config_routes import ciphertexts_from_body
 from ssod.core.access import Caller
-from ssod.core.limits import BODY_BYTES, LARGE_BODIES_BYTES, SMALL_BODY_BYTES, STALL_BYTES, STALL_SECONDS
-from ssod.errors import BodyTooLarge, Busy, Forbidden, Malformed, SsodError
+from ssod.core.limits import (
+    MAX_BODY_BYTES_WITHOUT_ROLE,
+    MAX_CONCURRENT_BODY_BYTES,
+    MAX_REQUEST_BODY_BYTES,
+    MIN_BODY_BYTES_PER_TIMEOUT,
+    REQUEST_STALL_TIMEOUT_SECONDS,
+)
+from ssod.errors import BodyTooLarge, Forbidden, MalformedRequest, ServerBusy, SsodError
 from ssod.schemas.applications import Ciphertexts
 
 ALICE, BOB = Caller("user:alice", frozenset()), Caller("user:bob", frozenset())
@@ -75,10 +81,10 @@ async def admit(caller: Caller, action: str) -> None:
         raise Forbidden(f"{caller.name} may not {action}")
 
 
-async def read_body(budget: BodyBudget, body: BodyReader, caller: Caller = ALICE, spec: RouteSpec = BATCH) -> bytes:
-    await body.read_small()
-    budget.release(await budget.read(body, caller, spec))
-    return body.take()
+async def read_body(budget: BodyMemoryBudget, body: BodyReader, caller: Caller = ALICE, spec: RouteSpec = BATCH) -> bytes:
+    await body.read_if_small()
+    budget.release(await budget.reserve_and_read(body, caller, spec))
+    return body.take_bytes()
 
 
 def assert_refused(error: type[SsodError], body: Callable[[], Awaitable[object]]) -> None:
@@ -90,48 +96,52 @@ def assert_refused(error: type[SsodError], body: Callable[[], Awaitable[object]]
 
 
 @pytest.mark.parametrize("is_announced", [True, False])
-@pytest.mark.parametrize("size", [1, SMALL_BODY_BYTES, SMALL_BODY_BYTES + 1, BODY_BYTES])
+@pytest.mark.parametrize("size", [1, MAX_BODY_BYTES_WITHOUT_ROLE, MAX_BODY_BYTES_WITHOUT_ROLE + 1, MAX_REQUEST_BODY_BYTES])
 def test_body_is_received_unchanged(size: int, is_announced: bool) -> None:
     async def scenario() -> None:
         sent = bytes(range(256)) * (size // 256) + b"x" * (size % 256)
         half = size // 2
         assert (
-            await read_body(BodyBudget(admit), body_reader(sent[:half], sent[half:], size=size if is_announced else None)) == sent
+            await read_body(BodyMemoryBudget(admit), body_reader(sent[:half], sent[half:], size=size if is_announced else None))
+            == sent
         )
 
     run(scenario)
 
 
-@pytest.mark.parametrize("size", [SMALL_BODY_BYTES + 1, None])
+@pytest.mark.parametrize("size", [MAX_BODY_BYTES_WITHOUT_ROLE + 1, None])
 def test_large_body_is_refused_from_a_caller_without_a_role(size: int | None) -> None:
     """Such a caller may send only a small body. A path for which no role is needed accepts no large body from anybody."""
-    body = body_reader(bytes(SMALL_BODY_BYTES + 1), ends=False, size=size)
-    assert_refused(Forbidden, lambda: read_body(BodyBudget(admit), body, BOB))
-    assert_refused(BodyTooLarge, lambda: read_body(BodyBudget(admit), body, spec=RouteSpec("x", ENROLLED, dict, d.NoticeBody)))
+    body = body_reader(bytes(MAX_BODY_BYTES_WITHOUT_ROLE + 1), ends=False, size=size)
+    assert_refused(Forbidden, lambda: read_body(BodyMemoryBudget(admit), body, BOB))
+    assert_refused(
+        BodyTooLarge,
+        lambda: read_body(BodyMemoryBudget(admit), body, spec=RouteSpec("x", ENROLLED_SERVERS_ONLY, dict, d.NoticeBody)),
+    )
 
 
 def test_body_over_16_mib_may_contain_only_ciphertexts() -> None:
     """Otherwise ssod could store values that can be exported, but not imported."""
-    request: Any = SimpleNamespace(body=bytes(BODY_BYTES + 1))
-    assert get_ciphertexts(request, {"host": "hf1.AAAA"}, "properties", None) is not None
+    request: Any = SimpleNamespace(body=bytes(MAX_REQUEST_BODY_BYTES + 1))
+    assert ciphertexts_from_body(request, {"host": "hf1.AAAA"}, "properties", None) is not None
     with pytest.raises(BodyTooLarge):
-        get_ciphertexts(request, None, "properties", {"host": "x"})
+        ciphertexts_from_body(request, None, "properties", {"host": "x"})
 
 
 def test_large_body_waits_until_there_is_memory_for_it() -> None:
     async def scenario() -> None:
-        budget, size = BodyBudget(admit), LARGE_BODIES_BYTES // 8
-        taken = [await budget.read(body_reader(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
-        with pytest.raises(Busy):
+        budget, size = BodyMemoryBudget(admit), MAX_CONCURRENT_BODY_BYTES // 8
+        taken = [await budget.reserve_and_read(body_reader(bytes(size), size=size), ALICE, BATCH) for _ in range(8)]
+        with pytest.raises(ServerBusy):
             await read_body(budget, body_reader(bytes(size), size=size))
         waiting = asyncio.create_task(read_body(budget, body_reader(bytes(size), size=size)))
-        await asyncio.sleep(MEMORY_WAIT_SECONDS / 2)
+        await asyncio.sleep(BODY_MEMORY_WAIT_SECONDS / 2)
         assert not waiting.done()
         assert await read_body(budget, body_reader(b"small", size=5)) == b"small"
         budget.release(taken.pop())
         assert len(await waiting) == size
 
-    assert run(scenario) == pytest.approx(1.5 * MEMORY_WAIT_SECONDS)
+    assert run(scenario) == pytest.approx(1.5 * BODY_MEMORY_WAIT_SECONDS)
 
 
 class Client(asyncio.Transport):
@@ -166,7 +176,7 @@ class Client(asyncio.Transport):
         await asyncio.sleep(seconds)
 
 
-class AliceProtocol(PeerProtocol):
+class AliceProtocol(HttpConnection):
     def identify_peer(self, _transport: asyncio.Transport) -> UnixPeer:
         return UnixPeer(1, 1)
 
@@ -178,16 +188,16 @@ HEAD = b"POST / HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent
 def test_slow_body_is_accepted_while_data_keeps_arriving() -> None:
     async def scenario() -> None:
         client = Client()
-        await client.send(HEAD % (10 * STALL_BYTES), 1)
+        await client.send(HEAD % (10 * MIN_BODY_BYTES_PER_TIMEOUT), 1)
         for _ in range(10):
             assert client.received == b""
-            await client.send(bytes(STALL_BYTES), STALL_SECONDS - 2)
-        assert client.received.endswith(b"\r\n\r\n%d" % (10 * STALL_BYTES))
+            await client.send(bytes(MIN_BODY_BYTES_PER_TIMEOUT), REQUEST_STALL_TIMEOUT_SECONDS - 2)
+        assert client.received.endswith(b"\r\n\r\n%d" % (10 * MIN_BODY_BYTES_PER_TIMEOUT))
 
-    assert run(scenario) == pytest.approx(10 * (STALL_SECONDS - 2) + 1)
+    assert run(scenario) == pytest.approx(10 * (REQUEST_STALL_TIMEOUT_SECONDS - 2) + 1)
 
 
-@pytest.mark.parametrize("begun", [b"POST / HTTP/1.1\r\nHost: ", HEAD % 100, HEAD % (10 * STALL_BYTES)])
+@pytest.mark.parametrize("begun", [b"POST / HTTP/1.1\r\nHost: ", HEAD % 100, HEAD % (10 * MIN_BODY_BYTES_PER_TIMEOUT)])
 def test_stalled_request_times_out(begun: bytes) -> None:
     """This includes a request that arrives one byte at a time."""
 
@@ -199,7 +209,7 @@ def test_stalled_request_times_out(begun: bytes) -> None:
         assert client.received.startswith(b"HTTP/1.1 408 ")
         assert client.received.count(b"HTTP/1.1") == 1
 
-    assert run(scenario) == pytest.approx(STALL_SECONDS, abs=1)
+    assert run(scenario) == pytest.approx(REQUEST_STALL_TIMEOUT_SECONDS, abs=1)
 
 
 def test_memory_is_released_when_a_client_disconnects() -> None:
@@ -207,10 +217,10 @@ def test_memory_is_released_when_a_client_disconnects() -> None:
         return {"type": "http.disconnect"}
 
     async def scenario() -> None:
-        budget = BodyBudget(admit, capacity=BODY_BYTES)
+        budget = BodyMemoryBudget(admit, capacity=MAX_REQUEST_BODY_BYTES)
         for _ in range(3):
-            with pytest.raises(Malformed):
-                await read_body(budget, BodyReader([JSON, (b"content-length", b"%d" % BODY_BYTES)], disconnect))
+            with pytest.raises(MalformedRequest):
+                await read_body(budget, BodyReader([JSON, (b"content-length", b"%d" % MAX_REQUEST_BODY_BYTES)], disconnect))
 
     assert run(scenario) == 0
 
@@ -220,7 +230,7 @@ def test_caller_without_a_role_is_refused_before_sending_a_large_body(m1: Server
     connection = m1.connection(issued("stranger"))
     connection.putrequest("POST", "/v1/encrypt-batch")
     connection.putheader("Content-Type", "application/json")
-    connection.putheader("Content-Length", str(BODY_BYTES))
+    connection.putheader("Content-Length", str(MAX_REQUEST_BODY_BYTES))
     connection.endheaders(b"{")
     response = connection.getresponse()
     assert (response.status, json.loads(response.read())["type"]) == (403, "urn:holdfast:problem:forbidden")

@@ -24,7 +24,7 @@ from pki import Authority
 from servers import OWN_GROUP, OWN_USER, Fleet, Server
 from waiting import wait_for
 
-from ssod.core.access import RIGHTS, Role
+from ssod.core.access import ROLES_BY_RIGHT, Role
 
 # For each role: a user that every Debian system has. The certificate has the same name.
 USERS = {
@@ -276,7 +276,7 @@ def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
     act, method, path, body = operation
     user = USERS[role]
     forbidden = is_forbidden(m1, method, path, body, pwd.getpwnam(user).pw_uid, issued[user] if listener == "tls" else None)
-    assert forbidden == (role not in RIGHTS[act])
+    assert forbidden == (role not in ROLES_BY_RIGHT[act])
 
 
 @each_operation
@@ -287,12 +287,12 @@ def test_own_user_has_only_the_rights_of_its_role_at_the_socket(
     """This needs no second Unix user, and so no root."""
     act, method, path, body = operation
     forbidden = is_forbidden(server_with_own_role(role), method, path, with_own_user(role, body), os.getuid(), None)
-    assert forbidden == (role not in RIGHTS[act])
+    assert forbidden == (role not in ROLES_BY_RIGHT[act])
 
 
 def test_every_action_has_a_tested_operation() -> None:
     """If you add an action to the table of rights, add an operation for it to OPERATIONS."""
-    assert {act for act, *_ in OPERATIONS} == RIGHTS.keys()
+    assert {act for act, *_ in OPERATIONS} == ROLES_BY_RIGHT.keys()
 
 
 def test_every_documented_path_is_tested_or_needs_no_role() -> None:

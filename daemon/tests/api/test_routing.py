@@ -9,23 +9,23 @@ import pytest
 from ssod.api.app import Request
 from ssod.api.requests import SsoBody
 from ssod.api.response import Response
-from ssod.api.route_spec import ANYBODY
+from ssod.api.route_spec import OPEN_TO_ANYBODY
 from ssod.api.routing import RouteGroup, route
-from ssod.errors import Malformed
+from ssod.errors import MalformedRequest
 from ssod.schemas.access import Sso
 
 
 class ExampleRoutes(RouteGroup):
-    @route("PUT", "/b", "Typed", ANYBODY, fast=True)
-    @route("POST", "/b", "Typed", ANYBODY)
+    @route("PUT", "/b", "Typed", OPEN_TO_ANYBODY, fast=True)
+    @route("POST", "/b", "Typed", OPEN_TO_ANYBODY)
     def typed(self, _request: Request, body: SsoBody) -> Sso | Awaitable[Sso]:
         return Sso(enabled=body.enabled)
 
-    @route("DELETE", "/a", "Without content", ANYBODY)
+    @route("DELETE", "/a", "Without content", OPEN_TO_ANYBODY)
     def empty(self, _request: Request) -> None:
         pass
 
-    @route("POST", "/c", "Decodes its own body", ANYBODY, answer=str, body=SsoBody)
+    @route("POST", "/c", "Decodes its own body", OPEN_TO_ANYBODY, answer=str, body=SsoBody)
     def explicit(self, request: Request) -> Response:
         return Response(request.body)
 
@@ -48,7 +48,7 @@ def test_routes_have_the_order_and_the_types_of_the_source() -> None:
 
 def test_handler_with_a_body_parameter_gets_only_a_valid_body() -> None:
     assert ROUTES[0].handler(request_with(b'{"enabled": true}')) == Sso(enabled=True)
-    with pytest.raises(Malformed):
+    with pytest.raises(MalformedRequest):
         ROUTES[0].handler(request_with(b'{"enabled": 1}'))
 
 

@@ -33,7 +33,7 @@ from schemathesis.config import SchemathesisConfig
 from servers import Fleet, Server
 from urllib3 import HTTPResponse
 
-from ssod.openbao.system import _CODE
+from ssod.openbao.system import _STATUS_WITH_BODY_PATTERN
 
 pytestmark = pytest.mark.slow
 
@@ -153,7 +153,7 @@ def floats_to_integers(value: Any) -> Any:
 def with_described_status(case: Case) -> Case:
     """A caller can choose the status code of one answer. Replace each valid choice by a code that is described."""
     for name in case.query.keys() & {"activecode", "sealedcode"}:
-        if re.fullmatch(_CODE, str(case.query[name])):
+        if re.fullmatch(_STATUS_WITH_BODY_PATTERN, str(case.query[name])):
             case.query[name] = "503"
     return case
 

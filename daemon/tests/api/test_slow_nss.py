@@ -14,10 +14,17 @@ import pytest
 from simulation import FakeClock
 from waiting import LIMIT
 
-from ssod.api.callers import CACHE_SECONDS, REFRESH_TIMEOUT, CallerNotCached, CallerResolver, UserGroups, look_up_user
+from ssod.api.callers import (
+    CALLER_CACHE_SECONDS,
+    GROUP_REFRESH_TIMEOUT,
+    CallerNotCached,
+    CallerResolver,
+    UserGroups,
+    look_up_user_groups,
+)
 from ssod.api.protocol import UnixPeer
 from ssod.errors import UnknownCaller
-from ssod.system.peer_process import get_start_time
+from ssod.system.peer_process import get_process_start_time
 
 ALICE, BOB = UnixPeer(1, 1), UnixPeer(2, 2)
 
@@ -62,12 +69,12 @@ def test_known_caller_keeps_groups_while_the_directory_hangs() -> None:
         known = await callers.resolve(ALICE)
         assert known.principals == {"user:user1", "group:staff"}
         directory.answers.clear()
-        clock.seconds += CACHE_SECONDS
+        clock.seconds += CALLER_CACHE_SECONDS
         assert await callers.resolve(ALICE) == known
-        clock.seconds += REFRESH_TIMEOUT
+        clock.seconds += GROUP_REFRESH_TIMEOUT
         assert callers.resolve_cached(ALICE) == known
         new = asyncio.create_task(callers.resolve(BOB))
-        done, _ = await asyncio.wait({new}, timeout=REFRESH_TIMEOUT / 10)
+        done, _ = await asyncio.wait({new}, timeout=GROUP_REFRESH_TIMEOUT / 10)
         assert not done
         directory.answers.set()
         assert (await new).name == "user:user2"
@@ -81,7 +88,7 @@ def test_known_caller_keeps_groups_while_the_directory_is_down() -> None:
     async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
         known = await callers.resolve(ALICE)
         directory.down = True
-        clock.seconds += CACHE_SECONDS
+        clock.seconds += CALLER_CACHE_SECONDS
         assert await callers.resolve(ALICE) == known
         with pytest.raises(UnknownCaller):
             await callers.resolve(BOB)
@@ -95,10 +102,10 @@ def test_group_changes_take_effect_within_seconds() -> None:
     async def scenario(callers: CallerResolver, directory: FakeNameService, clock: FakeClock) -> None:
         assert "group:admins" not in (await callers.resolve(ALICE)).principals
         directory.groups[9] = "admins"
-        clock.seconds += CACHE_SECONDS
+        clock.seconds += CALLER_CACHE_SECONDS
         assert "group:admins" in (await callers.resolve(ALICE)).principals
         del directory.groups[9]
-        clock.seconds += CACHE_SECONDS
+        clock.seconds += CALLER_CACHE_SECONDS
         assert "group:admins" not in (await callers.resolve(ALICE)).principals
 
     run_scenario(scenario)
@@ -113,10 +120,10 @@ def test_group_that_only_the_process_has_is_accepted() -> None:
         session = UnixPeer(1, 1, frozenset({9}), started_at=clock.seconds - 1)
         assert "group:held9" in (await callers.resolve(session)).principals
         directory.groups[9] = "admins"
-        clock.seconds += CACHE_SECONDS
+        clock.seconds += CALLER_CACHE_SECONDS
         assert "group:admins" in (await callers.resolve(session)).principals
         del directory.groups[9]
-        clock.seconds += CACHE_SECONDS
+        clock.seconds += CALLER_CACHE_SECONDS
         assert (await callers.resolve(session)).principals == {"user:user1", "group:staff"}
         unit = session._replace(started_at=clock.seconds + 1)
         assert "group:held9" in (await callers.resolve(unit)).principals
@@ -126,22 +133,22 @@ def test_group_that_only_the_process_has_is_accepted() -> None:
 
 def test_local_users_and_their_groups_are_found() -> None:
     """The result is the same as from the standard library."""
-    found = look_up_user(os.getuid(), os.getgid(), frozenset(), {})
+    found = look_up_user_groups(os.getuid(), os.getgid(), frozenset(), {})
     assert found is not None
     assert found.member_groups.keys() == set(os.getgrouplist(found.name, os.getgid()))
-    assert look_up_user(54321, 54321, frozenset(), {}) is None
+    assert look_up_user_groups(54321, 54321, frozenset(), {}) is None
 
 
 def test_start_time_is_known_only_for_existing_processes() -> None:
     """A child does not start before its parent. A process that has ended has no start time."""
     child = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE)
-    mine, theirs = get_start_time(os.getpid()), get_start_time(child.pid)
+    mine, theirs = get_process_start_time(os.getpid()), get_process_start_time(child.pid)
     child.communicate(b"\n")
     assert mine is not None
     assert theirs is not None
     assert mine <= theirs
-    assert get_start_time(child.pid) is None
-    assert get_start_time(0) is None
+    assert get_process_start_time(child.pid) is None
+    assert get_process_start_time(0) is None
 
 
 # Replaces an NSS module whose directory does not answer. The lookup ends when the test writes to the pipe.
@@ -156,7 +163,7 @@ int getgrgid_r(unsigned gid, void *entry, char *buffer, size_t size, void **foun
 LOOKUP_SCRIPT = """
 import os, sys, threading
 from ssod.system import nss
-for ask in (lambda: nss.get_group_ids("root", 0), lambda: nss.get_user(0), lambda: nss.get_group_name(0)):
+for ask in (lambda: nss.get_user_group_ids("root", 0), lambda: nss.get_unix_user(0), lambda: nss.get_unix_group_name(0)):
     asking = threading.Thread(target=ask)
     asking.start()
     os.write(int(sys.argv[1]), b"x")

@@ -23,7 +23,13 @@ from ssod.common.ports import PeerFailed
 from ssod.config import TlsConfig
 from ssod.db.records import ServerRecord
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls import certificate_problem, client_context, client_problem, read_identity, server_context
+from ssod.system.tls import (
+    create_client_tls_context,
+    create_server_tls_context,
+    find_tls_client_problem,
+    find_tls_server_problem,
+    read_tls_identity,
+)
 
 ROOT = issue("Corp Root", ca=True)
 ISSUING = issue("Corp Issuing CA", ROOT, ca=True)
@@ -47,8 +53,8 @@ def install(tmp_path: Path) -> Install:
 def handshake(client_files: TlsConfig, server_files: TlsConfig, name: str) -> None:
     """Raises ssl.SSLError if one side refuses the other."""
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
-    client = client_context(client_files).wrap_bio(to_client, to_server, server_hostname=name)
-    server = server_context(server_files).wrap_bio(to_server, to_client, server_side=True)
+    client = create_client_tls_context(client_files).wrap_bio(to_client, to_server, server_hostname=name)
+    server = create_server_tls_context(server_files).wrap_bio(to_server, to_client, server_side=True)
     for side in (client, server, client, server):
         with suppress(ssl.SSLWantReadError):
             side.do_handshake()
@@ -70,8 +76,8 @@ def test_certificate_from_an_intermediate_ca_is_accepted(install: Install, layou
     """It does not matter which file contains which CA. The status names the CA in ca.pem that confirms the certificate."""
     sent, trusted = LAYOUTS[layout]
     files = install(issue_for_name("m1", ISSUING), sent, trusted)
-    assert certificate_problem(files, "m1") is None
-    shown = read_identity(files)
+    assert find_tls_server_problem(files, "m1") is None
+    shown = read_tls_identity(files)
     assert shown.issuer in shown.authorities
     assert len(shown.authorities) == len(trusted)
 
@@ -90,9 +96,9 @@ def test_expiry_of_a_cross_signed_ca_depends_on_the_trusted_root(install: Instal
     own = issue_for_name("m1", new)
     for sent, trusted, authority in (([crossed], [old], "New Root"), ([crossed], [new], None), ([crossed], [old, new], None)):
         files = install(own, sent, trusted)
-        assert certificate_problem(files, "m1") is None
+        assert find_tls_server_problem(files, "m1") is None
         handshake(files, files, "m1")
-        assert read_identity(files).expiry.ca_name == authority
+        assert read_tls_identity(files).expiry.ca_name == authority
 
 
 @pytest.mark.parametrize(
@@ -105,7 +111,7 @@ def test_earliest_expiry_in_the_certificate_chain_is_reported(
     root = issue("Corp Root", ca=True, days=root_days)
     issuing = issue("Corp Issuing CA", root, ca=True, days=issuing_days)
     files = install(issue_for_name("m1", issuing, days=own_days), [issuing], [root])
-    shown = read_identity(files)
+    shown = read_tls_identity(files)
     expected = datetime.now(UTC) + timedelta(days=min(root_days, issuing_days, own_days))
     assert abs(shown.expiry.at - expected) < timedelta(minutes=5)
     assert shown.expiry.ca_name == authority
@@ -117,7 +123,7 @@ def test_ca_is_reported_if_its_certificates_expire_at_the_same_time(install: Ins
     """No certificate of the environment's CA is valid for longer than the CA. So the CA must be replaced first."""
     root = issue("Production CA", ca=True, days=20)
     files = install(issue_for_name("m1", root, ends=root.certificate.not_valid_after_utc), [], [root])
-    assert read_identity(files).expiry.ca_name == "Production CA"
+    assert read_tls_identity(files).expiry.ca_name == "Production CA"
 
 
 def with_validity(**what: float) -> Callable[[], tuple[IssuedCertificate, IssuedCertificate]]:
@@ -157,7 +163,7 @@ def test_certificate_that_others_would_refuse_is_reported_with_the_reason(
     install: Install, make: Callable[[], tuple[IssuedCertificate, IssuedCertificate]], says: str
 ) -> None:
     own, trusted = make()
-    problem = certificate_problem(install(own, [], [trusted]), "m1")
+    problem = find_tls_server_problem(install(own, [], [trusted]), "m1")
     assert problem is not None
     assert re.search(says, problem), problem
 
@@ -165,7 +171,7 @@ def test_certificate_that_others_would_refuse_is_reported_with_the_reason(
 def test_certificate_issued_by_another_server_is_refused(install: Install) -> None:
     """The issuing server is not a CA."""
     other = issue_for_name("m2", ROOT)
-    assert "invalid CA certificate" in (certificate_problem(install(issue_for_name("m1", other), [other], [ROOT]), "m1") or "")
+    assert "invalid CA certificate" in (find_tls_server_problem(install(issue_for_name("m1", other), [other], [ROOT]), "m1") or "")
 
 
 @pytest.mark.parametrize(
@@ -185,14 +191,14 @@ def test_unusual_but_valid_certificates_are_accepted(
     install: Install, make: Callable[[], tuple[IssuedCertificate, IssuedCertificate]]
 ) -> None:
     own, trusted = make()
-    assert certificate_problem(install(own, [], [trusted]), "m1") is None
+    assert find_tls_server_problem(install(own, [], [trusted]), "m1") is None
 
 
 def test_ca_without_key_usage_is_accepted(install: Install) -> None:
     """Python 3.13 refuses it by default, and older versions accept it."""
     root = issue("Old-fashioned CA", ca=True, bare=True)
     files = install(issue("m1", root, names=[M1], bare=True), [], [root])
-    assert certificate_problem(files, "m1") is None
+    assert find_tls_server_problem(files, "m1") is None
     handshake(files, files, "m1")
 
 
@@ -216,12 +222,12 @@ def test_server_reports_why_others_refuse_its_certificate(
         async def answer(_reader: asyncio.StreamReader, _writer: asyncio.StreamWriter) -> None:
             raise AssertionError("it was let in")
 
-        server = await asyncio.start_server(answer, "127.0.0.1", 0, ssl=server_context(master))
+        server = await asyncio.start_server(answer, "127.0.0.1", 0, ssl=create_server_tls_context(master))
 
         async def own_problem() -> str | None:
-            return client_problem(mine, "s1")
+            return find_tls_client_problem(mine, "s1")
 
-        peers = PeerClient(lambda: client_context(mine), certificate_problem=own_problem)
+        peers = PeerClient(lambda: create_client_tls_context(mine), certificate_problem=own_problem)
         address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
         try:
             with pytest.raises(PeerFailed, match=f"cannot be reached: others refuse its certificate: .*{says}"):
@@ -235,9 +241,9 @@ def test_server_reports_why_others_refuse_its_certificate(
 
 def test_renewed_certificate_is_checked_again(install: Install) -> None:
     files = install(issue("m1", ROOT, names=[M1], usages=[CLIENT]), [], [ROOT])
-    assert "serverAuth" in (certificate_problem(files, "m1") or "")
+    assert "serverAuth" in (find_tls_server_problem(files, "m1") or "")
     write(Path(files.certificate).parent, issue_for_name("m1", ROOT))
-    assert certificate_problem(files, "m1") is None
+    assert find_tls_server_problem(files, "m1") is None
 
 
 def test_byte_order_mark_in_tls_files_is_ignored(install: Install) -> None:
@@ -245,7 +251,7 @@ def test_byte_order_mark_in_tls_files_is_ignored(install: Install) -> None:
     files = install(issue_for_name("m1", ROOT), [], [ROOT])
     for path in (files.certificate, files.key, files.ca):
         Path(path).write_bytes(b"\xef\xbb\xbf" + Path(path).read_bytes())
-    assert certificate_problem(files, "m1") is None
+    assert find_tls_server_problem(files, "m1") is None
 
 
 def encrypted_key(own: IssuedCertificate) -> bytes:
@@ -281,6 +287,6 @@ def test_unusable_tls_file_is_reported_with_its_path_and_the_cause(
     if change is not None:
         path.write_bytes(change(own))
     with pytest.raises(ConfigurationRefused) as refused:
-        server_context(files)
+        create_server_tls_context(files)
     assert says in refused.value.detail
     assert str(path) in refused.value.detail

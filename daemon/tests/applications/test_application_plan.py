@@ -6,19 +6,19 @@ from typing import Any
 
 import pytest
 
-from ssod.applications.plan import ApplicationSpec, incomplete_reasons, plan_change
-from ssod.db.records import Application, ApplicationUsage, UsageCounts
+from ssod.applications.plan import ApplicationSpec, plan_application_change, unusable_application_reasons
+from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.schemas.applications import ApplicationType, Field, Flags, Plan
 
 FIELDS = (Field("host"), Field("password", masked=True))
 APP = Application("app", "d", "c", True, ("group:owners",), ("group:users",), FIELDS, 3)
-NO_USAGE = ApplicationUsage(UsageCounts(0, 0, 0), {})
+NO_USAGE = ApplicationUsage(ApplicationUsageCounts(0, 0, 0), {})
 
 
 def test_new_application_is_disabled_by_default() -> None:
     desired = ApplicationSpec("new", "", "", (), (), (), None, None, {}).apply_to(None)
     assert desired == Application("new", "", "", False, (), (), (), 0)
-    assert plan_change(None, desired, NO_USAGE) == Plan(
+    assert plan_application_change(None, desired, NO_USAGE) == Plan(
         changes=["application new of the type config_store is created, disabled"], destroys=[]
     )
 
@@ -36,7 +36,7 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
     before = APP._replace(users=("user:a", "user:b"))
     desired = ApplicationSpec("app", "d", "c", APP.administrators, ("user:b", "user:a", "user:b"), FIELDS, None, None, {})
     assert desired.apply_to(before) == before
-    assert plan_change(before, before, NO_USAGE) == Plan(changes=[], destroys=[])
+    assert plan_application_change(before, before, NO_USAGE) == Plan(changes=[], destroys=[])
 
 
 @pytest.mark.parametrize(
@@ -64,17 +64,19 @@ def test_order_and_duplicates_of_users_do_not_matter() -> None:
 )
 def test_plan_describes_each_change(changed: dict[str, Any], expected: str) -> None:
     """Each change has one sentence. Without stored data, no loss is reported."""
-    assert plan_change(APP, APP._replace(**changed), NO_USAGE) == Plan(changes=[expected], destroys=[])
+    assert plan_application_change(APP, APP._replace(**changed), NO_USAGE) == Plan(changes=[expected], destroys=[])
 
 
 def test_plan_counts_the_data_lost_with_a_removed_field() -> None:
-    usage = ApplicationUsage(UsageCounts(9, 9, 9), {"password": UsageCounts(1, 2, 0)})
-    expected = plan_change(APP, APP._replace(fields=FIELDS[:1]), usage)
+    usage = ApplicationUsage(ApplicationUsageCounts(9, 9, 9), {"password": ApplicationUsageCounts(1, 2, 0)})
+    expected = plan_application_change(APP, APP._replace(fields=FIELDS[:1]), usage)
     assert expected.destroys == ["field password is deleted from 1 configuration", "field password is deleted from 2 mappings"]
 
 
 def test_plan_counts_the_data_lost_with_a_type_change() -> None:
-    expected = plan_change(APP, APP._replace(type=ApplicationType.GROUP), ApplicationUsage(UsageCounts(3, 0, 1), {}))
+    expected = plan_application_change(
+        APP, APP._replace(type=ApplicationType.GROUP), ApplicationUsage(ApplicationUsageCounts(3, 0, 1), {})
+    )
     assert expected.destroys == ["3 configurations are deleted", "1 unit credential is deleted"]
 
 
@@ -84,6 +86,8 @@ def test_an_application_that_nobody_may_use_is_incomplete(type_: ApplicationType
     credentials.
     """
     nobody = APP._replace(type=type_, users=(), administrators=())
-    assert len(incomplete_reasons(nobody)) == 1
-    assert bool(incomplete_reasons(nobody._replace(administrators=("group:a",)))) == (type_ is not ApplicationType.CONFIG_STORE)
-    assert incomplete_reasons(nobody._replace(users=("group:a",))) == []
+    assert len(unusable_application_reasons(nobody)) == 1
+    assert bool(unusable_application_reasons(nobody._replace(administrators=("group:a",)))) == (
+        type_ is not ApplicationType.CONFIG_STORE
+    )
+    assert unusable_application_reasons(nobody._replace(users=("group:a",))) == []

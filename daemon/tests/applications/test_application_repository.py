@@ -19,8 +19,8 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Application, ConfigRecord, KeyRecord
-from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
+from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
+from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -36,8 +36,8 @@ def config(name: str = "in", version: int = 0, **envelopes: bytes) -> ConfigReco
 @pytest.fixture
 def with_secret(database: Database) -> Database:
     environment = EnvironmentRepository(database)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}
@@ -123,7 +123,7 @@ def test_configuration_is_refused_unless_its_key_is_current(repository: Applicat
     """This holds for a retired key, for the next key, and for an unknown one."""
     repository.put_config(config(host=b"h"), KEY, 0)
     for key in (OTHER, bytes(16), b""):
-        with pytest.raises(StaleKey):
+        with pytest.raises(StaleMasterSecret):
             repository.put_config(config(host=b"new"), key, 1)
     assert repository.get_config("sftp", "in") == config(version=1, host=b"h")
 
@@ -141,7 +141,7 @@ def test_write_is_refused_if_the_key_changes_meanwhile(repository: ApplicationRe
             connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": OTHER})
             writer = pool.submit(write)
             assert began.wait(LIMIT)
-        with pytest.raises(StaleKey):
+        with pytest.raises(StaleMasterSecret):
             writer.result(LIMIT)
     assert repository.list_configs("sftp") == []
 

@@ -15,7 +15,7 @@ from ssod.applications.service import ApplicationService
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.db.records import Application, ApplicationUsage, UsageCounts
+from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.errors import (
     ApplicationDisabled,
     ApplicationIncomplete,
@@ -23,10 +23,10 @@ from ssod.errors import (
     ApplicationNotFound,
     AuditUnavailable,
     DatabaseUnavailable,
-    DataLoss,
     Forbidden,
     InvalidValue,
     VersionConflict,
+    WouldLoseData,
 )
 from ssod.schemas.applications import ApplicationType, Field, Plan
 
@@ -96,7 +96,7 @@ def test_several_users_in_one_text_are_refused_unless_they_are_stored(run: Run) 
         joined = PAYROLL._replace(users=("user:a,user:b",))
         with pytest.raises(InvalidValue):
             await put(m1, joined)
-        m1.application_repository.put(joined.apply_to(None), 0, ApplicationUsage(UsageCounts(0, 0, 0), {}))
+        m1.application_repository.put(joined.apply_to(None), 0, ApplicationUsage(ApplicationUsageCounts(0, 0, 0), {}))
         application, _ = await put(m1, joined._replace(enabled=False))
         assert application.users == joined.users
 
@@ -146,7 +146,7 @@ def test_change_that_deletes_stored_data_needs_confirmation(run: Run) -> None:
         without = PAYROLL._replace(fields=FIELDS[:1])
         lost = ("field password is deleted from 1 configuration",)
         for dry_run in (True, False):
-            with pytest.raises(DataLoss) as refusal:
+            with pytest.raises(WouldLoseData) as refusal:
                 await put(m1, without, dry_run=dry_run)
             assert refusal.value.conditions == lost
         told = await put(m1, without, accept=True, dry_run=True)
@@ -164,7 +164,7 @@ def test_changing_the_type_deletes_the_configurations(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1 = await host_with_config(world)
         group = PAYROLL._replace(type=ApplicationType.GROUP)
-        with pytest.raises(DataLoss, match="would be lost"):
+        with pytest.raises(WouldLoseData, match="would be lost"):
             await put(m1, group)
         assert (await put(m1, group, accept=True))[0].type is ApplicationType.GROUP
         assert m1.application_repository.list_configs("payroll") == []
@@ -222,13 +222,13 @@ def test_changes_are_refused_while_the_audit_log_is_full(run: Run) -> None:
         for act in (
             put(m1, PAYROLL._replace(contact="x")),
             m1.applications.delete(ADMIN, "payroll", with_data=True, dry_run=False),
-            m1.roles.put(ADMIN, "sso_auditor", ["user:eve"], dry_run=False),
+            m1.roles.replace_members(ADMIN, "sso_auditor", ["user:eve"], dry_run=False),
             m1.sso.set_enabled(ADMIN, enabled=False),
         ):
             with pytest.raises(AuditUnavailable):
                 await act
         assert m1.application_repository.get("payroll").contact == ""
-        assert (m1.access_repository.read().members, m1.access_repository.read().disabled_at) == ({}, None)
+        assert (m1.access_repository.read_policy().members, m1.access_repository.read_policy().disabled_at) == ({}, None)
 
     run(scenario)
 

@@ -12,15 +12,24 @@ from keys import secret
 from query_plans import record_plans
 from sqlalchemy import func, select
 
-from ssod.applications.batch_delete import START, Cursor
+from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.repository import ApplicationRepository
 from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository, read_environment
-from ssod.db.records import ALL_FIELDS, Application, ConfigRecord, KeyRecord, Mapping, MappingChange, SealedMapping, UnitCredential
+from ssod.db.records import (
+    DELETING_ALL_FIELDS,
+    Application,
+    ConfigRecord,
+    EncryptedMapping,
+    Mapping,
+    MappingChange,
+    MasterKeyRecord,
+    UnitCredential,
+)
 from ssod.errors import ApplicationInUse, ApplicationNotFound, InvalidValue
 from ssod.export.export_repository import ExportRepository
-from ssod.export.import_repository import ImportRepository, OwnedMapping, Rows
+from ssod.export.import_repository import ImportRepository, MappingWithApplication, StoreRows
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
 
@@ -35,9 +44,9 @@ COUNT, BATCH_SIZE = 5, 2
 def repository(database: Database) -> ApplicationRepository:
     """Two applications with mappings, and two with configurations and unit credentials."""
     environment = EnvironmentRepository(database)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
-    rows, values = Rows.empty(), {"host": b"h", "password": b"p"}
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
+    rows, values = StoreRows.empty(), {"host": b"h", "password": b"p"}
     for name in ("store", "other store"):
         rows.applications.append(Application(name, "", "", True, (), ("user:a",), FIELDS, 1))
         rows.configs.extend(ConfigRecord(name, f"c{number}", 1, NOW, values) for number in range(COUNT))
@@ -46,8 +55,8 @@ def repository(database: Database) -> ApplicationRepository:
         rows.applications.append(Application(name, "", "", True, (), ("user:a",), FIELDS, 1, ApplicationType.GROUP))
         for number in range(COUNT):
             mapping = Mapping(f"group:{number}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
-            rows.mappings.append(OwnedMapping(name, SealedMapping(mapping, values if number else {})))
-    ImportRepository(database).add(rows, KEY, NOW, [])
+            rows.mappings.append(MappingWithApplication(name, EncryptedMapping(mapping, values if number else {})))
+    ImportRepository(database).insert_rows(rows, KEY, NOW, [])
     return ApplicationRepository(database, BATCH_SIZE)
 
 
@@ -63,7 +72,7 @@ def counts(database: Database, application: str) -> list[int]:
 
 def clear(repository: ApplicationRepository, name: str, steps: int = 1000) -> bool:
     """Delete parts until nothing is left or `steps` are done. Returns whether everything was deleted."""
-    place: Cursor | None = START
+    place: DeletionCursor | None = DELETION_START_CURSOR
     for _ in range(steps):
         if place is None:
             break
@@ -85,10 +94,10 @@ def test_interrupted_deletion_can_be_continued(repository: ApplicationRepository
     others = {other: counts(database, other) for other in ("store", "people", "other store", "others") if other != name}
     with pytest.raises(ApplicationInUse):
         repository.delete(name, with_data=False)
-    assert repository.get(name).visible is not None
+    assert repository.get(name).visible_to_callers is not None
     parts = 0
     while not repository.delete(name, with_data=True):
-        assert repository.get(name).visible is None
+        assert repository.get(name).visible_to_callers is None
         with pytest.raises(ApplicationNotFound):
             write(database, name)
         exported, _ = ExportRepository(database).read_page(None, 1000)
@@ -109,7 +118,7 @@ def test_deletion_does_not_affect_a_new_application_of_the_same_name(repository:
     assert repository.delete("store", with_data=True, resume=True)
     repository.put(Application("store", "", "", True, (), (), FIELDS, 0), 0)
     write(database, "store")
-    assert repository.delete_batch("store", START) is None
+    assert repository.delete_batch("store", DELETION_START_CURSOR) is None
     assert repository.delete("store", with_data=True, resume=True)
     assert counts(database, "store") == [1, 1, 1, 0, 0, 0]
 
@@ -126,8 +135,8 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
     for steps in (1, 2, 1000):
         marked = repository.put(without, 1, repository.count_data(name, ["password"]))
         assert marked == before._replace(deleting=("password",)) == repository.get(name)
-        assert marked.visible is not None
-        assert marked.visible.fields == FIELDS[:1]
+        assert marked.visible_to_callers is not None
+        assert marked.visible_to_callers.fields == FIELDS[:1]
         with pytest.raises(InvalidValue, match="password"):
             write(database, name)
         clear(repository, name, steps)
@@ -145,7 +154,7 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
 def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepository, database: Database) -> None:
     desired = repository.get("people")._replace(type=ApplicationType.INDIVIDUAL)
     marked = repository.put(desired, 1)
-    assert marked.deleting == (ALL_FIELDS,)
+    assert marked.deleting == (DELETING_ALL_FIELDS,)
     assert clear(repository, "people")
     assert repository.put(desired, 1, cleared=marked.deleting) == desired._replace(version=2)
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]

@@ -40,7 +40,7 @@ def edge(host: Host, groups: Groups) -> App:
     configs = ConfigRoutes(host.context, host.configs)
     routes = [*configs.routes(), *WatchRoutes(host.context).routes()]
     denials = DenialLog(host.audit, host.node.clock)
-    return create_app(routes, groups, denials=denials, admit=host.authorizer.precheck)
+    return create_app(routes, groups, denials=denials, admit=host.authorizer.require_right_anywhere)
 
 
 async def ask(app: App, path: str, query: str, etag: str = "") -> tuple[int, str, bytes]:

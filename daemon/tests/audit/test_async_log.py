@@ -36,9 +36,9 @@ class SlowFile(AuditWriter):
         super().write(lines)
         self.writes.append(len(lines))
 
-    def check(self) -> AuditProblem | None:
+    def check_writable(self) -> AuditProblem | None:
         self.answers.wait()
-        return super().check()
+        return super().check_writable()
 
 
 class LogHarness:
@@ -123,11 +123,11 @@ def test_idle_server_reports_a_hanging_disk(tmp_path: Path) -> None:
 
     async def scenario() -> None:
         log = LogHarness(tmp_path, patience=0.05)
-        looking = asyncio.create_task(log.audit.check())
+        looking = asyncio.create_task(log.audit.check_writable())
         assert await log.told.get() == AuditProblem(
             "the audit log cannot be written: this host's disk has not answered for 0.05 s", True
         )
-        assert not await log.audit.check()  # without waiting
+        assert not await log.audit.check_writable()  # without waiting
         log.file.answers.set()
         await looking
         assert log.audit.problem is None
@@ -145,13 +145,13 @@ def test_request_cannot_continue_after_a_failed_audit_line(tmp_path: Path) -> No
         log = LogHarness(folder)
         log.file.answers.set()
         shutil.rmtree(folder)
-        audit_barrier.begin()
+        audit_barrier.begin_audit_tracking()
         log.audit.record(CALL, "change", "subject")
         with suppress(AuditUnavailable):
             await BlockingExecutor(1)(list)
         with pytest.raises(AuditUnavailable, match="No such file"):
             await BlockingExecutor(1)(list)
-        audit_barrier.clear()
+        audit_barrier.forget_audit_batches()
         assert await BlockingExecutor(1)(list) == []
 
     asyncio.run(scenario())

@@ -6,11 +6,11 @@ from collections.abc import Awaitable, Callable
 
 from simulation import World
 
-from ssod.core.audit import Head
+from ssod.core.audit import AuditLogHead
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
-LATER = Head(70, "b" * 64)
+LATER = AuditLogHead(70, "b" * 64)
 
 
 def test_server_records_the_end_of_its_audit_log_in_the_database(run: Run) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ssod.audit.journald import RATE_BURST, REPEAT_SECONDS, JournalMirror
+from ssod.audit.journald import JOURNAL_DEDUP_SECONDS, MAX_JOURNAL_BURST_LINES, AuditJournalMirror
 from ssod.core.audit import AuditLine
 
 
@@ -26,8 +26,8 @@ class Journal:
         self._socket.bind(str(self.path))
         self._socket.setblocking(False)
 
-    def copy(self, *, everything: bool = False) -> JournalMirror:
-        return JournalMirror(everything=everything, monotonic=lambda: self.now, path=str(self.path))
+    def copy(self, *, everything: bool = False) -> AuditJournalMirror:
+        return AuditJournalMirror(everything=everything, monotonic=lambda: self.now, path=str(self.path))
 
     def entries(self) -> list[dict[str, str]]:
         found = []
@@ -98,7 +98,7 @@ def test_routine_actions_are_not_copied_to_the_journal(journal: Journal) -> None
         copy(line("change configuration"), "")
     acts = [entry["HOLDFAST_ACT"] for entry in journal.entries()]
     assert acts == ["decrypt", "reveal configuration", "reveal configuration", *["change configuration"] * 3]
-    journal.now += REPEAT_SECONDS
+    journal.now += JOURNAL_DEDUP_SECONDS
     copy(line("reveal configuration"), "")
     assert len(journal.entries()) == 1
     everything = journal.copy(everything=True)
@@ -134,10 +134,10 @@ def test_entries_are_dropped_and_counted_while_the_journal_is_full(journal: Jour
 def test_journal_entries_are_limited_during_a_load_of_mappings(journal: Journal) -> None:
     """journald would treat them as a flood and drop all messages of ssod. Instead, the number of omitted lines is logged."""
     copy, told = journal.copy(), 0
-    for _ in range(RATE_BURST + 500):
+    for _ in range(MAX_JOURNAL_BURST_LINES + 500):
         copy(line("change mapping"), "")
         told += len(journal.entries())
-    assert told == RATE_BURST
+    assert told == MAX_JOURNAL_BURST_LINES
     journal.now += 1.0
     copy(line("change mapping"), "")
     assert journal.entries()[0]["HOLDFAST_DROPPED"] == "500"

@@ -20,11 +20,11 @@ import jinja2
 import pytest
 from needs import find_program, require
 
-from ssod.audit.files import find_log_files, read_lines
+from ssod.audit.files import find_audit_log_files, read_log_file_lines
 from ssod.audit.writer import AuditWriter
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.audit import ChainVerifier
+from ssod.core.audit import AuditChainVerifier
 
 TEMPLATE = Path(__file__).parents[3] / "roles/server/templates/logrotate.j2"
 CALL = Call(Caller("user:admin", frozenset()), "t-1")
@@ -37,15 +37,15 @@ def restart(log: Path) -> AuditWriter:
     assert audit.warnings == []
     for _ in range(3):
         audit.record(CALL, "encrypt", "app")
-    audit.checkpoint()
+    audit.write_checkpoint()
     return audit
 
 
 def verify_log(log: Path, last: int) -> list[str]:
     """The names of the log's files, after checking that they contain every line."""
-    checker, files = ChainVerifier({}), find_log_files(log)
+    checker, files = AuditChainVerifier({}), find_audit_log_files(log)
     for path in files:
-        for raw in read_lines(path):
+        for raw in read_log_file_lines(path):
             assert checker.check_line(path.name, raw.removesuffix(b"\n")) == []
     assert (checker.first_sequence, checker.head.sequence, checker.line_count) == (1, last, last)
     return [path.name for path in files]
@@ -164,8 +164,11 @@ def test_lines_in_another_directory_are_not_reported_as_missing(tmp_path: Path) 
     assert "knows of line 3" in missing.warnings[0]
     missing.close()
     for files, findings in (([elsewhere, log], 0), ([log], 1)):
-        checker = ChainVerifier({})
+        checker = AuditChainVerifier({})
         found = [
-            wrong for path in files for raw in read_lines(path) for wrong in checker.check_line(path.name, raw.removesuffix(b"\n"))
+            wrong
+            for path in files
+            for raw in read_log_file_lines(path)
+            for wrong in checker.check_line(path.name, raw.removesuffix(b"\n"))
         ]
         assert len(found) == findings

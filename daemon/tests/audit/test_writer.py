@@ -12,12 +12,21 @@ from pathlib import Path
 import pytest
 from disks import fill_disk, small_disk
 
-from ssod.audit.files import find_log_files, read_lines
-from ssod.audit.reserved_file import RELEASE_BYTES
-from ssod.audit.writer import RESUMED_ACTION, AuditWriter, new_line
+from ssod.audit.files import find_audit_log_files, read_log_file_lines
+from ssod.audit.reserved_file import RESERVE_RELEASE_STEP_BYTES
+from ssod.audit.writer import LOG_RESUMED_ACTION, AuditWriter, new_audit_line
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.audit import EMPTY_HEAD, LOG_CUT_ACTION, LOG_TORN_ACTION, AuditLine, AuditProblem, ChainVerifier, Head, encode_line
+from ssod.core.audit import (
+    AUDIT_ACTION_LOG_CUT,
+    AUDIT_ACTION_LOG_TORN,
+    EMPTY_AUDIT_LOG_HEAD,
+    AuditChainVerifier,
+    AuditLine,
+    AuditLogHead,
+    AuditProblem,
+    encode_audit_line,
+)
 from ssod.errors import AuditUnavailable
 
 CALL = Call(Caller("user:admin", frozenset()), "t-1")
@@ -40,18 +49,18 @@ def record(audit: AuditWriter, times: int = 3) -> None:
         audit.record(CALL, "encrypt", "app", "a1" * 16)
 
 
-def verify_log(log: Path, **anchors: Head) -> list[str]:
+def verify_log(log: Path, **anchors: AuditLogHead) -> list[str]:
     """The result of a check of the log and its rotated files, with file names instead of paths."""
-    checker = ChainVerifier(anchors)
+    checker = AuditChainVerifier(anchors)
     found = []
-    for path in find_log_files(log):
-        for number, raw in enumerate(read_lines(path), 1):
+    for path in find_audit_log_files(log):
+        for number, raw in enumerate(read_log_file_lines(path), 1):
             found += checker.check_line(f"{path.name}:{number}", raw.removesuffix(b"\n"))
-    return found + checker.check_end()
+    return found + checker.check_end_against_anchors()
 
 
 def read_actions(log: Path) -> list[str]:
-    return [json.loads(raw)["act"] for path in find_log_files(log) for raw in read_lines(path)]
+    return [json.loads(raw)["act"] for path in find_audit_log_files(log) for raw in read_log_file_lines(path)]
 
 
 def test_line_contains_the_action_and_its_place_in_the_chain(open_writer: OpenWriter, log: Path) -> None:
@@ -68,11 +77,11 @@ def test_line_contains_the_action_and_its_place_in_the_chain(open_writer: OpenWr
         "subject": "app",
         "key_id": "a1" * 16,
         "outcome": "allowed",
-        "after": EMPTY_HEAD.chain,
+        "after": EMPTY_AUDIT_LOG_HEAD.chain,
         "chain": first["chain"],
     }
     assert second["sequence"] == 2
-    assert audit.head == Head(2, second["chain"])
+    assert audit.head == AuditLogHead(2, second["chain"])
     audit.close()
 
 
@@ -83,7 +92,7 @@ def test_chain_continues_after_a_restart(open_writer: OpenWriter, log: Path, anc
         audit = open_writer()
         record(audit)
         if anchored:
-            audit.checkpoint()
+            audit.write_checkpoint()
         audit.close()
     assert audit.head.sequence == 9
     assert audit.warnings == []
@@ -104,7 +113,7 @@ def test_chain_continues_after_a_rotation(open_writer: OpenWriter, log: Path, tm
     packed = gzip.compress((tmp_path / "audit.log-20261123").read_bytes())
     (tmp_path / "audit.log-20261123").unlink()
     (tmp_path / "audit.log-20261123.gz").write_bytes(packed)
-    assert [path.name for path in find_log_files(log)] == ["audit.log-20261123.gz", "audit.log-20261124", "audit.log"]
+    assert [path.name for path in find_audit_log_files(log)] == ["audit.log-20261123.gz", "audit.log-20261124", "audit.log"]
     assert verify_log(log, ssod=audit.head) == []
     assert audit.head.sequence == 11
     audit.close()
@@ -136,7 +145,7 @@ def test_incomplete_line_is_removed_and_reported(open_writer: OpenWriter, log: P
     audit = open_writer()
     assert audit.warnings == [f"the audit log {log}: 17 bytes of a torn line were taken back"]
     record(audit)
-    assert read_actions(log) == ["encrypt"] * 3 + [LOG_TORN_ACTION] + ["encrypt"] * 3
+    assert read_actions(log) == ["encrypt"] * 3 + [AUDIT_ACTION_LOG_TORN] + ["encrypt"] * 3
     assert verify_log(log, ssod=audit.head) == []
     audit.close()
 
@@ -145,13 +154,13 @@ def test_lines_deleted_while_ssod_was_down_are_reported(open_writer: OpenWriter,
     """The numbers continue after the recorded end, so the gap is visible as long as the log exists."""
     audit = open_writer()
     record(audit, 5)
-    audit.checkpoint()
+    audit.write_checkpoint()
     audit.close()
     log.write_bytes(b"".join(log.read_bytes().splitlines(keepends=True)[:3]))
     audit = open_writer()
     record(audit)
     assert audit.warnings == [f"the audit log {log}: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5"]
-    assert read_actions(log)[3] == LOG_CUT_ACTION
+    assert read_actions(log)[3] == AUDIT_ACTION_LOG_CUT
     assert verify_log(log) == [
         "audit.log:4: before it lines 4 to 5 are missing",
         f"audit.log:4: ssod found lines missing: it ends with line 3, and {tmp_path / 'anchor'} knows of line 5",
@@ -162,7 +171,7 @@ def test_lines_deleted_while_ssod_was_down_are_reported(open_writer: OpenWriter,
 def test_deleted_log_is_reported_at_the_next_start(open_writer: OpenWriter, log: Path) -> None:
     audit = open_writer()
     record(audit)
-    audit.checkpoint()
+    audit.write_checkpoint()
     audit.close()
     log.unlink()
     audit = open_writer()
@@ -181,8 +190,8 @@ def test_missing_lines_are_found_by_the_record_in_the_database(open_writer: Open
     record(audit, 3)
     assert audit.verify_head(known, "the SSO database") is None
     assert audit.verify_head(audit.head, "the SSO database") is None
-    assert audit.verify_head(Head(5, "1" * 64), "the SSO database") is not None
-    said = audit.verify_head(Head(60, "1" * 64), "the SSO database")
+    assert audit.verify_head(AuditLogHead(5, "1" * 64), "the SSO database") is not None
+    said = audit.verify_head(AuditLogHead(60, "1" * 64), "the SSO database")
     assert said == f"the audit log {log}: it ends with line 6, and the SSO database knows of line 60"
     assert audit.head.sequence == 61
     assert verify_log(log)[1] == "audit.log:7: before it lines 7 to 60 are missing"
@@ -198,7 +207,7 @@ def test_unreadable_anchor_does_not_prevent_the_start(open_writer: OpenWriter, t
         audit.close()
     audit = open_writer()
     record(audit)
-    audit.checkpoint()
+    audit.write_checkpoint()
     assert audit.last_checkpoint == audit.head
     audit.close()
     assert open_writer().warnings == []
@@ -225,10 +234,10 @@ def test_log_deleted_while_ssod_runs_continues_in_a_new_file(open_writer: OpenWr
     record(audit)
     log.unlink()
     if by == "a look":
-        assert audit.check() is None
-        assert read_actions(log) == [LOG_CUT_ACTION]
+        assert audit.check_writable() is None
+        assert read_actions(log) == [AUDIT_ACTION_LOG_CUT]
     record(audit, 2)
-    assert read_actions(log) == [LOG_CUT_ACTION, "encrypt", "encrypt"]
+    assert read_actions(log) == [AUDIT_ACTION_LOG_CUT, "encrypt", "encrypt"]
     assert audit.warnings == [f"the audit log {log}: its file was deleted while ssod wrote to it, and ssod knows of line 3"]
     assert verify_log(log, ssod=audit.head) == [
         "audit.log:1: ssod found lines missing: its file was deleted while ssod wrote to it, and ssod knows of line 3",
@@ -244,15 +253,15 @@ def test_log_refuses_lines_while_its_directory_is_missing(tmp_path: Path) -> Non
     (folder / "audit.log").unlink()
     (folder / "audit.log.reserve").unlink()
     folder.rmdir()
-    trouble = audit.check()
+    trouble = audit.check_writable()
     assert trouble is not None
     assert trouble.blocks_requests
     with pytest.raises(AuditUnavailable, match="cannot be written: No such file"):
         record(audit, 1)
     folder.mkdir()
-    assert audit.check() is None
+    assert audit.check_writable() is None
     record(audit, 1)
-    assert read_actions(folder / "audit.log") == [LOG_CUT_ACTION, "encrypt"]
+    assert read_actions(folder / "audit.log") == [AUDIT_ACTION_LOG_CUT, "encrypt"]
     audit.close()
 
 
@@ -262,13 +271,13 @@ def test_check_writes_a_line_to_prove_that_the_log_works_again(open_writer: Open
     writable, audit._file._descriptor = audit._file._descriptor, os.open(log, os.O_RDONLY)
     with pytest.raises(AuditUnavailable):
         record(audit, 1)
-    trouble = audit.check()
+    trouble = audit.check_writable()
     assert trouble is not None
     assert trouble.blocks_requests
     os.close(audit._file._descriptor)
     audit._file._descriptor = writable
-    assert [audit.check(), audit.check()] == [None, None]
-    assert read_actions(log) == [RESUMED_ACTION]
+    assert [audit.check_writable(), audit.check_writable()] == [None, None]
+    assert read_actions(log) == [LOG_RESUMED_ACTION]
     audit.close()
 
 
@@ -276,19 +285,19 @@ def test_check_writes_a_line_to_prove_that_the_log_works_again(open_writer: Open
 def test_full_disk_is_reported_before_lines_are_refused(tmp_path: Path) -> None:
     """An idle server reports it too. The lines of simultaneous requests are either all in the file, or none is."""
     with small_disk(tmp_path / "disk") as disk:
-        audit = AuditWriter(str(disk / "audit.log"), tmp_path / "anchor", reserve=RELEASE_BYTES)
+        audit = AuditWriter(str(disk / "audit.log"), tmp_path / "anchor", reserve=RESERVE_RELEASE_STEP_BYTES)
         filler = fill_disk(disk)
         said = f"the audit log {disk}/audit.log has little space left: No space left on device"
-        assert audit.check() == AuditProblem(said, blocks_requests=False)
+        assert audit.check_writable() == AuditProblem(said, blocks_requests=False)
         for together in (3, 1):
             with pytest.raises(AuditUnavailable, match="No space left"):
                 while True:
-                    audit.write([new_line(CALL, "encrypt", "app") for _ in range(together)])
-        trouble = audit.check()
+                    audit.write([new_audit_line(CALL, "encrypt", "app") for _ in range(together)])
+        trouble = audit.check_writable()
         assert trouble is not None
         assert trouble.blocks_requests
         filler.unlink()
-        assert audit.check() is None
+        assert audit.check_writable() is None
         assert verify_log(disk / "audit.log", ssod=audit.head) == []
         audit.close()
 
@@ -316,7 +325,7 @@ def test_old_log_without_a_chain_continues_with_one(open_writer: OpenWriter, log
 
 
 def test_audit_line_is_one_line_of_json_with_its_chain_value() -> None:
-    content, chain = encode_line(AuditLine(1, 2, "t", "c", 'a"', "sübject\n", "", "allowed"), EMPTY_HEAD.chain)
+    content, chain = encode_audit_line(AuditLine(1, 2, "t", "c", 'a"', "sübject\n", "", "allowed"), EMPTY_AUDIT_LOG_HEAD.chain)
     assert content.count(b"\n") == 1
     assert json.loads(content)["chain"] == chain
 
@@ -368,5 +377,5 @@ def test_file_without_line_ends_is_read_in_small_pieces(open_writer: OpenWriter,
     assert checked == [
         f"{next(log.parent.glob('audit.log*')).name if compressed else log.name}:3: this line was not written by ssod"
     ]
-    assert [line.act for line in audit.recent_lines] == ["encrypt", "encrypt"] + ([] if compressed else [LOG_TORN_ACTION])
+    assert [line.act for line in audit.recent_lines] == ["encrypt", "encrypt"] + ([] if compressed else [AUDIT_ACTION_LOG_TORN])
     assert peak < 4 << 20

@@ -7,7 +7,7 @@ import re
 from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
 
-from ssod.cli.main import COMMANDS
+from ssod.cli.main import COMMAND_LOCATIONS
 
 
 def commands_by_group(help_text: str) -> dict[str, list[str]]:
@@ -18,7 +18,7 @@ def commands_by_group(help_text: str) -> dict[str, list[str]]:
 def test_help_lists_every_command_in_exactly_one_group(ssoctl: Ssoctl) -> None:
     groups = commands_by_group(ssoctl("--help").out)
     assert list(groups) == ["Daily use", "The master secret", "Servers", "Administration"]
-    assert sorted(name for names in groups.values() for name in names) == sorted(COMMANDS)
+    assert sorted(name for names in groups.values() for name in names) == sorted(COMMAND_LOCATIONS)
 
 
 def test_help_lists_the_common_commands_first(ssoctl: Ssoctl) -> None:

@@ -9,7 +9,7 @@ from fake_ssod import FakeSsod
 from ssoctl_harness import Ssoctl
 
 from ssod import __version__
-from ssod.cli.main import COMMANDS
+from ssod.cli.main import COMMAND_LOCATIONS
 
 
 def test_version_is_printed_without_asking_ssod(fake: FakeSsod, ssoctl: Ssoctl) -> None:
@@ -27,5 +27,5 @@ def test_status_does_not_load_database_or_cryptography_modules(ssoctl: Ssoctl) -
 def test_only_the_named_command_is_loaded(ssoctl: Ssoctl) -> None:
     probe = "import sys, ssod.cli.main as m; m.run(['--socket', '/absent', 'status']); print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", probe], env=ssoctl.environment, capture_output=True, text=True, check=True)
-    commands = {f"ssod.cli.{module}" for module, _attribute in COMMANDS.values()}
+    commands = {f"ssod.cli.{module}" for module, _attribute in COMMAND_LOCATIONS.values()}
     assert commands & set(result.stdout.split()) == {"ssod.cli.server.status"}

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from simulation import FakeClock
 
-from ssod.common.cache import ENTRY_BYTES, NAME_BYTES, Cache, CacheLimits, Key
+from ssod.common.cache import CACHE_BYTES_PER_KEY_NAME, CACHE_ENTRY_OVERHEAD_BYTES, Cache, CacheLimits, Key
 from ssod.common.change_feed import ChangeFeed
 from ssod.db.changes import Change
 from ssod.errors import ConfigNotFound, DatabaseUnavailable
@@ -20,7 +20,7 @@ from ssod.errors import ConfigNotFound, DatabaseUnavailable
 KEY: Key = ("app", ("in",))
 CHANGE = Change("config", "app", "in")
 # The size of a cached value with one name, without the value's own bytes.
-COST = ENTRY_BYTES + NAME_BYTES
+COST = CACHE_ENTRY_OVERHEAD_BYTES + CACHE_BYTES_PER_KEY_NAME
 
 
 class Store:
@@ -51,7 +51,7 @@ class Store:
         return load
 
     async def read(self, key: Key = KEY) -> tuple[bytes, datetime | None]:
-        return await self.cache.read(key, self.loader(key))
+        return await self.cache.get_or_load(key, self.loader(key))
 
 
 def async_test(scenario: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:
@@ -265,7 +265,7 @@ async def test_value_larger_than_the_cache_is_returned_but_not_cached() -> None:
 @async_test
 async def test_names_in_a_key_count_toward_the_size_of_the_cache() -> None:
     """For example, the key for a user with many groups has many names."""
-    store = Store(room=ENTRY_BYTES + 100 * NAME_BYTES)
+    store = Store(room=CACHE_ENTRY_OVERHEAD_BYTES + 100 * CACHE_BYTES_PER_KEY_NAME)
     store.feed.mark_connected()
     for number, kept in ((100, b""), (101, None)):
         key: Key = ("app", tuple(map(str, range(number))))

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from ssod.common.change_feed import MAX_HISTORY, ChangeFeed
+from ssod.common.change_feed import MAX_CHANGES_IN_HISTORY, ChangeFeed
 from ssod.db.changes import Change
 
 CHANGE = Change("config", "app", "in")
@@ -109,7 +109,7 @@ def test_a_cursor_that_is_too_old_is_lost() -> None:
 
     async def scenario(feed: ChangeFeed) -> None:
         cursor = feed.cursor
-        feed.publish([CHANGE] * MAX_HISTORY)
+        feed.publish([CHANGE] * MAX_CHANGES_IN_HISTORY)
         assert not feed.changes_since(cursor).lost
         feed.publish([CHANGE])
         assert feed.changes_since(cursor) == (feed.cursor, [], True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from simulation import FakeAudit, FakeClock
 
-from ssod.common.denial_log import RATE_BURST, RATE_INTERVAL, DenialLog
+from ssod.common.denial_log import DENIAL_SECONDS_PER_LINE, MAX_DENIAL_BURST_LINES, DenialLog
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.errors import ApplicationDisabled, Forbidden
@@ -33,17 +33,22 @@ def test_repeated_refusals_are_summarized_in_the_audit_log() -> None:
     denials = DenialLog(audit, clock)
     for _ in range(1000):
         denials.record(MALLORY, REFUSAL, "")
-    assert len(audit.lines) == RATE_BURST
+    assert len(audit.lines) == MAX_DENIAL_BURST_LINES
     denials.record(BOB, REFUSAL, "")
-    assert len(audit.lines) == RATE_BURST + 1
-    clock.seconds += RATE_INTERVAL
+    assert len(audit.lines) == MAX_DENIAL_BURST_LINES + 1
+    clock.seconds += DENIAL_SECONDS_PER_LINE
     for _ in range(2):
         denials.record(MALLORY, REFUSAL, "")
-    assert [line[3] for line in audit.lines[RATE_BURST + 1 :]] == [f"forbidden, and {1000 - RATE_BURST} more that are not noted"]
-    clock.seconds += RATE_INTERVAL * RATE_BURST
+    assert [line[3] for line in audit.lines[MAX_DENIAL_BURST_LINES + 1 :]] == [
+        f"forbidden, and {1000 - MAX_DENIAL_BURST_LINES} more that are not noted"
+    ]
+    clock.seconds += DENIAL_SECONDS_PER_LINE * MAX_DENIAL_BURST_LINES
     for _ in range(2):
         denials.record(MALLORY, REFUSAL, "")
-    assert [line[3] for line in audit.lines[RATE_BURST + 2 :]] == ["forbidden, and 1 more that are not noted", "forbidden"]
+    assert [line[3] for line in audit.lines[MAX_DENIAL_BURST_LINES + 2 :]] == [
+        "forbidden, and 1 more that are not noted",
+        "forbidden",
+    ]
 
 
 def test_full_audit_log_does_not_change_a_refusal() -> None:

@@ -7,7 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from ssod.core.access import RIGHTS, Caller, Grants, Role, check_principal, effective_roles, reject_joined_principals, require_right
+from ssod.core.access import (
+    ROLES_BY_RIGHT,
+    Caller,
+    Role,
+    RoleGrants,
+    check_principal,
+    effective_roles,
+    reject_joined_principals,
+    require_right,
+)
 from ssod.errors import Forbidden, InvalidValue
 
 # One letter for each role, in the order of Role: SSO administrator, affiliate administrator, application administrator, application
@@ -46,7 +55,7 @@ CELLS = [
     for role, letter in zip(Role, letters, strict=True)
 ]
 
-GRANTS = Grants(frozenset({"group:admins", "certificate:ops"}), frozenset({"group:affiliates"}), frozenset({"user:eve"}))
+GRANTS = RoleGrants(frozenset({"group:admins", "certificate:ops"}), frozenset({"group:affiliates"}), frozenset({"user:eve"}))
 
 
 def caller(*principals: str) -> Caller:
@@ -55,7 +64,7 @@ def caller(*principals: str) -> Caller:
 
 def test_expected_table_covers_every_action() -> None:
     """A new action must also be added to this table."""
-    assert RIGHTS.keys() == TABLE.keys()
+    assert ROLES_BY_RIGHT.keys() == TABLE.keys()
 
 
 @pytest.mark.parametrize(("act", "role", "allowed"), CELLS)
@@ -68,7 +77,7 @@ def test_role_allows_exactly_the_actions_in_the_table(act: str, role: Role, allo
         require_right(act, caller(), frozenset({role}), "something")
     assert "user:somebody" in refusal.value.detail
     assert "something" in refusal.value.detail
-    assert all((each in refusal.value.detail) == (each in RIGHTS[act]) for each in Role)
+    assert all((each in refusal.value.detail) == (each in ROLES_BY_RIGHT[act]) for each in Role)
 
 
 def test_documented_rights_match_the_code() -> None:
@@ -80,20 +89,20 @@ def test_documented_rights_match_the_code() -> None:
     assert head == ["act", *Role]
     assert {cell for row in rows for cell in row[1:]} == {"yes", ""}
     told = {act: {role for role, cell in zip(Role, cells, strict=True) if cell} for act, *cells in rows}
-    assert list(told.items()) == list(RIGHTS.items())
+    assert list(told.items()) == list(ROLES_BY_RIGHT.items())
 
 
-@pytest.mark.parametrize("act", RIGHTS)
+@pytest.mark.parametrize("act", ROLES_BY_RIGHT)
 def test_caller_without_a_role_is_refused_every_action(act: str) -> None:
     with pytest.raises(Forbidden):
         require_right(act, caller(), frozenset())
 
 
-@pytest.mark.parametrize("act", RIGHTS)
+@pytest.mark.parametrize("act", ROLES_BY_RIGHT)
 def test_caller_with_several_roles_has_the_rights_of_all_of_them(act: str) -> None:
     for size in range(1, len(Role) + 1):
         for held in itertools.combinations(Role, size):
-            allowed = bool(set(held) & RIGHTS[act])
+            allowed = bool(set(held) & ROLES_BY_RIGHT[act])
             try:
                 require_right(act, caller(), frozenset(held))
                 assert allowed
@@ -165,5 +174,5 @@ def test_several_principals_in_one_text_are_refused(joined: str) -> None:
 def test_certificate_names_are_case_insensitive(granted: str, shown: str) -> None:
     """The name is a DNS name, so upper and lower case do not matter. They do for Unix users and groups."""
     caller = Caller(f"certificate:{shown}", frozenset({f"certificate:{shown}"}))
-    assert effective_roles(caller, Grants(), users=[f"certificate:{granted}"]) == {Role.APPLICATION_USER}
-    assert effective_roles(Caller("user:a", frozenset({"user:a"})), Grants(), users=["user:A"]) == frozenset()
+    assert effective_roles(caller, RoleGrants(), users=[f"certificate:{granted}"]) == {Role.APPLICATION_USER}
+    assert effective_roles(Caller("user:a", frozenset({"user:a"})), RoleGrants(), users=["user:A"]) == frozenset()

@@ -9,35 +9,43 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ssod.core.audit import EMPTY_HEAD, AuditLine, ChainVerifier, Head, chain_hash, encode_line, parse_line
+from ssod.core.audit import (
+    EMPTY_AUDIT_LOG_HEAD,
+    AuditChainVerifier,
+    AuditLine,
+    AuditLogHead,
+    audit_chain_hash,
+    encode_audit_line,
+    parse_audit_line,
+)
 
 COUNT = 12
 
 
-def make(count: int = COUNT, first: int = 1, before: str = EMPTY_HEAD.chain) -> list[bytes]:
+def make(count: int = COUNT, first: int = 1, before: str = EMPTY_AUDIT_LOG_HEAD.chain) -> list[bytes]:
     lines = []
     for sequence in range(first, first + count):
         line = AuditLine(sequence, 1_000 + sequence, f"t-{sequence}", "user:alice", "decrypt", "app", "a1" * 16, "allowed")
         if sequence == first:
             line.after = before
-        content, before = encode_line(line, before)
+        content, before = encode_audit_line(line, before)
         lines.append(content[:-1])
     return lines
 
 
 GOOD = make()
-ENTRIES = [entry for raw in GOOD if (entry := parse_line(raw))]
+ENTRIES = [entry for raw in GOOD if (entry := parse_audit_line(raw))]
 
 
-def check(lines: list[bytes], **anchors: Head) -> list[str]:
-    checker = ChainVerifier(anchors)
+def check(lines: list[bytes], **anchors: AuditLogHead) -> list[str]:
+    checker = AuditChainVerifier(anchors)
     return [
         finding for number, raw in enumerate(lines, 1) for finding in checker.check_line(str(number), raw)
-    ] + checker.check_end()
+    ] + checker.check_end_against_anchors()
 
 
 def forge(sequence: int, before: str, subject: str = "forged") -> bytes:
-    return encode_line(AuditLine(sequence, 1, "t", "user:mallory", "decrypt", subject, "", "allowed"), before)[0][:-1]
+    return encode_audit_line(AuditLine(sequence, 1, "t", "user:mallory", "decrypt", subject, "", "allowed"), before)[0][:-1]
 
 
 def test_intact_log_passes_the_check() -> None:
@@ -116,9 +124,9 @@ def test_missing_end_is_found_by_every_later_anchor() -> None:
 
 def test_rewritten_log_is_found_by_an_anchor() -> None:
     """All its chain values fit together, but one differs from the value in the anchor."""
-    anew = [forge(1, EMPTY_HEAD.chain)]
+    anew = [forge(1, EMPTY_AUDIT_LOG_HEAD.chain)]
     while len(anew) < COUNT:
-        last = parse_line(anew[-1])
+        last = parse_audit_line(anew[-1])
         assert last is not None
         anew.append(forge(last.head.sequence + 1, last.chain))
     assert check(anew) == []
@@ -142,7 +150,7 @@ def test_invalid_line_is_reported_and_the_rest_still_checked(junk: bytes) -> Non
 @given(st.lists(st.one_of(st.binary(max_size=300), st.sampled_from(GOOD)), max_size=20))
 def test_check_raises_no_exception_for_any_input(lines: list[bytes]) -> None:
     """For any bytes, the check returns messages and raises no exception."""
-    assert all(isinstance(finding, str) for finding in check(lines, ssod=Head(3, "0" * 64)))
+    assert all(isinstance(finding, str) for finding in check(lines, ssod=AuditLogHead(3, "0" * 64)))
 
 
 @given(st.integers(0, COUNT - 1), st.data())
@@ -156,4 +164,4 @@ def test_any_changed_byte_is_found(at: int, data: st.DataObject) -> None:
 
 
 def test_chain_value_is_a_hash_of_the_previous_value_and_the_line() -> None:
-    assert chain_hash("0" * 64, b"{") == hashlib.sha256(b"0" * 64 + b"{").hexdigest()
+    assert audit_chain_hash("0" * 64, b"{") == hashlib.sha256(b"0" * 64 + b"{").hexdigest()

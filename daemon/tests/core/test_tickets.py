@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from ssod.core import tickets
 from ssod.core.access import Caller
-from ssod.core.tickets import MAX_CLOCK_SKEW, Ticket
+from ssod.core.tickets import MAX_TICKET_CLOCK_SKEW_SECONDS, Ticket
 from ssod.errors import TicketRejected
 
 NOW = 1_000_000
@@ -20,7 +20,7 @@ TICKET = Ticket(bytes(16), "s1", "user:alice", ["group:staff", "user:alice"], NO
 
 
 def test_ticket_matches_the_specification() -> None:
-    assert json.loads(tickets.encode(TICKET)) == {
+    assert json.loads(tickets.encode_ticket(TICKET)) == {
         "id": "AAAAAAAAAAAAAAAAAAAAAA==",
         "server": "s1",
         "caller": "user:alice",
@@ -28,16 +28,16 @@ def test_ticket_matches_the_specification() -> None:
         "issued_at": NOW,
         "expires_at": NOW + 120,
     }
-    assert tickets.decode(tickets.encode(TICKET)) == TICKET
-    assert tickets.ticket_place("app") == ("app", "ticket", "", "")
+    assert tickets.decode_ticket(tickets.encode_ticket(TICKET)) == TICKET
+    assert tickets.ticket_ciphertext_place("app") == ("app", "ticket", "", "")
     assert TICKET.holder == Caller("user:alice", frozenset({"group:staff", "user:alice"}))
 
 
-@pytest.mark.parametrize("now", [NOW - MAX_CLOCK_SKEW, NOW, NOW + 119.9])
+@pytest.mark.parametrize("now", [NOW - MAX_TICKET_CLOCK_SKEW_SECONDS, NOW, NOW + 119.9])
 def test_ticket_is_accepted_until_it_expires(now: float) -> None:
-    tickets.validate(TICKET, now, None, validated=False)
-    tickets.validate(TICKET, now, "user:alice", validated=True)
-    tickets.validate(TICKET, now, "user:alice", validated=False)
+    tickets.validate_ticket(TICKET, now, None, validated=False)
+    tickets.validate_ticket(TICKET, now, "user:alice", validated=True)
+    tickets.validate_ticket(TICKET, now, "user:alice", validated=False)
 
 
 @pytest.mark.parametrize(
@@ -45,7 +45,7 @@ def test_ticket_is_accepted_until_it_expires(now: float) -> None:
     [
         (NOW + 120, None, False, "expired, 0 s ago"),
         (NOW + 500, "user:alice", True, "expired, 380 s ago"),
-        (NOW - MAX_CLOCK_SKEW - 1, None, False, "not yet valid"),
+        (NOW - MAX_TICKET_CLOCK_SKEW_SECONDS - 1, None, False, "not yet valid"),
         (NOW, None, True, "no sender was named"),
         (NOW, "user:bob", True, "not issued to this sender"),
         (NOW, "user:bob", False, "not issued to this sender"),
@@ -55,7 +55,7 @@ def test_ticket_is_accepted_until_it_expires(now: float) -> None:
 )
 def test_invalid_ticket_is_rejected_with_the_reason(now: float, sender: str | None, validated: bool, reason: str) -> None:
     with pytest.raises(TicketRejected, match=reason):
-        tickets.validate(TICKET, now, sender, validated=validated)
+        tickets.validate_ticket(TICKET, now, sender, validated=validated)
 
 
 @pytest.mark.parametrize(
@@ -64,10 +64,10 @@ def test_invalid_ticket_is_rejected_with_the_reason(now: float, sender: str | No
 )
 def test_ticket_from_another_version_is_rejected(change: dict[str, object]) -> None:
     with pytest.raises(TicketRejected, match="another version"):
-        tickets.decode(msgspec.json.encode(json.loads(tickets.encode(TICKET)) | change))
+        tickets.decode_ticket(msgspec.json.encode(json.loads(tickets.encode_ticket(TICKET)) | change))
 
 
 @given(st.binary(max_size=100))
 def test_any_plaintext_is_read_as_a_ticket_or_rejected(plaintext: bytes) -> None:
     with suppress(TicketRejected):
-        tickets.decode(plaintext)
+        tickets.decode_ticket(plaintext)

@@ -12,11 +12,11 @@ from waiting import LIMIT
 from ssod.access.authorizer import Authorizer
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.daemon.change_dispatcher import RETRY_DELAY, ChangeDispatcher
+from ssod.daemon.change_dispatcher import DATABASE_RETRY_DELAY, ChangeDispatcher
 from ssod.daemon.pollers import DatabasePoller
 from ssod.db.changes import Change
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable
 
 
@@ -90,7 +90,7 @@ def create_poller(dispatcher: ChangeDispatcher, database: Database, *, reachable
 
     node = SimpleNamespace(is_attached=False, mastership=None, state=SimpleNamespace(database_error=None, refresh_interval=0))
     ha: Any = SimpleNamespace(node=node, node_sync=SimpleNamespace(sync=sync))
-    keyring_poller: Any = SimpleNamespace(retarget=lambda: None)
+    keyring_poller: Any = SimpleNamespace(switch_if_master_changed=lambda: None)
     return DatabasePoller(ha, cast("Authorizer", FakeAuthorizer([])), keyring_poller, database, dispatcher)
 
 
@@ -98,13 +98,13 @@ def test_no_connection_is_tried_until_the_poller_reaches_the_database(tmp_path: 
     """Each attempt would take CPU time from a database that is recovering."""
 
     async def scenario() -> None:
-        database = Database(connect(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
+        database = Database(create_database_engine(f"postgresql+psycopg://ssod@/sso?host={tmp_path}"))
         reads = cast("Authorizer", FakeAuthorizer([DatabaseUnavailable("gone")]))
         dispatcher = ChangeDispatcher(database, ChangeFeed(lambda: "a"), reads, BlockingExecutor(1), asyncio.Event())
         await create_poller(dispatcher, database, reachable=False).poll()
         dispatcher.invalidate_access()
         attempts = [asyncio.create_task(dispatcher.listen()), asyncio.create_task(dispatcher.reload_access())]
-        ended, _ = await asyncio.wait(attempts, timeout=2 * RETRY_DELAY)
+        ended, _ = await asyncio.wait(attempts, timeout=2 * DATABASE_RETRY_DELAY)
         assert not ended
         await create_poller(dispatcher, database, reachable=True).poll()
         await asyncio.wait_for(asyncio.gather(*attempts), LIMIT)

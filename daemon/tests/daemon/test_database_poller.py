@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from ssod.core.ha.state import Mastership
-from ssod.daemon.pollers import POLL_INTERVAL_LISTENING, POLL_INTERVAL_MASTER, DatabasePoller
+from ssod.daemon.pollers import DB_POLL_INTERVAL_LISTENING, DB_POLL_INTERVAL_MASTER, DatabasePoller
 
 
 class PollerHarness:
@@ -23,9 +23,9 @@ class PollerHarness:
         parts: list[Any] = [
             SimpleNamespace(node=self.node, node_sync=SimpleNamespace(sync=self.sync)),
             None,
-            SimpleNamespace(retarget=self.retargeted.set),
+            SimpleNamespace(switch_if_master_changed=self.retargeted.set),
             SimpleNamespace(close_connections=lambda before: None, replace_connections=lambda: None),
-            SimpleNamespace(environment_changed=asyncio.Event(), set_database_state=lambda reachable: None, is_listening=True),
+            SimpleNamespace(environment_changed=asyncio.Event(), set_database_reachable=lambda reachable: None, is_listening=True),
         ]
         self.poller = DatabasePoller(*parts)
 
@@ -64,6 +64,6 @@ def test_server_that_becomes_the_master_between_two_reads_confirms_in_time() -> 
         (await server.reads.get()).set()
         await server.retargeted.wait()
         server.node.mastership = Mastership.ACTIVE
-        await asyncio.wait_for(polling, (POLL_INTERVAL_MASTER + POLL_INTERVAL_LISTENING) / 2)
+        await asyncio.wait_for(polling, (DB_POLL_INTERVAL_MASTER + DB_POLL_INTERVAL_LISTENING) / 2)
 
     asyncio.run(scenario())

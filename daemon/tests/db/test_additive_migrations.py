@@ -9,7 +9,7 @@ import pytest
 from alembic.script import ScriptDirectory
 from sqlalchemy import Engine, inspect
 
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.migrations import OLDEST_TOLERATED, _config, upgrade
 
 REVISIONS = [script.revision for script in ScriptDirectory.from_config(_config()).walk_revisions()][::-1]
@@ -53,7 +53,7 @@ def find_incompatibilities(before: Schema, after: Schema) -> list[str]:
 
 
 def incompatibilities_of(url: str, before: str, after: str) -> list[str]:
-    engine = connect(url)
+    engine = create_database_engine(url)
     try:
         upgrade(engine, before)
         old = read_schema(engine)

@@ -13,10 +13,10 @@ from waiting import LIMIT
 from ssod.access.repository import AccessRepository
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.applications.repository import ApplicationRepository
-from ssod.db.changes import APPLICATION_KINDS, MAX_CHANGES, Change, announce, decode_changes
+from ssod.db.changes import APPLICATION_CHANGE_KINDS, MAX_ANNOUNCED_CHANGES, Change, announce_changes, decode_changes
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository, ServerRepository
-from ssod.db.records import Application, Certificate, ConfigRecord, KeyRecord, Mapping, MappingChange, UnitCredential
+from ssod.db.records import Application, Certificate, ConfigRecord, Mapping, MappingChange, MasterKeyRecord, UnitCredential
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
 from ssod.unit_credentials.repository import UnitCredentialRepository
@@ -30,14 +30,14 @@ CHANGE = Change("config", "sftp", "in/ü")
 def announced_changes(database: Database) -> list[Change]:
     """The changes that are reported to this process."""
     changes: list[Change] = []
-    database.subscribe(lambda announced: changes.extend(announced.changes))
+    database.subscribe_to_commits(lambda announced: changes.extend(announced.changes))
     return changes
 
 
 def test_process_is_notified_of_its_own_committed_change(database: Database, announced_changes: list[Change]) -> None:
     """The notification comes after the commit, and not before."""
     with database.transaction() as connection:
-        announce(connection, CHANGE)
+        announce_changes(connection, CHANGE)
         assert announced_changes == []
     assert announced_changes == [CHANGE]
 
@@ -45,7 +45,7 @@ def test_process_is_notified_of_its_own_committed_change(database: Database, ann
 def test_rolled_back_change_is_not_reported(database: Database, announced_changes: list[Change]) -> None:
     """The next transaction on the same connection does not report it either."""
     with pytest.raises(ZeroDivisionError), database.transaction() as connection:
-        announce(connection, CHANGE)
+        announce_changes(connection, CHANGE)
         raise ZeroDivisionError
     with database.transaction():
         pass
@@ -55,7 +55,9 @@ def test_rolled_back_change_is_not_reported(database: Database, announced_change
 def test_many_changes_are_reported_as_one_for_each_application(database: Database, announced_changes: list[Change]) -> None:
     """So loading many mappings does not wake waiting clients a thousand times."""
     with database.transaction() as connection:
-        announce(connection, *(Change("mapping", f"a{number % 2}", f"user:{number}") for number in range(MAX_CHANGES + 1)))
+        announce_changes(
+            connection, *(Change("mapping", f"a{number % 2}", f"user:{number}") for number in range(MAX_ANNOUNCED_CHANGES + 1))
+        )
     assert announced_changes == [Change("mapping", "a0"), Change("mapping", "a1")]
 
 
@@ -63,15 +65,15 @@ def test_every_write_reports_what_it_changed(database: Database, announced_chang
     """Every cached copy needs these notifications. A write without a change reports nothing."""
     environment, standing = EnvironmentRepository(database), AccessRepository(database)
     applications, mappings, units = ApplicationRepository(database), MappingRepository(database), UnitCredentialRepository(database)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     servers, certificates = ServerRepository(database), CertificateRepository(database)
     shown = Certificate("s1", "ab" * 32, "1f", NOW + timedelta(days=1))
     store = Application("store", "", "", False, (), (), (Field("a"), Field("b")), 0)
     people = store._replace(name="people", type=ApplicationType.INDIVIDUAL)
     grant = UnitCredential("job.service", "key", "store", "in", "a")
     mapping = MappingChange(Mapping("user:u", "x", 0, False, False, 0, NOW, {"a": KEY}), {"a": b"e"})
-    everything = [Change(kind, "store") for kind in APPLICATION_KINDS]
+    everything = [Change(kind, "store") for kind in APPLICATION_CHANGE_KINDS]
     writes: list[tuple[Callable[[], object], list[Change]]] = [
         (lambda: applications.put(store, None), [Change("application", "store")]),
         (lambda: applications.put(store, None), []),
@@ -92,12 +94,12 @@ def test_every_write_reports_what_it_changed(database: Database, announced_chang
         (lambda: applications.put(store._replace(fields=(Field("a"),)), None), [*everything, Change("application", "store")]),
         (lambda: applications.delete_config("store", "in"), [Change("config", "store", "in")]),
         (lambda: applications.delete("store", with_data=True), [*everything, Change("application", "store")]),
-        (lambda: standing.put_members("sso_auditor", ["group:g"]), [Change("role", "", "sso_auditor")]),
-        (lambda: standing.set_disabled(NOW), [Change("sso")]),
+        (lambda: standing.replace_role_members("sso_auditor", ["group:g"]), [Change("role", "", "sso_auditor")]),
+        (lambda: standing.set_sso_disabled(NOW), [Change("sso")]),
         (lambda: servers.enrol("s1", "s1:1", False, NOW), [Change("environment")]),
         (lambda: certificates.record(shown, NOW), []),
         (lambda: servers.remove("s1", NOW), [Change("certificate", name="s1"), Change("environment")]),
-        (lambda: certificates.restore(shown.name, shown.key, {}), [Change("certificate", name="s1")]),
+        (lambda: certificates.cancel_revocation(shown.name, shown.key, {}), [Change("certificate", name="s1")]),
         (lambda: certificates.revoke(shown, NOW), [Change("certificate", name="s1")]),
     ]
     for number, (write, expected) in enumerate(writes):
@@ -115,6 +117,6 @@ def test_postgresql_notifies_listeners(database: Database, open_database: Callab
         listener.execute("LISTEN ssod")
         listener.commit()
         with database.transaction() as writing:
-            announce(writing, CHANGE, CHANGE, Change("sso"))
+            announce_changes(writing, CHANGE, CHANGE, Change("sso"))
         payloads = [notify.payload for notify in listener.notifies(timeout=LIMIT, stop_after=2)]
     assert decode_changes(payloads) == [CHANGE, Change("sso")]

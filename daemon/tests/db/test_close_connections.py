@@ -12,9 +12,9 @@ import pytest
 from db_connect import connect_with_long_timeouts
 from postgres import Postgres
 
-from ssod.db.change_listener import ListenerDisconnected, PostgresListener
+from ssod.db.change_listener import ChangesMissed, PostgresChangeListener
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 
 # ALIVE connections are closed while MADE others are opened. That takes a while. PostgreSQL allows only 100 connections.
 ALIVE, MADE = 60, 40
@@ -32,22 +32,22 @@ def database(postgres: Postgres) -> Iterator[Database]:
 
 
 @pytest.fixture
-def listeners(database: Database) -> Iterator[list[PostgresListener]]:
+def listeners(database: Database) -> Iterator[list[PostgresChangeListener]]:
     """Each has its own connection."""
-    made = [PostgresListener(database) for _ in range(ALIVE)]
+    made = [PostgresChangeListener(database) for _ in range(ALIVE)]
     yield made
     for line in made:
         line.close()
 
 
-def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, listeners: list[PostgresListener]) -> None:
+def test_connections_can_be_opened_while_older_ones_are_closed(database: Database, listeners: list[PostgresChangeListener]) -> None:
     """Neither thread fails. All older connections are closed, and no new one."""
     failed: list[Exception] = []
 
     def make() -> None:
         try:
             for _ in range(MADE):
-                PostgresListener(database).close()
+                PostgresChangeListener(database).close()
         except Exception as error:
             failed.append(error)
 
@@ -62,7 +62,7 @@ def test_connections_can_be_opened_while_older_ones_are_closed(database: Databas
     assert failed == []
     database.close_connections(before)
     for line in listeners:
-        with pytest.raises(ListenerDisconnected):
+        with pytest.raises(ChangesMissed):
             line.receive()
 
 
@@ -70,8 +70,8 @@ def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgr
     """An event loop may report a broken connection only once. If the reader then read only the last message, it would never notice
     the loss.
     """
-    database = Database(connect(postgres.scratch_url()))
-    line = PostgresListener(database)
+    database = Database(create_database_engine(postgres.scratch_url()))
+    line = PostgresChangeListener(database)
     end_those_who_listen = """
         SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE query LIKE 'LISTEN%%' AND datname = current_database()
     """
@@ -80,7 +80,7 @@ def test_reader_notices_a_lost_connection_with_the_last_message(postgres: Postgr
     ended = select.poll()
     ended.register(line.descriptor(), select.POLLHUP)
     assert ended.poll(10_000)
-    with pytest.raises(ListenerDisconnected):
+    with pytest.raises(ChangesMissed):
         line.receive()
     line.close()
     database.dispose()

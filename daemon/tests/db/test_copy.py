@@ -13,11 +13,11 @@ from sqlalchemy import Column, Engine, Table, delete, insert, inspect, select, t
 
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
-from ssod.db.copy import BATCH_ROWS, copy_database
-from ssod.db.engine import connect
+from ssod.db.copy import COPY_BATCH_ROWS, copy_database
+from ssod.db.engine import create_database_engine
 from ssod.db.migrations import upgrade
-from ssod.db.schema_version import read_version
-from ssod.errors import RestoreRefused, SchemaRefused
+from ssod.db.schema_version import read_stored_schema_version
+from ssod.errors import DatabaseSchemaRefused, RestoreRefused
 
 BEGAN = datetime(2026, 7, 1, 12, 30, 15, 123456, tzinfo=UTC)
 
@@ -45,7 +45,7 @@ def fill(engine: Engine) -> None:
     with engine.begin() as connection:
         for table in t.metadata.sorted_tables:
             connection.execute(delete(table))
-            numbers = range(1 if "one" in table.c else 2 * BATCH_ROWS + 1)
+            numbers = range(1 if "one" in table.c else 2 * COPY_BATCH_ROWS + 1)
             connection.execute(insert(table), [{each.name: value(each, number) for each in table.c} for number in numbers])
         connection.execute(update(t.environment).values(roster="of the old database"))
 
@@ -58,7 +58,7 @@ def rows(engine: Engine, table: Table) -> list[tuple[object, ...]]:
 
 @pytest.fixture
 def old(tmp_path: Path) -> Iterator[Engine]:
-    engine = connect(f"sqlite:///{tmp_path}/sso.db")
+    engine = create_database_engine(f"sqlite:///{tmp_path}/sso.db")
     yield engine
     engine.dispose()
 
@@ -66,7 +66,7 @@ def old(tmp_path: Path) -> Iterator[Engine]:
 @pytest.fixture
 def new(postgres: Postgres) -> Iterator[Engine]:
     """The target database. Like many hosts, it has a time zone other than UTC."""
-    engine = connect(f"{postgres.scratch_url()}&options=-c%20timezone%3DAsia/Tokyo", no_timeouts=True)
+    engine = create_database_engine(f"{postgres.scratch_url()}&options=-c%20timezone%3DAsia/Tokyo", no_timeouts=True)
     yield engine
     engine.dispose()
 
@@ -79,7 +79,7 @@ def test_copy_has_the_same_rows_in_every_table(old: Engine, new: Engine) -> None
         if table is not t.tolerance:
             assert rows(new, table) == rows(old, table), table.name
     with new.connect() as connection:
-        assert read_version(connection).revision == t.REVISION
+        assert read_stored_schema_version(connection).revision == t.REVISION
     assert inspect(new).get_sequence_names() == [], "a copy would have to set the next number of a sequence"
 
 
@@ -101,13 +101,13 @@ def test_copy_refuses_a_database_that_has_tables(old: Engine, new: Engine) -> No
 
 
 def test_copy_refuses_other_files_and_newer_schemas(old: Engine, new: Engine) -> None:
-    with pytest.raises(SchemaRefused, match="not an SSO database"):
+    with pytest.raises(DatabaseSchemaRefused, match="not an SSO database"):
         copy_database(old, new)
     upgrade(old)
     with old.begin() as connection:
         connection.execute(text("UPDATE alembic_version SET version_num = '9999'"))
         connection.execute(text("UPDATE tolerance SET version = '99.1'"))
-    with pytest.raises(SchemaRefused, match="schema 9999") as refused:
+    with pytest.raises(DatabaseSchemaRefused, match="schema 9999") as refused:
         copy_database(old, new)
     assert refused.value.next_step == "use the ssoctl of ssod 99.1"
 

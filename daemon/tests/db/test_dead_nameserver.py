@@ -14,7 +14,7 @@ from pki import Authority
 from postgres import Postgres
 
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import migrate
 
@@ -40,7 +40,9 @@ def test_restarted_database_is_reached_at_its_last_known_address(
         local = cluster.url() + f"&port={cluster.port}"
         migrate(local)
         name, ca = local.partition("@/")[2].partition("?")[0], authority.write(tmp_path / "ca.pem")
-        database = Database(connect(f"postgresql+psycopg://ssod@db:{cluster.port}/{name}?sslmode=verify-full&sslrootcert={ca}"))
+        database = Database(
+            create_database_engine(f"postgresql+psycopg://ssod@db:{cluster.port}/{name}?sslmode=verify-full&sslrootcert={ca}")
+        )
         quick.clear()
         threading.Timer(1.5, quick.set).start()  # the first lookup succeeds after this time
         before = EnvironmentRepository(database).read()

@@ -15,9 +15,9 @@ from db_connect import connect_with_long_timeouts
 from postgres import Postgres
 from sqlalchemy import text
 
-from ssod.core.ha.lease import Instance
+from ssod.core.ha.lease import DaemonInstance
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository, ServerRepository
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -31,7 +31,7 @@ def instance(url: str) -> Iterator[Open]:
     with ExitStack() as stack:
 
         def begin(name: str, before: str | None = None) -> EnvironmentRepository:
-            database = Database(connect_with_long_timeouts(url), Instance(name, before))
+            database = Database(connect_with_long_timeouts(url), DaemonInstance(name, before))
             stack.callback(database.dispose)
             return EnvironmentRepository(database)
 
@@ -41,65 +41,65 @@ def instance(url: str) -> Iterator[Open]:
 def test_clone_of_the_master_cannot_confirm_itself(instance: Open) -> None:
     """This holds before the master's first confirmation, and afterwards."""
     original, clone = instance("original"), instance("clone")
-    original.activate("m1", 0, None)
-    assert clone.confirm("m1", 1) is None
-    assert original.confirm("m1", 1) is not None
-    assert clone.confirm("m1", 1) is None
+    original.activate_master("m1", 0, None)
+    assert clone.confirm_mastership("m1", 1) is None
+    assert original.confirm_mastership("m1", 1) is not None
+    assert clone.confirm_mastership("m1", 1) is None
     assert clone.read().holder.id == "original"
 
 
 def test_restarted_master_keeps_its_role(instance: Open) -> None:
     """The earlier process has ended, so it cannot come back."""
     first, second = instance("first"), instance("second", "first")
-    first.activate("m1", 0, None)
-    first.confirm("m1", 1)
-    assert second.confirm("m1", 1) is not None
-    assert first.confirm("m1", 1) is None
+    first.activate_master("m1", 0, None)
+    first.confirm_mastership("m1", 1)
+    assert second.confirm_mastership("m1", 1) is not None
+    assert first.confirm_mastership("m1", 1) is None
 
 
 def test_only_one_of_many_clones_replaces_a_silent_master(instance: Open) -> None:
     """All have seen the same last confirmation, and the first write changes it."""
     original = instance("original")
-    original.activate("m1", 0, None)
-    original.confirm("m1", 1)
+    original.activate_master("m1", 0, None)
+    original.confirm_mastership("m1", 1)
     seen = original.read().holder
     others = [instance(f"clone{number}") for number in range(5)]
-    outcomes = run_concurrently([partial(each.confirm, "m1", 1, seen) for each in others])
+    outcomes = run_concurrently([partial(each.confirm_mastership, "m1", 1, seen) for each in others])
     assert len([each for each in outcomes if each is not None]) == 1
 
 
 def test_another_process_can_replace_a_master_that_has_stepped_down(instance: Open) -> None:
     """There is no confirmation to wait for."""
     original, other = instance("original"), instance("other")
-    original.activate("m1", 0, None)
-    original.record_step_down(1, original.confirm("m1", 1))
+    original.activate_master("m1", 0, None)
+    original.record_step_down(1, original.confirm_mastership("m1", 1))
     free = other.read().holder
     assert free.confirmed_at is None
-    assert other.confirm("m1", 1, free) is not None
+    assert other.confirm_mastership("m1", 1, free) is not None
 
 
 def test_master_of_an_older_version_is_not_replaced_at_once(instance: Open, url: str) -> None:
     """An older ssod writes the time of its confirmation, but not its identity. So it may still be active. It can be replaced only
     if this time stays the same.
     """
-    engine = connect(url)
+    engine = create_database_engine(url)
     with engine.begin() as connection:
         connection.execute(text("UPDATE environment SET master = 'm1', epoch = 1, confirmed_at = 1, confirmed_epoch = 1"))
     engine.dispose()
     new = instance("new", "before")
-    assert new.confirm("m1", 1) is None
+    assert new.confirm_mastership("m1", 1) is None
     found = new.read().holder
     assert (found.id, found.confirmed_at) == (None, 1)
-    assert new.confirm("m1", 1, found) is not None
+    assert new.confirm_mastership("m1", 1, found) is not None
 
 
 def test_confirmation_changes_only_its_time(instance: Open) -> None:
     """This matters because it is written every two seconds."""
     original = instance("original")
-    original.activate("m1", 0, None)
-    original.confirm("m1", 1)
+    original.activate_master("m1", 0, None)
+    original.confirm_mastership("m1", 1)
     before = original.read()
-    again = original.confirm("m1", 1)
+    again = original.confirm_mastership("m1", 1)
     after = original.read()
     assert before.holder.confirmed_at != again == after.holder.confirmed_at
     assert before[:6] == after[:6]
@@ -108,10 +108,10 @@ def test_confirmation_changes_only_its_time(instance: Open) -> None:
 def test_master_learns_of_a_rival_for_its_role(instance: Open) -> None:
     """The rival is reported only while it wants the same role."""
     original, clone = instance("original"), instance("clone")
-    original.activate("m1", 0, None)
-    clone.record_rival("m1", 9)
+    original.activate_master("m1", 0, None)
+    clone.record_rival_master("m1", 9)
     assert original.read().rival is None
-    clone.record_rival("m1", 1)
+    clone.record_rival_master("m1", 1)
     rival = original.read().rival
     assert rival is not None
     assert rival.id == "clone"
@@ -123,15 +123,15 @@ def test_master_can_confirm_itself_while_another_table_is_locked(postgres: Postg
     """The confirmation waits only for its own row."""
     url = postgres.url()
     create_schema(url)
-    database = Database(connect(url))
+    database = Database(create_database_engine(url))
     environment = EnvironmentRepository(database)
-    environment.activate("m1", 0, None)
+    environment.activate_master("m1", 0, None)
     with psycopg.connect(host=str(postgres.directory), dbname=database.engine.url.database, user="ssod") as other:
         other.execute(f"LOCK TABLE {table} IN ACCESS EXCLUSIVE MODE")  # type: ignore[call-overload]
-        assert environment.confirm("m1", 1) is not None
+        assert environment.confirm_mastership("m1", 1) is not None
         # The same holds if another writer has locked the environment's row and waits for that table.
         writing = run_concurrently(
-            [partial(ServerRepository(database).enrol, "s1", "s1:1", False, NOW), partial(environment.confirm, "m1", 1)]
+            [partial(ServerRepository(database).enrol, "s1", "s1:1", False, NOW), partial(environment.confirm_mastership, "m1", 1)]
         )
         assert isinstance(writing[1], float)
     database.dispose()
@@ -141,7 +141,7 @@ def test_master_can_confirm_itself_while_another_table_is_locked(postgres: Postg
 def test_master_cannot_confirm_another_epoch(database: Database, epoch: int) -> None:
     """The same server is the master of epoch 2, so only the epoch differs."""
     environment = EnvironmentRepository(database)
-    environment.activate("m2", 0, None)
-    assert environment.activate("m1", 1, None) == 2
-    assert environment.confirm("m1", epoch) is None
-    assert environment.confirm("m1", 2) is not None
+    environment.activate_master("m2", 0, None)
+    assert environment.activate_master("m1", 1, None) == 2
+    assert environment.confirm_mastership("m1", epoch) is None
+    assert environment.confirm_mastership("m1", 2) is not None

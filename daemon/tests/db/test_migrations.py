@@ -17,12 +17,12 @@ from sqlalchemy import text, update
 
 from ssod import __version__
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import OLDEST_TOLERATED, is_pending, migrate, upgrade
 from ssod.db.schema import REVISION, metadata, tolerance
-from ssod.db.schema_version import SchemaVersion, find_incompatibility
-from ssod.errors import SchemaRefused
+from ssod.db.schema_version import SchemaVersion, find_schema_incompatibility
+from ssod.errors import DatabaseSchemaRefused
 
 
 def test_empty_database_is_migrated_only_once(empty_url: str) -> None:
@@ -55,7 +55,7 @@ def test_database_reports_its_schema_version(empty_url: str) -> None:
     """An empty database has no revision. A migrated one has the code's revision, the oldest compatible version, and the version
     that migrated it.
     """
-    database = Database(connect(empty_url))
+    database = Database(create_database_engine(empty_url))
     try:
         assert database.read_schema_version() == SchemaVersion(None)
         migrate(empty_url)
@@ -66,7 +66,7 @@ def test_database_reports_its_schema_version(empty_url: str) -> None:
 
 def write_version(url: str, revision: str, oldest: str) -> None:
     """Change the database as a newer ssod would, as far as an older version can notice it."""
-    engine = connect(url)
+    engine = create_database_engine(url)
     try:
         with engine.begin() as connection:
             connection.execute(text("UPDATE alembic_version SET version_num = :to"), {"to": revision})
@@ -80,7 +80,7 @@ def test_compatible_newer_schema_is_left_unchanged(url: str) -> None:
     write_version(url, "9999", REVISION)
     assert not is_pending(url)
     assert not migrate(url)
-    database = Database(connect(url))
+    database = Database(create_database_engine(url))
     try:
         assert database.read_schema_version() == SchemaVersion("9999", REVISION, "99.1")
     finally:
@@ -91,7 +91,7 @@ def test_incompatible_newer_schema_is_refused(url: str) -> None:
     """The error contains both versions and the next step. A check in advance reports it too."""
     write_version(url, "9999", "9998")
     for act in (is_pending, migrate):
-        with pytest.raises(SchemaRefused, match=rf"by ssod 99\.1.* schema 9998, and this is ssod {__version__}") as refused:
+        with pytest.raises(DatabaseSchemaRefused, match=rf"by ssod 99\.1.* schema 9998, and this is ssod {__version__}") as refused:
             act(url)
         assert "install ssod 99.1" in (refused.value.next_step or "")
 
@@ -101,13 +101,13 @@ def test_migration_is_refused_if_running_servers_would_fail(empty_url: str) -> N
     migration succeeds.
     """
     before = f"{int(OLDEST_TOLERATED) - 1:04}"
-    engine = connect(empty_url)
+    engine = create_database_engine(empty_url)
     try:
         upgrade(engine, before)
     finally:
         engine.dispose()
     for act in (is_pending, migrate):
-        with pytest.raises(SchemaRefused, match="would fail") as refused:
+        with pytest.raises(DatabaseSchemaRefused, match="would fail") as refused:
             act(empty_url)
         assert "--stopped" in (refused.value.next_step or "")
     assert is_pending(empty_url, stopped=True)
@@ -128,7 +128,7 @@ def test_migration_is_refused_if_running_servers_would_fail(empty_url: str) -> N
 )
 def test_ssod_refuses_an_incompatible_schema(found: SchemaVersion, works: bool) -> None:
     """This version uses schema 0005. A newer schema must say explicitly that it is compatible."""
-    assert (find_incompatibility(found, version="1", revision="0005") is None) is works
+    assert (find_schema_incompatibility(found, version="1", revision="0005") is None) is works
 
 
 def test_migrations_create_the_schema_that_the_code_uses(database: Database) -> None:

@@ -12,8 +12,8 @@ from postgres import Postgres
 from sqlalchemy import text
 from waiting import report_seconds
 
-from ssod.db.database import Database, describe_error
-from ssod.db.engine import connect
+from ssod.db.database import Database, describe_database_error
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository, ServerRepository
 from ssod.errors import DatabaseUnavailable
 
@@ -22,7 +22,7 @@ from ssod.errors import DatabaseUnavailable
 def database(postgres: Postgres) -> Iterator[Database]:
     url = postgres.scratch_url()
     create_schema(url)
-    database = Database(connect(url.replace("ssod@", "ssod:canary-password@")))
+    database = Database(create_database_engine(url.replace("ssod@", "ssod:canary-password@")))
     yield database
     database.dispose()
 
@@ -68,7 +68,7 @@ def test_unfinished_transaction_is_lost_with_the_database(postgres: Postgres, da
 
 def test_error_names_every_host_that_failed() -> None:
     """The driver's first line is only about the last host."""
-    database = Database(connect("postgresql+psycopg://ssod@/sso?host=/nowhere/db1,/nowhere/db2"))
+    database = Database(create_database_engine("postgresql+psycopg://ssod@/sso?host=/nowhere/db1,/nowhere/db2"))
     with pytest.raises(DatabaseUnavailable, match=r"/nowhere/db1.*/nowhere/db2"):
         database.read_schema_version()
 
@@ -77,20 +77,20 @@ def test_error_is_about_the_primary_and_not_about_a_working_standby() -> None:
     full, standby = "FATAL:  sorry, too many clients already", "server is in hot standby mode"
     hosts = f"- host: 'db1', port: None, hostaddr: None: {full}\n- host: 'db2', port: None, hostaddr: None: {standby}"
     error = psycopg.OperationalError(f"{standby}\nMultiple connection attempts failed. All failures were:\n{hosts}")
-    assert describe_error(error) == f"host: 'db1', port: None, hostaddr: None: {full}"
+    assert describe_database_error(error) == f"host: 'db1', port: None, hostaddr: None: {full}"
 
 
 def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) -> None:
     """A PostgreSQL standby can be read, and reports that it refuses writes."""
     url = postgres.url()
     create_schema(url)
-    standby = Database(connect(url))
+    standby = Database(create_database_engine(url))
     try:
         postgres.execute(f"ALTER DATABASE {standby.engine.url.database} SET default_transaction_read_only = on")
         environment = EnvironmentRepository(standby)
         assert not environment.is_writable()
         with pytest.raises(DatabaseUnavailable, match="read-only"):
-            environment.activate("m1", 0, None)
+            environment.activate_master("m1", 0, None)
     finally:
         standby.dispose()
 
@@ -98,14 +98,14 @@ def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) ->
 @pytest.mark.slow
 def test_waiting_for_a_locked_row_times_out(postgres: Postgres, database: Database) -> None:
     """A session that has locked the environment's row can delay a server only until the lock's time limit."""
-    other = Database(connect(database.engine.url.render_as_string(hide_password=False)))
+    other = Database(create_database_engine(database.engine.url.render_as_string(hide_password=False)))
     try:
         with other.transaction() as connection:
             connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))  # keep the lock on a slow machine too
             connection.execute(text("UPDATE environment SET epoch = 9"))
             began = time.monotonic()
             with pytest.raises(DatabaseUnavailable, match="lock timeout"):
-                EnvironmentRepository(database).activate("m1", 0, None)
+                EnvironmentRepository(database).activate_master("m1", 0, None)
             report_seconds("the wait for the lock ends", time.monotonic() - began, target=7)
     finally:
         other.dispose()
@@ -113,7 +113,7 @@ def test_waiting_for_a_locked_row_times_out(postgres: Postgres, database: Databa
 
 def test_error_for_a_missing_database_contains_no_password(postgres: Postgres) -> None:
     """The message contains the driver's first line, but no secrets from the URL."""
-    database = Database(connect(f"postgresql+psycopg://ssod:canary-password@/nothing?host={postgres.directory}"))
+    database = Database(create_database_engine(f"postgresql+psycopg://ssod:canary-password@/nothing?host={postgres.directory}"))
     try:
         with pytest.raises(DatabaseUnavailable) as refusal:
             EnvironmentRepository(database).read()

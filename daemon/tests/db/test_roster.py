@@ -47,13 +47,13 @@ def servers(database: Database) -> ServerRepository:
 
 def test_unchanged_list_of_servers_is_not_read_again(environment: EnvironmentRepository, servers: ServerRepository) -> None:
     """This also holds after the regular reports of servers, and after confirmations of the master."""
-    environment.activate("m1", 0, None)
+    environment.activate_master("m1", 0, None)
     known = environment.read_snapshot()
     assert [each.name for each in known.servers or ()] == ["s1"]
     for _ in range(3):
-        servers.report("s1", REPORT, NOW)
+        servers.store_report("s1", REPORT, NOW)
         assert environment.read_snapshot(known.environment.roster).servers is None
-        environment.confirm("m1", 1)
+        environment.confirm_mastership("m1", 1)
         assert environment.read_snapshot(known.environment.roster).servers is None
 
 

@@ -13,9 +13,9 @@ from postgres import Postgres
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository, ServerRepository
-from ssod.db.records import Application, ConfigRecord, KeyRecord
+from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import Field
 
@@ -31,10 +31,10 @@ def database(postgres: Postgres) -> Iterator[Database]:
     create_schema(url)
     name = url.partition("@/")[2].partition("?")[0]
     postgres.execute(f"ALTER DATABASE {name} SET log_statement = 'all'")
-    made = Database(connect(url))
+    made = Database(create_database_engine(url))
     environment, applications = EnvironmentRepository(made), ApplicationRepository(made)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     applications.put(Application("app", "", "", True, (), (), FIELDS, 0), None)
     applications.put_config(ConfigRecord("app", "in", 0, NOW, {field.name: b"e" for field in FIELDS}), KEY, 0)
     yield made
@@ -60,7 +60,7 @@ def test_reading_a_configuration_takes_one_query(database: Database, postgres: P
 def test_reading_credentials_takes_one_query(database: Database, postgres: Postgres) -> None:
     """This holds no matter which of the caller's principals has credentials."""
     repository = MappingRepository(database)
-    assert len(statements(postgres.directory / "log", lambda: repository.find_first("app", ["user:u", "group:g"]))) == 1
+    assert len(statements(postgres.directory / "log", lambda: repository.find_first_by_position("app", ["user:u", "group:g"]))) == 1
 
 
 def test_regular_check_of_the_environment_takes_four_queries(database: Database, postgres: Postgres) -> None:

@@ -17,11 +17,11 @@ from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.migrations import is_pending, migrate
-from ssod.db.records import Application, ConfigRecord, KeyRecord
-from ssod.errors import DatabaseUnavailable, SchemaRefused
+from ssod.db.records import Application, ConfigRecord, MasterKeyRecord
+from ssod.errors import DatabaseSchemaRefused, DatabaseUnavailable
 from ssod.schemas.applications import Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -44,10 +44,10 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
     url = postgres.url()
     migrate(url)
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET {setting}")
-    database = Database(connect(url))
+    database = Database(create_database_engine(url))
     environment, applications = EnvironmentRepository(database), ApplicationRepository(database)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     applications.put(Application("app", "", "", True, (), (), (Field("host"),), 0), None)
 
     def write(name: str) -> None:
@@ -56,7 +56,7 @@ def test_postgresql_settings_do_not_disturb_writers_or_the_master(postgres: Post
 
     def confirm() -> None:
         for _ in range(5):
-            assert environment.confirm("m1", 1) is not None
+            assert environment.confirm_mastership("m1", 1) is not None
 
     calls: list[Callable[[], None]] = [confirm, partial(write, "a"), partial(write, "b")]
     assert run_concurrently(calls) == [None, None, None]
@@ -68,7 +68,7 @@ def test_times_are_read_in_utc_whatever_the_database_prefers(postgres: Postgres,
     """PostgreSQL takes the time zone of its host by default, and the status would show local times as UTC."""
     url = postgres.url()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET {setting}")
-    engine = connect(url)
+    engine = create_database_engine(url)
     with engine.connect() as connection:
         found = connection.execute(text("SELECT TIMESTAMPTZ '2026-07-01 12:00:00+00'")).scalar_one()
     assert found.isoformat() == "2026-07-01T12:00:00+00:00"
@@ -80,7 +80,7 @@ def test_text_is_utf_8_whatever_the_database_prefers(postgres: Postgres, encodin
     """By default, the driver uses the encoding of the database. With SQL_ASCII, it returns bytes."""
     url = postgres.url()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET client_encoding = '{encoding}'")
-    engine = connect(url)
+    engine = create_database_engine(url)
     with engine.connect() as connection:
         assert connection.execute(text("SELECT :word"), {"word": "Zoë €"}).scalar_one() == "Zoë €"
     engine.dispose()
@@ -91,7 +91,7 @@ def test_new_database_must_have_utf_8(postgres: Postgres) -> None:
     postgres.execute("CREATE DATABASE of_latin1 TEMPLATE template0 ENCODING 'LATIN1' LOCALE 'C'")
     url = re.sub("@/[^?]+", "@/of_latin1", postgres.url())
     for act in (is_pending, migrate):
-        with pytest.raises(SchemaRefused, match="encoding LATIN1") as refused:
+        with pytest.raises(DatabaseSchemaRefused, match="encoding LATIN1") as refused:
             act(url)
         assert "ENCODING 'UTF8'" in str(refused.value.next_step)
 
@@ -101,7 +101,7 @@ def test_session_that_a_pooler_shares_is_refused(postgres: Postgres) -> None:
     simulates this with ALTER DATABASE.
     """
     url = postgres.url()
-    database = Database(connect(url))
+    database = Database(create_database_engine(url))
     database.read_schema_version()
     database.dispose()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET holdfast.session = 'used'")
@@ -121,9 +121,9 @@ def test_error_says_what_an_administrator_of_the_database_must_do(postgres: Post
     url = postgres.url()
     migrate(url)
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET {setting}")
-    database = Database(connect(url))
+    database = Database(create_database_engine(url))
     with pytest.raises(DatabaseUnavailable) as refused:
-        EnvironmentRepository(database).activate("m1", 0, None)
+        EnvironmentRepository(database).activate_master("m1", 0, None)
     assert step in str(refused.value.next_step)
     database.dispose()
 
@@ -132,7 +132,7 @@ def test_idle_connection_has_no_time_limit(postgres: Postgres) -> None:
     """The connection that receives the changes may wait long for the next one."""
     url = postgres.url()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET idle_session_timeout = '1min'")
-    engine = connect(url)
+    engine = create_database_engine(url)
     with engine.connect() as connection:
         assert connection.execute(text("SHOW idle_session_timeout")).scalar_one() == "0"
     engine.dispose()
@@ -142,7 +142,7 @@ def test_patient_connection_has_no_time_limit(postgres: Postgres) -> None:
     """Such a connection is for a database that no server uses yet."""
     url = postgres.url()
     postgres.execute(f"ALTER DATABASE {url.partition('@/')[2].partition('?')[0]} SET statement_timeout = '50ms'")
-    engine = connect(url, no_timeouts=True)
+    engine = create_database_engine(url, no_timeouts=True)
     with engine.connect() as connection:
         assert connection.execute(text("SELECT pg_sleep(0.2)")).all()
     engine.dispose()

@@ -17,13 +17,13 @@ from sqlalchemy import create_engine, make_url, text
 from sqlalchemy.exc import DBAPIError
 from waiting import LIMIT
 
-from ssod.db.change_listener import PostgresListener
-from ssod.db.changes import Change, announce
+from ssod.db.change_listener import PostgresChangeListener
+from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.migrations import is_pending, migrate, upgrade, upgrade_in_transaction
-from ssod.db.search_path import AmbiguousSchema, select_schema
-from ssod.errors import DatabaseUnavailable, SchemaRefused
+from ssod.db.search_path import AmbiguousSchema, select_postgres_schema
+from ssod.errors import DatabaseSchemaRefused, DatabaseUnavailable
 
 
 class SharedDatabase:
@@ -67,7 +67,7 @@ def shared(postgres: Postgres) -> SharedDatabase:
 
 @contextmanager
 def open_database(url: str, *, restored: bool = False) -> Iterator[Database]:
-    database = Database(connect(url, restored=restored))
+    database = Database(create_database_engine(url, restored=restored))
     try:
         yield database
     finally:
@@ -164,15 +164,15 @@ def test_restored_copy_needs_a_search_path_only_with_several_environments(shared
 def test_search_path_that_a_pooler_drops_is_refused(shared: SharedDatabase) -> None:
     """As behind PgBouncer, the session does not have the options of the URL."""
     with shared.session() as session, pytest.raises(AmbiguousSchema, match="set it for the role"):
-        select_schema(session, "-c search_path=staging", restored=False)
+        select_postgres_schema(session, "-c search_path=staging", restored=False)
     shared.execute(f"ALTER DATABASE {shared.name} SET search_path = staging")
     with shared.session() as session:
-        assert select_schema(session, "-c search_path=staging", restored=False) == "staging"
+        assert select_postgres_schema(session, "-c search_path=staging", restored=False) == "staging"
 
 
 def test_migrations_of_another_program_are_left_alone(shared: SharedDatabase) -> None:
     shared.execute("CREATE TABLE alembic_version (version_num varchar(32) PRIMARY KEY)")
-    with pytest.raises(SchemaRefused, match="another program"):
+    with pytest.raises(DatabaseSchemaRefused, match="another program"):
         migrate(shared.url())
     assert migrate(shared.url("staging,public"))
     with shared.session() as session:
@@ -195,15 +195,15 @@ def test_server_hears_its_own_environment_and_released_versions_only(shared: Sha
     with (
         open_database(shared.url("production")) as production,
         open_database(shared.url("staging")) as staging,
-        closing(PostgresListener(production)) as line,
+        closing(PostgresChangeListener(production)) as line,
         shared.session() as released,
     ):
         with staging.transaction() as connection:
-            announce(connection, theirs, ours)
-            announce(connection, theirs, Change("environment"))
+            announce_changes(connection, theirs, ours)
+            announce_changes(connection, theirs, Change("environment"))
         released.execute("""NOTIFY ssod, '["role","","old"]'""")
         with production.transaction() as connection:
-            announce(connection, ours, last)
+            announce_changes(connection, ours, last)
         heard: list[Change] = []
         while last not in heard:
             assert select.select([line.descriptor()], [], [], LIMIT)[0]

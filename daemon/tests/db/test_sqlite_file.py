@@ -13,7 +13,7 @@ import pytest
 from databases import create_schema
 
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import ServerRepository
 from ssod.errors import DatabaseUnavailable
 
@@ -28,7 +28,7 @@ def file(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def servers(file: Path) -> Iterator[ServerRepository]:
-    database = Database(connect(f"sqlite:///{file}"))
+    database = Database(create_database_engine(f"sqlite:///{file}"))
     yield ServerRepository(database)
     database.dispose()
 

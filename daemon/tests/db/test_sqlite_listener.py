@@ -7,18 +7,18 @@ from pathlib import Path
 
 import pytest
 
-from ssod.db.change_listener import ListenerDisconnected, SqliteListener
+from ssod.db.change_listener import ChangesMissed, SqliteChangeListener
 from ssod.db.changes import Change, TransactionChanges
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 
 
 def test_check_finds_only_changes_by_other_processes(tmp_path: Path) -> None:
     """The check runs at the same time as the event loop, so this process may write meanwhile."""
     file = tmp_path / "sso.db"
-    database = Database(connect(f"sqlite:///{file}"))
+    database = Database(create_database_engine(f"sqlite:///{file}"))
     other = sqlite3.connect(file, isolation_level=None)
-    line = SqliteListener(database)
+    line = SqliteChangeListener(database)
     own = TransactionChanges()
     own.changes, own.counters = [Change("role", name="a")], (0, 1)
 
@@ -31,7 +31,7 @@ def test_check_finds_only_changes_by_other_processes(tmp_path: Path) -> None:
 
     other.execute("PRAGMA user_version = 2")
     line.poll()
-    with pytest.raises(ListenerDisconnected, match="another process"):
+    with pytest.raises(ChangesMissed, match="another process"):
         line.receive()
     line.poll()
     assert line.receive() == []

@@ -17,12 +17,12 @@ from hypothesis import strategies as st
 from mutations import mutated
 
 from ssod.cli.common.errors import CliError
-from ssod.cli.entsso.accounts import read_accounts
-from ssod.entsso.detect import parse_file
-from ssod.entsso.merge import ImportOptions, merge_files
-from ssod.entsso.model import InvalidFile
-from ssod.entsso.principals import find_account_uses, translate_principals
-from ssod.entsso.translate import translate_application
+from ssod.cli.entsso.accounts import read_accounts_file
+from ssod.entsso.detect import parse_entsso_file
+from ssod.entsso.merge import ImportOptions, merge_entsso_files
+from ssod.entsso.model import InvalidEntssoFile
+from ssod.entsso.principals import find_windows_account_uses, translate_mappings_and_roles
+from ssod.entsso.translate import translate_entsso_application
 
 fuzzed = settings(max_examples=int(os.environ.get("HOLDFAST_FUZZ_EXAMPLES", "200")))
 
@@ -47,22 +47,22 @@ appTicketTimeout="5"/></application><mapping><windowsDomain>D</windowsDomain><wi
 
 def original_file(content: bytes) -> None:
     """Every file that can be read can also be translated."""
-    prepared = merge_files([("Quay", parse_file(content, lambda: "password"))], ImportOptions())
-    list(find_account_uses(prepared))
+    prepared = merge_entsso_files([("Quay", parse_entsso_file(content, lambda: "password"))], ImportOptions())
+    list(find_windows_account_uses(prepared))
     types = {}
     for name, application in prepared.applications.items():
-        wanted, _ = translate_application(name, application, lambda _: ("user:u",), frozenset(), None)
+        wanted, _ = translate_entsso_application(name, application, lambda _: ("user:u",), frozenset(), None)
         declared = {field.name for field in wanted.fields}
         assert len(declared) == len(wanted.fields)
         assert all(values.keys() <= declared for values in wanted.configs.values())
         types[name] = wanted.type
-    translate_principals(prepared, types, lambda _: ("user:u",))
+    translate_mappings_and_roles(prepared, types, lambda _: ("user:u",))
 
 
 @fuzzed
 @given(content=mutated(*ORIGINAL))
 def test_mutated_file_is_read_or_refused(content: bytes) -> None:
-    with suppress(InvalidFile):
+    with suppress(InvalidEntssoFile):
         original_file(content)
 
 
@@ -72,7 +72,7 @@ def test_mutated_account_file_is_read_or_refused(content: bytes) -> None:
     with TemporaryDirectory() as directory, suppress(CliError):
         path = Path(directory, "accounts.yml")
         path.write_bytes(content)
-        read_accounts(path)
+        read_accounts_file(path)
 
 
 _entries = st.dictionaries(
@@ -89,10 +89,10 @@ def test_export_is_read_with_every_value_or_refused(entries: dict[str, str]) -> 
     """
     text = "".join(f'<add key="{key}" value="{value}" />' for key, value in entries.items())
     try:
-        (application,) = parse_file(
+        (application,) = parse_entsso_file(
             f"<SSOApplicationExport><applicationData>{text}</applicationData></SSOApplicationExport>".encode(), str
         ).applications
-    except InvalidFile as refused:
+    except InvalidEntssoFile as refused:
         assert "can be read in more than one way" in refused.message
         assert set('"<&') & set("".join([*entries, *entries.values()]))
         return

@@ -11,11 +11,11 @@ import pytest
 from Crypto.Cipher import DES3
 from Crypto.Util.Padding import pad
 
-from ssod.entsso.detect import parse_file
-from ssod.entsso.merge import ImportOptions, merge_files
-from ssod.entsso.model import Application, InvalidFile, ParsedFile
-from ssod.entsso.principals import find_account_uses
-from ssod.entsso.translate import translate_application
+from ssod.entsso.detect import parse_entsso_file
+from ssod.entsso.merge import ImportOptions, merge_entsso_files
+from ssod.entsso.model import Application, InvalidEntssoFile, ParsedEntssoFile
+from ssod.entsso.principals import find_windows_account_uses
+from ssod.entsso.translate import translate_entsso_application
 
 PASSWORD = "øl-og-vafler"
 EXPORT = "<SSOApplicationExport><applicationData>{}</applicationData></SSOApplicationExport>"
@@ -24,9 +24,9 @@ DECLARED = '<?xml version="1.0" encoding="{}"?>\n'
 APPLICATION = '<SSO><application name="Quay">{}</application></SSO>'
 
 
-def parse(text: str | bytes, **options: str) -> ParsedFile:
+def parse(text: str | bytes, **options: str) -> ParsedEntssoFile:
     content = text if isinstance(text, bytes) else text.encode()
-    return parse_file(content, lambda: PASSWORD, **options)
+    return parse_entsso_file(content, lambda: PASSWORD, **options)
 
 
 def parse_application(text: str | bytes, **options: str) -> Application:
@@ -107,14 +107,14 @@ def test_code_page_must_be_declared_or_given() -> None:
     text = '<settings><property name="City">Tromsø</property></settings>'
     assert values(parse_application((DECLARED.format("windows-1252") + text).encode("cp1252"))) == {"City": "Tromsø"}
     assert values(parse_application(text.encode("cp865"), encoding="cp865")) == {"City": "Tromsø"}
-    with pytest.raises(InvalidFile, match="line 1 is not text in UTF-8"):
+    with pytest.raises(InvalidEntssoFile, match="line 1 is not text in UTF-8"):
         parse_application(text.encode("cp1252"))
 
 
 @pytest.mark.parametrize("declared", ["utf-8", "utf-16", "us-ascii"])
 def test_a_file_that_declares_a_wrong_encoding_needs_its_code_page(declared: str) -> None:
     content = (DECLARED.format(declared) + '<settings><property name="City">Tromsø</property></settings>').encode("cp850")
-    with pytest.raises(InvalidFile) as refused:
+    with pytest.raises(InvalidEntssoFile) as refused:
         parse_application(content)
     assert refused.value.message == "line 2 is not text in UTF-8"
     assert "--encoding" in refused.value.next_step
@@ -148,14 +148,14 @@ def test_an_export_keeps_markup_in_a_value(value: str) -> None:
     ids=["escaped or not", "ends twice", "two values"],
 )
 def test_ambiguous_entry_is_refused_without_revealing_its_value(entry: str) -> None:
-    with pytest.raises(InvalidFile) as refused:
+    with pytest.raises(InvalidEntssoFile) as refused:
         parse_application(EXPORT.format(f'<add key="Other" value="x&y" />{entry}'))
     assert "entry 2 (Pin)" in refused.value.message
     assert "0815" not in refused.value.message + refused.value.next_step
 
 
 def test_wrong_password_is_refused() -> None:
-    with pytest.raises(InvalidFile, match="the password does not decrypt it"):
+    with pytest.raises(InvalidEntssoFile, match="the password does not decrypt it"):
         parse_application(encrypt(EXPORT.format(""), "another"))
 
 
@@ -167,12 +167,12 @@ def test_wrong_password_is_refused() -> None:
     ],
 )
 def test_a_dtd_is_refused(text: str) -> None:
-    with pytest.raises(InvalidFile, match="DTD"):
+    with pytest.raises(InvalidEntssoFile, match="DTD"):
         parse_application(text)
 
 
 def test_invalid_xml_is_refused_with_its_line_but_not_its_text() -> None:
-    with pytest.raises(InvalidFile) as refused:
+    with pytest.raises(InvalidEntssoFile) as refused:
         parse_application("\n\n" + APPLICATION.format('\n<field label="a">pass&word;</field>'))
     assert refused.value.message.startswith("line 4, column")
     assert "word" not in refused.value.message
@@ -206,7 +206,7 @@ def test_system_settings_are_read() -> None:
 )
 def test_several_administrators_of_the_system_are_read(accounts: str) -> None:
     parsed_file = parse(f"<sso><globalInfo><ssoAdminAccount>{accounts}</ssoAdminAccount></globalInfo></sso>")
-    used = find_account_uses(merge_files([("", parsed_file)], ImportOptions()))
+    used = find_windows_account_uses(merge_entsso_files([("", parsed_file)], ImportOptions()))
     assert [account for account, _ in used] == ["D\\A", "D\\B"]
 
 
@@ -240,7 +240,7 @@ def test_a_spreadsheet_gives_the_settings_of_one_environment() -> None:
     """An empty cell means that the value of the default column is used."""
     assert values(parse_application(SHEET, environment="test")) == {"Host": "d", "Empty": None, "Wide": "t"}
     assert values(parse_application(SHEET, environment="Prod.xml")) == {"Host": "p", "Empty": None, "Wide": None}
-    with pytest.raises(InvalidFile) as refused:
+    with pytest.raises(InvalidEntssoFile) as refused:
         parse_application(SHEET)
     assert refused.value.next_step.endswith("Test, Prod.xml")
 
@@ -252,7 +252,7 @@ def test_environments_with_the_same_name_are_named_by_their_settings_files() -> 
         cells("Settings:"),
         cells("Host", None, "t", "n", "s"),
     )
-    with pytest.raises(InvalidFile) as refused:
+    with pytest.raises(InvalidEntssoFile) as refused:
         parse_application(sheet(*rows), environment="Live")
     assert refused.value.message == "it has 2 environments named Live"
     assert refused.value.next_step.endswith("Test, north.xml, south.xml")
@@ -310,7 +310,7 @@ def test_masked_is_unknown_in_an_export_of_another_snap_in() -> None:
     ],
 )
 def test_unusable_file_is_refused_with_the_reason(content: bytes, reason: str) -> None:
-    with pytest.raises(InvalidFile) as refused:
+    with pytest.raises(InvalidEntssoFile) as refused:
         parse(content)
     assert reason in refused.value.message
 
@@ -330,14 +330,14 @@ def test_export_of_a_running_server_keeps_every_configuration() -> None:
         ],
     }
     quay, mail = parse("\ufeff" + json.dumps(exported)).applications
-    expected, _ = translate_application("Quay", quay, lambda _: None, frozenset(), None)
+    expected, _ = translate_entsso_application("Quay", quay, lambda _: None, frozenset(), None)
     assert [(each.name, each.masked) for each in expected.fields] == [("Pin", True), ("New", None)]
     assert expected.configs == {"0F3A": {"Pin": "1", "New": ""}}
     assert (mail.name, values(mail)) == ("Mail", {"Mail.Host": "m1"})
     btdf["{56D74464-67EA-464d-A9D4-3EBBA4090010}"]["AppConfig"] = "<settings>"
-    with pytest.raises(InvalidFile, match="Mail: line 1"):
+    with pytest.raises(InvalidEntssoFile, match="Mail: line 1"):
         parse(json.dumps(exported))
-    with pytest.raises(InvalidFile, match="not in the format of export_entsso"):
+    with pytest.raises(InvalidEntssoFile, match="not in the format of export_entsso"):
         parse('{"format": "holdfast original 2"}')
 
 
@@ -354,12 +354,12 @@ def test_repr_contains_no_values() -> None:
     "value", ['1" note="2', '1" VALUE="2', '1" xmlns:a="2', '1" /><b c="2', '1" />2<b c="3', '1">2</add><b c="3']
 )
 def test_value_that_makes_valid_xml_by_chance_is_not_cut(value: str) -> None:
-    with pytest.raises(InvalidFile, match="more than one way"):
+    with pytest.raises(InvalidEntssoFile, match="more than one way"):
         parse_application(EXPORT.format(f'<add key="A" value="{value}" /><add key="B" value="b" />'))
 
 
 def test_end_of_the_last_entry_does_not_become_a_part_of_its_value() -> None:
-    with pytest.raises(InvalidFile, match="more than one way"):
+    with pytest.raises(InvalidEntssoFile, match="more than one way"):
         parse_application(EXPORT.format('<add key="A" value="a&b"></add>'))
 
 
@@ -372,7 +372,7 @@ def test_xml_document_in_an_export_is_kept(value: str) -> None:
 
 
 def test_value_that_contains_entries_is_not_split() -> None:
-    with pytest.raises(InvalidFile, match="more than one way"):
+    with pytest.raises(InvalidEntssoFile, match="more than one way"):
         parse_application(EXPORT.format('<add key="A" value="<c><d e="1" /><add key="f" value="2" /></c>" />'))
 
 
@@ -417,7 +417,7 @@ def test_correction_of_quotes_changes_no_attribute_in_plain_quotes() -> None:
     ("written", "reason"), [('a<b c="1"/>', "has XML elements"), ("\n- <![CDATA[a]]>", "not XML"), ("a<!\u2014 b - >", "not XML")]
 )
 def test_markup_that_may_belong_to_a_value_is_refused(written: str, reason: str) -> None:
-    with pytest.raises(InvalidFile, match=reason):
+    with pytest.raises(InvalidEntssoFile, match=reason):
         parse_application(f'- <settings><property name="A">{written}</property></settings>')
 
 
@@ -425,7 +425,7 @@ def test_no_configuration_of_a_running_server_is_lost() -> None:
     btdf = {"{56D74464-67EA-464d-A9D4-3EBBA4090010}": {"AppConfig": SETTINGS}}
     application = {"name": "Quay", "fields": [], "configurations": btdf | {"a b": {"Pin": "1"}, "a_b": {"Pin": "2"}}}
     parsed_file = parse_application(json.dumps({"format": "holdfast original 1", "applications": [application]}))
-    expected, problems = translate_application("Quay", parsed_file, lambda _: None, frozenset(), None)
+    expected, problems = translate_entsso_application("Quay", parsed_file, lambda _: None, frozenset(), None)
     assert (expected.configs, problems) == (
         {"ConfigProperties": {"Mail.Host": "m1"}, "a_b_2": {"Pin": "1"}, "a_b": {"Pin": "2"}},
         [],

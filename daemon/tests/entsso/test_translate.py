@@ -9,36 +9,38 @@ from dataclasses import dataclass
 
 import pytest
 
-from ssod.entsso.accounts import is_placeholder, normalize_account
-from ssod.entsso.merge import ImportOptions, MergedFiles, merge_files
-from ssod.entsso.model import Application, ParsedFile, Setting, UserMapping
-from ssod.entsso.names import unique_names
-from ssod.entsso.principals import PrincipalImport, find_account_uses, translate_principals
-from ssod.entsso.translate import ApplicationSpec, translate_application
+from ssod.entsso.accounts import is_sample_placeholder, normalize_windows_account
+from ssod.entsso.merge import ImportOptions, MergedEntssoFiles, merge_entsso_files
+from ssod.entsso.model import Application, EntssoSetting, EntssoUserMapping, ParsedEntssoFile
+from ssod.entsso.names import assign_unique_names
+from ssod.entsso.principals import TranslatedMappingsAndRoles, find_windows_account_uses, translate_mappings_and_roles
+from ssod.entsso.translate import DesiredApplication, translate_entsso_application
 
 PRINCIPALS = {"d\\crew": ("group:crew",), "d\\pilots": ("group:pilots", "user:eve"), "d\\gone": (), "d\\mira": ("user:mira",)}
-ID = Setting("User ID", 0, False)
-PIN = Setting("Pin Code", 1)
+ID = EntssoSetting("User ID", 0, False)
+PIN = EntssoSetting("Pin Code", 1)
 
 
 def resolve(account: str) -> tuple[str, ...] | None:
-    return PRINCIPALS.get(normalize_account(account))
+    return PRINCIPALS.get(normalize_windows_account(account))
 
 
-def translate(application: Application, *unmasked: str, minutes: int | None = None) -> ApplicationSpec:
-    translation, problems = translate_application("Quay", application, resolve, frozenset(unmasked), minutes)
+def translate(application: Application, *unmasked: str, minutes: int | None = None) -> DesiredApplication:
+    translation, problems = translate_entsso_application("Quay", application, resolve, frozenset(unmasked), minutes)
     assert problems == []
     return translation
 
 
 def merge(
-    *applications: Application, mappings: tuple[UserMapping, ...] = (), existing: tuple[str, ...] = (), **expected: object
-) -> MergedFiles:
-    return merge_files([("", ParsedFile("", applications, mappings))], ImportOptions(**expected), existing)  # type: ignore[arg-type]
+    *applications: Application, mappings: tuple[EntssoUserMapping, ...] = (), existing: tuple[str, ...] = (), **expected: object
+) -> MergedEntssoFiles:
+    return merge_entsso_files([("", ParsedEntssoFile("", applications, mappings))], ImportOptions(**expected), existing)  # type: ignore[arg-type]
 
 
-def translate_mappings(*mappings: UserMapping, kind: str = "individual", users: tuple[str, ...] = ()) -> PrincipalImport:
-    return translate_principals(merge(Application("Quay", users=users), mappings=mappings), {"Quay": kind}, resolve)
+def translate_mappings(
+    *mappings: EntssoUserMapping, kind: str = "individual", users: tuple[str, ...] = ()
+) -> TranslatedMappingsAndRoles:
+    return translate_mappings_and_roles(merge(Application("Quay", users=users), mappings=mappings), {"Quay": kind}, resolve)
 
 
 def test_first_field_is_left_out_unless_it_has_a_value() -> None:
@@ -46,7 +48,7 @@ def test_first_field_is_left_out_unless_it_has_a_value() -> None:
     assert [(each.name, each.label, each.masked) for each in translate(Application("Quay", (ID, PIN))).fields] == [
         ("Pin_Code", "Pin Code", None)
     ]
-    store = Application("Quay", (Setting("Host", 0, False, "h"), PIN), flags={"configstoreapp": True})
+    store = Application("Quay", (EntssoSetting("Host", 0, False, "h"), PIN), flags={"configstoreapp": True})
     translation = translate(store, "pin code")
     assert [(each.name, each.masked) for each in translation.fields] == [("Host", False), ("Pin_Code", False)]
     assert (translation.configs, translation.empty_fields) == ({"ConfigProperties": {"Host": "h"}}, ("Pin_Code",))
@@ -56,21 +58,21 @@ def test_credentials_with_the_same_label_stay_separate() -> None:
     """The first field is no credential, so its label is ignored when equal labels are numbered. A later file with the same fields
     adds no field.
     """
-    application = Application("Quay", (Setting("Pin", 0), Setting("Pin", 1, True), Setting("Pin", 2, False)))
+    application = Application("Quay", (EntssoSetting("Pin", 0), EntssoSetting("Pin", 1, True), EntssoSetting("Pin", 2, False)))
     for given in ([application], [application, application]):
         (together,) = merge(*given).applications.values()
         assert [(each.name, each.label, each.masked) for each in translate(together).fields] == [
             ("Pin", "Pin", True),
             ("Pin_2", "Pin 2", False),
         ]
-    three = Application("Quay", (Setting("Pin", 1), Setting("Pin", 2), Setting("Pin 2", 3)))
+    three = Application("Quay", (EntssoSetting("Pin", 1), EntssoSetting("Pin", 2), EntssoSetting("Pin 2", 3)))
     assert [each.label for each in translate(*merge(three).applications.values()).fields] == ["Pin", "Pin 3", "Pin 2"]
 
 
 @pytest.mark.parametrize("label", ["dummy", "(unused)", "me@example.com"])
 def test_meaningless_first_field_is_left_out(label: str) -> None:
     """Some tools create such a field, because the first one must not be masked."""
-    fields = translate(Application("Quay", (Setting(label, 0), PIN), flags={"configstoreapp": True})).fields
+    fields = translate(Application("Quay", (EntssoSetting(label, 0), PIN), flags={"configstoreapp": True})).fields
     assert [each.name for each in fields] == ["Pin_Code"]
 
 
@@ -112,14 +114,14 @@ class Stored:
 def test_an_update_keeps_the_type_that_it_does_not_name(present: str, flags: Mapping[str, bool], kind: str) -> None:
     """The manual's file for `ssomanage -updateapps` has no type, because the type never changes."""
     update = Application("Quay", description="new", flags=flags)
-    assert translate_application("Quay", update, resolve, frozenset(), None, Stored(present))[0].type == kind
+    assert translate_entsso_application("Quay", update, resolve, frozenset(), None, Stored(present))[0].type == kind
 
 
 def test_an_update_enables_an_application_that_has_users() -> None:
     update = Application("Quay", flags={"enableapp": True})
-    translation, _ = translate_application("Quay", update, resolve, frozenset(), None, Stored("individual"))
+    translation, _ = translate_entsso_application("Quay", update, resolve, frozenset(), None, Stored("individual"))
     assert (translation.enabled, translation.notes) == (True, ())
-    assert translate_application("Quay", update, resolve, frozenset(), None, Stored("individual", ()))[0].enabled is None
+    assert translate_entsso_application("Quay", update, resolve, frozenset(), None, Stored("individual", ()))[0].enabled is None
 
 
 def test_flags_are_translated_and_unsupported_ones_reported() -> None:
@@ -164,25 +166,25 @@ def test_an_application_is_enabled_only_if_somebody_may_use_it() -> None:
         (Application("Quay", windows_account="D\\svc"), "gives external users a Windows log-on"),
         (Application("Quay", flags={"windowsinitiatedsso": False}), "gives external users a Windows log-on"),
         (Application("Quay", users=("DomainName\\Users",)), "DomainName\\Users is a placeholder"),
-        (Application("Quay", tuple(Setting(f"f{n}", n) for n in range(1, 1002))), "has 1001 fields"),
+        (Application("Quay", tuple(EntssoSetting(f"f{n}", n) for n in range(1, 1002))), "has 1001 fields"),
         (Application("Quay", description="x" * 4097), "its description has 4,097 characters"),
-        (Application("Quay", (Setting("x" * 257, 1),)), "the label of a field has 257 characters"),
-        (Application("Quay", (Setting("Pin", 1, value="x" * 1_048_577),)), "the value of Pin has 1,048,577 characters"),
+        (Application("Quay", (EntssoSetting("x" * 257, 1),)), "the label of a field has 257 characters"),
+        (Application("Quay", (EntssoSetting("Pin", 1, value="x" * 1_048_577),)), "the value of Pin has 1,048,577 characters"),
     ],
 )
 def test_unsupported_application_is_refused_with_the_reason(application: Application, reason: str) -> None:
-    _, (problem,) = translate_application("Quay", application, resolve, frozenset(), None)
+    _, (problem,) = translate_entsso_application("Quay", application, resolve, frozenset(), None)
     assert reason in problem
 
 
 def test_placeholders_are_distinguished_from_accounts() -> None:
-    assert all(map(is_placeholder, ("DOMAINNAME\\a", "$(COMPUTER)", "YourDomain\\x", "%COMPUTERNAME%\\x")))
-    assert not any(map(is_placeholder, ("DOMAIN\\Group With Spaces", "Integration Users", "CORP\\svc$")))
+    assert all(map(is_sample_placeholder, ("DOMAINNAME\\a", "$(COMPUTER)", "YourDomain\\x", "%COMPUTERNAME%\\x")))
+    assert not any(map(is_sample_placeholder, ("DOMAIN\\Group With Spaces", "Integration Users", "CORP\\svc$")))
 
 
 def test_each_label_gets_a_unique_name() -> None:
     labels = ["a b", "a_b", "Größe", "密码", "Client No.", "x" * 200]
-    names = unique_names(labels)
+    names = assign_unique_names(labels)
     assert len(set(names.values())) == len(labels)
     assert [names[label] for label in labels[:5]] == ["a_b_2", "a_b", "Grosse", "field_3", "Client_No"]
     assert len(names["x" * 200]) == 128
@@ -205,7 +207,7 @@ def test_later_file_updates_the_application_of_an_earlier_one() -> None:
     (application,) = merge(Application("Quay", (PIN,), "old", "c", flags={"groupapp": True}), later).applications.values()
     assert (application.description, application.contact, application.settings) == ("new", "c", (PIN,))
     assert application.flags == {"enableapp": True, "groupapp": True}
-    one, other = (Application("Quay", (Setting("A", value=value),)) for value in "12")
+    one, other = (Application("Quay", (EntssoSetting("A", value=value),)) for value in "12")
     assert merge(one, other).problems == ["Quay: A has two different values: remove one of them"]
 
 
@@ -222,12 +224,12 @@ def test_two_applications_do_not_become_one(names: tuple[str, str]) -> None:
 def test_options_accept_the_application_name_that_messages_show() -> None:
     """Otherwise a message could propose an option that is then refused."""
     host = Application("Host App", windows_account="D\\svc")
-    mapping = UserMapping("D\\Mira", "host app", "m")
+    mapping = EntssoUserMapping("D\\Mira", "host app", "m")
     (name,) = merge(host).applications
     left_out = merge(host, mappings=(mapping,), excluded=frozenset({name}))
-    assert (left_out.applications, left_out.problems, list(find_account_uses(left_out))) == ({}, [], [])
+    assert (left_out.applications, left_out.problems, list(find_windows_account_uses(left_out))) == ({}, [], [])
     assert list(merge(host, renamed={name: "Quay"}).applications) == ["Quay"]
-    (problem,) = translate_mappings(UserMapping("D\\Mira", "Pier 7", "m")).problems
+    (problem,) = translate_mappings(EntssoUserMapping("D\\Mira", "Pier 7", "m")).problems
     assert problem.endswith("--without 'Pier 7'")
 
 
@@ -241,8 +243,8 @@ def test_application_without_a_name_gets_the_given_one() -> None:
 
 
 def test_name_option_applies_to_btdf_settings_rather_than_to_an_export() -> None:
-    settings, export = ParsedFile("", (Application(""),)), ParsedFile("", (Application("", (PIN,)),))
-    named = merge_files([("", settings), ("Pier", export)], ImportOptions("Quay"))
+    settings, export = ParsedEntssoFile("", (Application(""),)), ParsedEntssoFile("", (Application("", (PIN,)),))
+    named = merge_entsso_files([("", settings), ("Pier", export)], ImportOptions("Quay"))
     assert (list(named.applications), named.problems) == (["Quay", "Pier"], [])
 
 
@@ -253,28 +255,34 @@ def test_settings_of_two_btdf_files_do_not_become_one_application() -> None:
 
 def test_mapping_finds_its_account_and_application_in_any_case() -> None:
     """A mapping that represents a configuration belongs to no person, and is only mentioned."""
-    result = translate_mappings(UserMapping("d\\MIRA", "QUAY", "0042"), UserMapping("$ConfigStore$\\{1}", "Quay", "{1}"))
+    result = translate_mappings(
+        EntssoUserMapping("d\\MIRA", "QUAY", "0042"), EntssoUserMapping("$ConfigStore$\\{1}", "Quay", "{1}")
+    )
     assert result.mappings == [("Quay", "user:mira", "0042", 0)]
     assert result.notes == ["Quay: 1 of the mappings is a configuration, not a person's mapping"]
 
 
 def test_every_setting_of_the_system_is_a_role_or_a_note() -> None:
     system = {"ssoadminaccount": "D\\Crew", "tickettimeout": "5", "credcachetimeout": "60", "ssoadminacount": "D\\Crew"}
-    result = translate_principals(merge_files([("", ParsedFile("", system=system))], ImportOptions()), {}, resolve)
+    result = translate_mappings_and_roles(
+        merge_entsso_files([("", ParsedEntssoFile("", system=system))], ImportOptions()), {}, resolve
+    )
     assert result.roles == {"sso_administrator": ("group:crew",)}
     assert [each.split()[0] for each in result.notes] == ["ticketTimeout:", "credCacheTimeout:", "ssoadminacount"]
 
 
 def test_group_mappings_have_the_order_of_the_users() -> None:
-    mappings = (UserMapping("D\\Mira", "Quay", "m"), UserMapping("D\\Crew", "Quay", "c"))
+    mappings = (EntssoUserMapping("D\\Mira", "Quay", "m"), EntssoUserMapping("D\\Crew", "Quay", "c"))
     result = translate_mappings(*mappings, kind="group", users=("D\\Crew", "D\\Mira"))
     assert [(each.principal, each.position) for each in result.mappings] == [("user:mira", 1), ("group:crew", 0)]
 
 
 def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_later() -> None:
     """Otherwise, a member of two groups would get the credentials of the wrong one."""
-    later = merge(mappings=(UserMapping("D\\Mira", "quay", "m"), UserMapping("D\\Crew", "Quay", "c")), existing=("Quay",))
-    result = translate_principals(later, {"Quay": "group"}, resolve, {"Quay": ["group:crew", "user:mira"]})
+    later = merge(
+        mappings=(EntssoUserMapping("D\\Mira", "quay", "m"), EntssoUserMapping("D\\Crew", "Quay", "c")), existing=("Quay",)
+    )
+    result = translate_mappings_and_roles(later, {"Quay": "group"}, resolve, {"Quay": ["group:crew", "user:mira"]})
     assert [(each.principal, each.position) for each in result.mappings] == [("user:mira", 1), ("group:crew", 0)]
 
 
@@ -290,13 +298,13 @@ def test_the_mappings_of_a_group_are_in_the_same_order_if_they_are_imported_late
     ],
 )
 def test_unsupported_mapping_is_reported_with_the_reason(mappings: list[tuple[str, str, str]], reason: str) -> None:
-    (problem,) = translate_mappings(*(UserMapping(*each) for each in mappings)).problems
+    (problem,) = translate_mappings(*(EntssoUserMapping(*each) for each in mappings)).problems
     assert reason in problem
 
 
 def test_only_accounts_that_are_needed_are_listed() -> None:
     """Excluded applications need none. With adminAccountSame, an application has no administrators of its own."""
-    mappings = (UserMapping("D\\Mira", "pier", "a"),)
+    mappings = (EntssoUserMapping("D\\Mira", "pier", "a"),)
     application = Application("Quay", users=("D\\Crew",), administrators=("D\\A",), flags={"adminaccountsame": True})
     result = merge(application, mappings=mappings, excluded=frozenset({"Pier"}))
-    assert (list(find_account_uses(result)), result.problems) == ([("D\\Crew", "users of Quay")], [])
+    assert (list(find_windows_account_uses(result)), result.problems) == ([("D\\Crew", "users of Quay")], [])

@@ -14,24 +14,24 @@ from sqlalchemy import insert, text
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Application, ConfigRecord, KeyRecord, Mapping, SealedMapping, UnitCredential
+from ssod.db.records import Application, ConfigRecord, EncryptedMapping, Mapping, MasterKeyRecord, UnitCredential
 from ssod.db.schema import master_key
-from ssod.errors import StaleKey, VersionConflict
-from ssod.export.export_repository import PAGE_BYTES, Cursor, ExportRepository
-from ssod.export.import_repository import ImportRepository, OwnedMapping, Rows
+from ssod.errors import StaleMasterSecret, VersionConflict
+from ssod.export.export_repository import MAX_EXPORT_PAGE_BYTES, ExportCursor, ExportRepository
+from ssod.export.import_repository import ImportRepository, MappingWithApplication, StoreRows
 from ssod.mappings.repository import MappingRepository
 from ssod.schemas.applications import ApplicationType, Field
 
 
 def test_no_application_is_left_out_between_two_pages(database: Database) -> None:
     """None appears twice either. The English collation sorts B between a and c, but Unicode order puts B before both."""
-    if database.kind == "postgresql":
+    if database.dialect_name == "postgresql":
         with database.transaction() as connection:
             connection.execute(text('ALTER TABLE application ALTER COLUMN name TYPE varchar(128) COLLATE "en-x-icu"'))
     for name in ("a", "B", "c"):
         ApplicationRepository(database).put(Application(name, "", "", False, (), (), (), 0), None)
     found: list[str] = []
-    after: Cursor | None = None
+    after: ExportCursor | None = None
     while True:
         rows, after = ExportRepository(database).read_page(after, 1)
         found += [each.name for each in rows.applications]
@@ -45,16 +45,16 @@ def test_entries_are_refused_if_their_application_has_changed(database: Database
     applications, store = ApplicationRepository(database), ImportRepository(database)
     now = datetime(2026, 1, 2, tzinfo=UTC)
     applications.put(Application("app", "", "", False, (), (), (), 0), None)
-    rows = Rows([], {}, [ConfigRecord("app", "in", 0, now, {})], [], [])
+    rows = StoreRows([], {}, [ConfigRecord("app", "in", 0, now, {})], [], [])
     judged_by = store.find_existing(rows).applications
     changed = applications.put(Application("app", "changed", "", False, (), (), (), 0), None)
     with pytest.raises(VersionConflict):
-        store.add(rows, None, now, judged_by)
+        store.insert_rows(rows, None, now, judged_by)
     applications.delete("app", with_data=False)
     with pytest.raises(VersionConflict):
-        store.add(rows, None, now, [changed])
+        store.insert_rows(rows, None, now, [changed])
     applications.put(changed, None)
-    store.add(rows, None, now, store.find_existing(rows).applications)
+    store.insert_rows(rows, None, now, store.find_existing(rows).applications)
     assert [each.name for each in applications.list_configs("app")] == ["in"]
 
 
@@ -62,24 +62,24 @@ NOW = datetime(2026, 1, 2, tzinfo=UTC)
 KEY = secret(1).id
 
 
-def fill_store(database: Database, envelope: bytes = b"e") -> Rows:
+def fill_store(database: Database, envelope: bytes = b"e") -> StoreRows:
     """Two applications of each kind, with three entries each, one of them without values. There are as many unit credentials."""
     environment, store = EnvironmentRepository(database), ImportRepository(database)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, b"canary", NOW))
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, b"canary", NOW))
     fields = (Field("a"), Field("b"))
     envelopes = [{"a": envelope, "b": envelope}, {}, {"b": envelope}]
-    rows = Rows.empty()
+    rows = StoreRows.empty()
     for number in "12":
         rows.applications.append(Application(f"c{number}", "", "", False, (), (), fields, 1))
         rows.applications.append(Application(f"m{number}", "", "", False, (), (), fields, 1, ApplicationType.GROUP))
         for entry, values in zip("123", envelopes, strict=True):
             rows.configs.append(ConfigRecord(f"c{number}", entry, 1, NOW, values))
             mapping = Mapping(f"group:{entry}", "x", 0, False, False, 1, NOW, dict.fromkeys(values, KEY))
-            rows.mappings.append(OwnedMapping(f"m{number}", SealedMapping(mapping, values)))
+            rows.mappings.append(MappingWithApplication(f"m{number}", EncryptedMapping(mapping, values)))
             rows.unit_credentials.append(UnitCredential(f"u{number}.service", entry, f"c{number}", entry, "a"))
     rows.roles["sso_auditor"] = frozenset({"user:eve"})
-    store.add(rows, KEY, NOW, [])
+    store.insert_rows(rows, KEY, NOW, [])
     return rows._replace(applications=sorted(rows.applications))
 
 
@@ -87,23 +87,23 @@ def test_entries_are_refused_unless_their_key_is_current(database: Database) -> 
     """The master secret was changed after the values were encrypted. Nothing is added."""
     fill_store(database)
     store, new_rows = ImportRepository(database), secret(2).id
-    rows = Rows([], {}, [ConfigRecord("c1", "new", 1, NOW, {"a": b"e"})], [], [])
+    rows = StoreRows([], {}, [ConfigRecord("c1", "new", 1, NOW, {"a": b"e"})], [], [])
     judged_by = store.find_existing(rows).applications
     with database.transaction() as connection:
         connection.execute(insert(master_key).values(key_id=new_rows, canary=b"canary", created_at=NOW))
         connection.execute(text("UPDATE environment SET current_key_id = :i"), {"i": new_rows})
-    with pytest.raises(StaleKey):
-        store.add(rows, KEY, NOW, judged_by)
+    with pytest.raises(StaleMasterSecret):
+        store.insert_rows(rows, KEY, NOW, judged_by)
     assert store.find_existing(rows).configs == []
-    store.add(rows, new_rows, NOW, judged_by)
+    store.insert_rows(rows, new_rows, NOW, judged_by)
     assert store.find_existing(rows).configs == rows.configs
 
 
 @pytest.mark.parametrize("limit", [1, 4, 5, 100])
 def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: int) -> None:
     """Each entry appears once, with all its values."""
-    desired, found = fill_store(database), Rows.empty()
-    after: Cursor | None = None
+    desired, found = fill_store(database), StoreRows.empty()
+    after: ExportCursor | None = None
     while True:
         rows, after = ExportRepository(database).read_page(after, limit)
         assert sum(map(len, rows)) <= limit
@@ -115,10 +115,10 @@ def test_pages_of_any_size_contain_the_whole_store(database: Database, limit: in
 
 
 def test_a_page_ends_with_the_entry_that_fills_it(database: Database) -> None:
-    fill_store(database, bytes(PAGE_BYTES // 2))
-    rows, after = ExportRepository(database).read_page(Cursor(2, ("c1", "1")), 100)
+    fill_store(database, bytes(MAX_EXPORT_PAGE_BYTES // 2))
+    rows, after = ExportRepository(database).read_page(ExportCursor(2, ("c1", "1")), 100)
     assert [config.name for config in rows.configs] == ["2", "3", "1"]
-    assert after == Cursor(2, ("c2", "1"))
+    assert after == ExportCursor(2, ("c2", "1"))
 
 
 def test_no_page_reads_a_table_from_its_beginning(database: Database) -> None:
@@ -126,8 +126,8 @@ def test_no_page_reads_a_table_from_its_beginning(database: Database) -> None:
     desired = fill_store(database)
     with record_plans(database) as plans:
         ExportRepository(database).read_page(None, 100)
-        ExportRepository(database).read_page(Cursor(2, ("c1", "2")), 100)
-        ExportRepository(database).read_page(Cursor(3, ("m1", "group:2")), 100)
+        ExportRepository(database).read_page(ExportCursor(2, ("c1", "2")), 100)
+        ExportRepository(database).read_page(ExportCursor(3, ("m1", "group:2")), 100)
         MappingRepository(database).list_page("m1", "group:1", 100)
         found = ImportRepository(database).find_existing(desired._replace(applications=[]))
     assert plans.seen > 15

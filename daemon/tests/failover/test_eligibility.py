@@ -12,7 +12,7 @@ from keys import make_keyring, secret
 from simulation import ADMIN, START_TIME, Host, World
 from waiting import LIMIT, report_seconds
 
-from ssod.common.ports import CHECK_TIMEOUT
+from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.core.crypto.keyring import Keyring
 from ssod.db.records import EnvironmentSnapshot
 from ssod.errors import ActivationRefused, DatabaseUnavailable, InvalidValue
@@ -47,12 +47,12 @@ def test_server_is_fit_before_the_first_secret_exists(run: Run) -> None:
 
 def use_wrong_keyring(host: Host) -> None:
     environment = host.environment.read()
-    host.node.keyring_holder.use(Keyring(environment.id, 1, secret(9), backed_up=True))
+    host.node.keyring_holder.set_keyring(Keyring(environment.id, 1, secret(9), backed_up=True))
     (host.root / "m2.sealed").unlink()
 
 
 def drop_keyring(host: Host) -> None:
-    host.node.keyring_holder.use(None)
+    host.node.keyring_holder.set_keyring(None)
     (host.root / "m2.sealed").unlink()
 
 
@@ -214,7 +214,7 @@ def test_cluster_gets_an_answer_while_the_database_hangs(run: Run) -> None:
             world.clock.seconds += 10
             score = await m2.eligibility.cluster_score()
             assert (score.score, "has not answered" in score.reason) == (10, True)
-            report_seconds("two verdicts", time.monotonic() - started, target=2 * CHECK_TIMEOUT + 0.5)
+            report_seconds("two verdicts", time.monotonic() - started, target=2 * HEALTH_CHECK_TIMEOUT + 0.5)
         finally:
             release.set()
 

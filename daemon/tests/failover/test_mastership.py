@@ -13,7 +13,7 @@ from simulation import ADMIN, APP, NOBODY, BlockedCall, World
 from waiting import timed
 
 from ssod.common.executor import BlockingExecutor
-from ssod.core.ha.state import HANDOVER_LIMIT, Mastership
+from ssod.core.ha.state import MAX_HANDOVER_SECONDS, Mastership
 from ssod.db.database import TableLocked
 from ssod.db.environment import EnvironmentRepository
 from ssod.errors import (
@@ -22,10 +22,10 @@ from ssod.errors import (
     DatabaseUnavailable,
     Forbidden,
     MasterLost,
+    MasterSecretExists,
     NotBackedUp,
     NotEnrolled,
     NotMaster,
-    SecretExists,
 )
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -166,7 +166,7 @@ def hold_third_read(repository: EnvironmentRepository) -> BlockedCall:
 
 
 def hold_first_confirmation(repository: EnvironmentRepository) -> BlockedCall:
-    repository.confirm = held = BlockedCall(repository.confirm)  # type: ignore[method-assign]
+    repository.confirm_mastership = held = BlockedCall(repository.confirm_mastership)  # type: ignore[method-assign]
     return held
 
 
@@ -211,7 +211,7 @@ def test_servers_still_decrypt_after_the_master_is_deactivated(run: Run) -> None
         for host in (m1, m2):  # their next master is expected soon
             assert host.node.health.can_encrypt
             assert not host.node.is_attached
-        world.clock.seconds += HANDOVER_LIMIT
+        world.clock.seconds += MAX_HANDOVER_SECONDS
         for host in (m1, m2):
             with pytest.raises(MasterLost, match="no server is the master"):
                 host.node.keyring_for_encryption()
@@ -241,7 +241,7 @@ def test_new_secret_does_not_encrypt_before_its_backup(run: Run) -> None:
         await m1.authorizer.reload()
         with pytest.raises(NotBackedUp):
             m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
-        with pytest.raises(SecretExists):
+        with pytest.raises(MasterSecretExists):
             await m1.secret.generate(ADMIN)
 
     run(scenario)

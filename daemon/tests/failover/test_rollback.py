@@ -11,9 +11,9 @@ from keys import counting_random, make_keyring, secret
 from simulation import ADMIN, APP, START_TIME, Host, World
 from timeline import Timeline, drain
 
-from ssod.access.authorizer import NO_ROLE
+from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.common.ports import LedgerRequest
-from ssod.core.ha.ledger import PRUNE, LedgerRecord, cancellation_record, sign_records
+from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord, cancel_revocation_record, sign_ledger_records
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db.records import Certificate
 from ssod.errors import ActivationRefused, DatabaseRolledBack, NoKeyring, NotMaster, RevocationNotFound
@@ -98,7 +98,7 @@ def test_undone_rotation_stops_encryption_until_it_is_repaired(run: Run) -> None
             with pytest.raises(DatabaseRolledBack):
                 encrypt(host)
         assert await m2.eligibility.takeover_problems() == []
-        for request in (m1.rotation.prepare(ADMIN), timeline.prune(m1), m1.rotation.re_encrypt(ADMIN, None, 1)):
+        for request in (m1.rotation.prepare_next_secret(ADMIN), timeline.prune(m1), m1.rotation.re_encrypt(ADMIN, None, 1)):
             with pytest.raises(DatabaseRolledBack):
                 await request
         with pytest.raises(NotMaster, match="that is m1"):
@@ -179,7 +179,7 @@ def test_undone_removal_is_refused_after_restarts_and_repaired(run: Run) -> None
         )
         assert m1.node.health.can_encrypt
         await m1.repair.repair(ADMIN, dry_run=False)
-        assert [each.name for each in m1.access_repository.read().revoked] == ["s1"]
+        assert [each.name for each in m1.access_repository.read_policy().revoked] == ["s1"]
         assert [each.name for each in m1.servers.all()] == ["m1", "m2"]
 
     run(scenario)
@@ -277,7 +277,7 @@ def test_plain_server_that_missed_a_cancellation_learns_of_it_from_a_standby(run
         await timeline.remove("m2", m1)
         await timeline.settle()
         timeline.stop("s1")
-        await m1.revocations.restore(ADMIN, "m2")
+        await m1.revocations.undo_revocation(ADMIN, "m2")
         m1.servers.enrol("m2", "m2:7443", True, world.clock.now().utc)
         await timeline.settle()
         await timeline.promote(m2)
@@ -365,9 +365,9 @@ def test_cancelled_revocation_is_no_rollback_and_can_be_lost_itself(run: Run) ->
         await timeline.settle()
         revoked = timeline.snapshot()
         timeline.stop("s1")
-        await m1.revocations.restore(ADMIN, JOB.key)
+        await m1.revocations.undo_revocation(ADMIN, JOB.key)
         with pytest.raises(RevocationNotFound):
-            await m1.revocations.restore(ADMIN, JOB.key)
+            await m1.revocations.undo_revocation(ADMIN, JOB.key)
         s1 = await timeline.start("s1")
         assert (s1.authorizer.revocations, s1.warnings) == ([], [])
         timeline.restore_database(revoked)
@@ -390,7 +390,7 @@ def test_revocation_that_only_the_servers_remember_can_be_cancelled(run: Run) ->
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
         assert JOB.key in s1.authorizer.revoked_keys
-        await s1.revocations.restore(ADMIN, JOB.key)
+        await s1.revocations.undo_revocation(ADMIN, JOB.key)
         await timeline.settle()
         assert [(host.authorizer.revocations, rollback_message(host)) for host in (m1, s1)] == [([], "")] * 2
 
@@ -406,8 +406,13 @@ def test_forged_records_prune_and_cancel_nothing(run: Run, forger: str) -> None:
         await m1.revocations.revoke(ADMIN, JOB)
         await timeline.rotate(m1)
         await timeline.settle()
-        records = [LedgerRecord(PRUNE, old.current.id.hex(), "now"), cancellation_record(m1.node.ledger.revocations[0])]
-        m1.environment.add_records(sign_records(records, make_keyring(9) if forger == "a stranger" else old, counting_random()))
+        records = [
+            LedgerRecord(LEDGER_KIND_PRUNE, old.current.id.hex(), "now"),
+            cancel_revocation_record(m1.node.ledger.revocations[0]),
+        ]
+        m1.environment.add_ledger_records(
+            sign_ledger_records(records, make_keyring(9) if forger == "a stranger" else old, counting_random())
+        )
         timeline.sql("DELETE FROM master_key WHERE retired_at IS NOT NULL")
         timeline.sql("UPDATE certificate SET revoked_at = NULL")
         await timeline.settle()
@@ -500,7 +505,7 @@ def test_plain_server_gets_secrets_only_from_the_master_while_nothing_is_lost(ru
     async def scenario(world: World) -> None:
         _, m2, _ = await Timeline(world).begin("m1", "m2", "s1")
         request = LedgerRequest("", [], wants_secrets=True, call_back=False)
-        permit = m2.authorizer.authorize(ADMIN, NO_ROLE, audit="later")
+        permit = m2.authorizer.authorize(ADMIN, NO_ROLE_REQUIRED, audit="later")
         assert [m2.ha.ledger_sync.handle_pull(permit, name, request)[1] is not None for name in ("m1", "s1", "x")] == [
             True,
             False,
@@ -539,7 +544,7 @@ def test_ledger_of_the_first_format_is_read(run: Run) -> None:
             "records": [{"kind": "prune", "subject": "KEY", "at": "2026-01-03T00:00:00.000000Z"}]}]}""".replace("KEY", "ab" * 16)
         )
         s1 = world.host("s1")
-        assert (s1.node.ledger.epoch, s1.node.ledger.pruned, list(s1.authorizer.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
+        assert (s1.node.ledger.epoch, s1.node.ledger.pruned_key_ids, list(s1.authorizer.revoked_keys)) == (7, {b"\xab" * 16}, ["c"])
 
     run(scenario)
 

@@ -95,7 +95,7 @@ class Model:
         if (host := self.random_host()) and name in host.authorizer.revoked_keys:
             self.cancelled |= {each for known in self.knows.values() for each in known.revoked if each[0] == name}
             self.cancelled |= set(self.timeline.sql("SELECT name, revoked_at FROM certificate WHERE name = ?", name))
-            await host.revocations.restore(ADMIN, name)
+            await host.revocations.undo_revocation(ADMIN, name)
             host.servers.enrol(name, f"{name}:7443", name.startswith("m"), self.timeline.world.clock.now().utc)
 
     async def stop(self) -> str:
@@ -157,7 +157,7 @@ class Model:
             assert refused <= host.authorizer.revoked_keys.keys(), f"{name} has forgotten a revocation"
             with suppress(SsodError):
                 (ciphertext,) = host.encryption.encrypt(ADMIN, APP, "c", [b"value"])
-                key_id = envelope.read_key_id(envelope.from_text(ciphertext))
+                key_id = envelope.read_envelope_key_id(envelope.envelope_from_text(ciphertext))
                 assert key_id not in self.knows[name].retired, f"{name} has encrypted with a retired secret"
                 self.ciphertexts[key_id] = ciphertext
 

@@ -11,7 +11,7 @@ from timeline import Timeline
 from ssod.core.ha.takeover import PromotionPolicy
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
-from ssod.failover.master_check import ATTACH_SECONDS, UNREACHABLE, MasterSelfCheck
+from ssod.failover.master_check import ATTACH_GRACE_SECONDS, MASTER_UNREACHABLE_MESSAGE, MasterSelfCheck
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -63,9 +63,9 @@ def test_restarted_master_gives_the_others_time_to_attach(run: Run) -> None:
         m1 = await timeline.start("m1")
         serving = MasterSelfCheck(m1.context, m1.eligibility)
         for host in others:
-            host.servers.report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
+            host.servers.store_report(host.node.state.server, ServerReport(False, None, None, 1, "0"))
         assert await serving.problems(is_new_master=False) == []
-        await timeline.wait(ATTACH_SECONDS)
-        assert await serving.problems(is_new_master=False) == [UNREACHABLE]
+        await timeline.wait(ATTACH_GRACE_SECONDS)
+        assert await serving.problems(is_new_master=False) == [MASTER_UNREACHABLE_MESSAGE]
 
     run(scenario)

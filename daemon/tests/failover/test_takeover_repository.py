@@ -12,8 +12,8 @@ from concurrently import run_concurrently
 from db_connect import connect_with_long_timeouts
 from sqlalchemy import update
 
-from ssod.core.ha.lease import Instance
-from ssod.core.ha.takeover import MAX_TAKEOVERS, TAKEOVER_WINDOW, TOO_MANY_TAKEOVERS, TakeoverState
+from ssod.core.ha.lease import DaemonInstance
+from ssod.core.ha.takeover import MAX_TAKEOVERS_PER_WINDOW, REASON_TOO_MANY_TAKEOVERS, TAKEOVER_LIMIT_WINDOW_SECONDS, TakeoverState
 from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository, ServerRepository
@@ -43,7 +43,7 @@ def start(url: str) -> Iterator[Start]:
     with ExitStack() as stack:
 
         def begin(name: str) -> Server:
-            database = Database(connect_with_long_timeouts(url), Instance(f"instance of {name}"))
+            database = Database(connect_with_long_timeouts(url), DaemonInstance(f"instance of {name}"))
             stack.callback(database.dispose)
             return Server(database, name)
 
@@ -54,8 +54,8 @@ def start(url: str) -> Iterator[Start]:
 def m1(start: Start) -> Server:
     """The master, after its first confirmation."""
     server = start("m1")
-    server.environment.activate("m1", 0, None)
-    server.environment.confirm("m1", 1)
+    server.environment.activate_master("m1", 0, None)
+    server.environment.confirm_mastership("m1", 1)
     return server
 
 
@@ -63,14 +63,14 @@ def test_a_standby_takes_over(m1: Server, start: Start) -> None:
     """The standby gets the next epoch, the old master's confirmations are refused, and the database stores the details."""
     m2 = start("m2")
     assert m2.take_over(m2.takeovers.read_state()) == 2
-    assert m1.environment.confirm("m1", 1) is None
-    assert m2.environment.confirm("m2", 2) is not None
+    assert m1.environment.confirm_mastership("m1", 1) is None
+    assert m2.environment.confirm_mastership("m2", 2) is not None
     (taken,) = m1.takeovers.read_state().takeovers
     assert (taken.epoch, taken.server, taken.earlier, taken.reason, taken.acted_at) == (2, "m2", "m1", "m1 was silent", None)
     acted = m2.takeovers.mark_completed(2)
     assert acted is not None
-    assert acted.seconds is not None
-    assert acted.seconds >= 10
+    assert acted.seconds_without_master is not None
+    assert acted.seconds_without_master >= 10
     assert m1.takeovers.read_state().takeovers == (acted,)
     assert m2.takeovers.mark_completed(2) == acted, "it began once"
     assert m2.takeovers.mark_completed(1) is None, "nobody took that epoch over"
@@ -87,12 +87,12 @@ def test_takeover_is_refused_if_the_master_has_confirmed_itself(m1: Server, star
     """This includes a master that had stopped normally and is back."""
     m2 = start("m2")
     state = m2.takeovers.read_state()
-    confirmation = m1.environment.confirm("m1", 1)
+    confirmation = m1.environment.confirm_mastership("m1", 1)
     assert m2.take_over(state) is None
     m1.environment.record_step_down(1, confirmation)
     left = m2.takeovers.read_state()
     assert left.holder.confirmed_at is None
-    m1.environment.confirm("m1", 1)
+    m1.environment.confirm_mastership("m1", 1)
     assert m2.take_over(left) is None
     assert m1.environment.read().master == "m1"
 
@@ -101,7 +101,7 @@ def test_nobody_takes_over_from_a_master_that_was_deactivated(m1: Server, start:
     """A standby that read the state before the deactivation comes too late."""
     m2 = start("m2")
     state = m2.takeovers.read_state()
-    m1.environment.deactivate("m1", 1, acts=False)
+    m1.environment.deactivate_master("m1", 1, acts=False)
     assert m2.take_over(state) is None
 
 
@@ -139,23 +139,23 @@ def take_turns(server: Server, times: int) -> list[int | None]:
 
 def test_takeovers_pause_after_three_in_ten_minutes(m1: Server) -> None:
     """A person can allow them again."""
-    assert take_turns(m1, MAX_TAKEOVERS + 1) == [2, 3, 4, None]
+    assert take_turns(m1, MAX_TAKEOVERS_PER_WINDOW + 1) == [2, 3, 4, None]
     (pause,) = m1.takeovers.read_state().pauses
-    assert (pause.reason, pause.by, pause.until) == (TOO_MANY_TAKEOVERS, "ssod", None)
+    assert (pause.reason, pause.by, pause.until) == (REASON_TOO_MANY_TAKEOVERS, "ssod", None)
     m1.takeovers.resume(None)
     assert take_turns(m1, 1) == [5]
 
 
 def test_old_takeovers_do_not_count_toward_the_limit(m1: Server) -> None:
-    assert take_turns(m1, MAX_TAKEOVERS - 1) == [2, 3]
+    assert take_turns(m1, MAX_TAKEOVERS_PER_WINDOW - 1) == [2, 3]
     with m1.database.transaction() as connection:
-        connection.execute(update(t.takeover).values(at=t.takeover.c.at - TAKEOVER_WINDOW))
-    assert take_turns(m1, MAX_TAKEOVERS) == [4, 5, 6]
+        connection.execute(update(t.takeover).values(at=t.takeover.c.at - TAKEOVER_LIMIT_WINDOW_SECONDS))
+    assert take_turns(m1, MAX_TAKEOVERS_PER_WINDOW) == [4, 5, 6]
 
 
 def test_takeovers_are_in_order_after_the_database_clock_was_set_back(m1: Server) -> None:
     """Earlier ones seem to be in the future. They neither hide the newest one nor count toward the limit."""
-    assert take_turns(m1, MAX_TAKEOVERS - 1) == [2, 3]
+    assert take_turns(m1, MAX_TAKEOVERS_PER_WINDOW - 1) == [2, 3]
     with m1.database.transaction() as connection:
         connection.execute(update(t.takeover).values(at=t.takeover.c.at + 3600))
     assert take_turns(m1, 1) == [4]
@@ -167,10 +167,10 @@ def test_report_of_a_standby_is_kept_until_it_is_removed(m1: Server) -> None:
     servers = ServerRepository(m1.database)
     for name in ("m1", "m2", "m3"):
         servers.enrol(name, f"{name}:1", True, NOW)
-    m1.takeovers.put_report("m2", 1, 10.0, [])
-    m1.takeovers.put_report("m2", 2, 12.0, ["its disk is full"])
+    m1.takeovers.put_standby_report("m2", 1, 10.0, [])
+    m1.takeovers.put_standby_report("m2", 2, 12.0, ["its disk is full"])
     (report,) = m1.takeovers.read_reports()
     assert report[:4] == ("m2", 2, 12.0, ("its disk is full",))
     servers.remove("m2", NOW)
-    m1.takeovers.put_report("m3", 1, 10.0, [])
+    m1.takeovers.put_standby_report("m3", 1, 10.0, [])
     assert [each.server for each in m1.takeovers.read_reports()] == ["m3"]

@@ -48,7 +48,7 @@ def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> 
     async def scenario(world: World) -> None:
         _, s1 = await start_bank_servers(world)
         await lose_master(world, s1)
-        assert (await s1.credentials.lookup(ALICE, "bank")).credentials == {"pin": "1234"}
+        assert (await s1.credentials.look_up_own(ALICE, "bank")).credentials == {"pin": "1234"}
         with pytest.raises(MasterLost):
             await put(s1, credentials={"pin": "5678"})
         await put(s1, credentials={"pin": "1234"})
@@ -56,7 +56,7 @@ def test_only_new_credentials_are_refused_while_the_master_is_lost(run: Run) -> 
         assert (await s1.tickets.redeem(ADMIN, "bank", ticket, None)).credentials == {"pin": "1234"}
         await put(s1, disabled_by_administrator=True)
         with pytest.raises(Forbidden, match="disabled by an administrator"):
-            await s1.credentials.lookup(ALICE, "bank")
+            await s1.credentials.look_up_own(ALICE, "bank")
         await put(s1, credentials={})
 
     run(scenario)
@@ -66,7 +66,7 @@ def test_secret_without_a_verified_backup_encrypts_no_ticket(run: Run) -> None:
     async def scenario(world: World) -> None:
         _, s1 = await start_bank_servers(world)
         assert s1.node.keyring is not None
-        s1.node.keyring_holder.use(s1.node.keyring.with_backup(False))
+        s1.node.keyring_holder.set_keyring(s1.node.keyring.with_backed_up_flag(False))
         with pytest.raises(NotBackedUp):
             await s1.tickets.issue(ALICE, "bank")
 
@@ -113,7 +113,7 @@ def test_credentials_are_unavailable_while_the_audit_log_is_full(run: Run) -> No
         ticket, _ = await m1.tickets.issue(ALICE, "bank")
         m1.audit.full = True
         for act in (
-            lambda: m1.credentials.lookup(ALICE, "bank"),
+            lambda: m1.credentials.look_up_own(ALICE, "bank"),
             lambda: m1.tickets.issue(ALICE, "bank"),
             lambda: m1.tickets.redeem(ADMIN, "bank", ticket, None),
             lambda: put(m1, credentials={"pin": "9"}),
@@ -155,16 +155,16 @@ def test_only_cached_credentials_are_available_while_the_database_is_lost(run: R
 
     async def scenario(world: World) -> None:
         m1, s1 = await start_bank_servers(world)
-        assert (await s1.credentials.lookup(ALICE, "bank")).cached_at is None
+        assert (await s1.credentials.look_up_own(ALICE, "bank")).cached_at is None
         for host in (m1, s1):
             host.database.lost = True
         world.clock.seconds += 100
-        found = await s1.credentials.lookup(ALICE, "bank")
+        found = await s1.credentials.look_up_own(ALICE, "bank")
         assert found.credentials == {"pin": "1234"}
         assert found.cached_at is not None
         assert (world.clock.now().utc - found.cached_at).total_seconds() == 100
         with pytest.raises(DatabaseUnavailable):
-            await m1.credentials.lookup(ALICE, "bank")
+            await m1.credentials.look_up_own(ALICE, "bank")
 
     run(scenario)
 
@@ -177,12 +177,12 @@ def test_application_can_turn_off_the_cache_for_its_credentials(run: Run) -> Non
         m1.application_repository.put(BANK._replace(flags=Flags(credential_cache=False)), None)
         await s1.authorizer.reload()
         s1.feed.mark_connected()
-        await s1.credentials.lookup(ALICE, "bank")
+        await s1.credentials.look_up_own(ALICE, "bank")
         await put(m1, credentials={"pin": "5678"})
-        assert (await s1.credentials.lookup(ALICE, "bank")).credentials == {"pin": "5678"}
+        assert (await s1.credentials.look_up_own(ALICE, "bank")).credentials == {"pin": "5678"}
         s1.database.lost = True
         with pytest.raises(DatabaseUnavailable):
-            await s1.credentials.lookup(ALICE, "bank")
+            await s1.credentials.look_up_own(ALICE, "bank")
 
     run(scenario)
 
@@ -195,7 +195,7 @@ def test_credentials_stay_cached_until_their_mapping_changes(run: Run) -> None:
         s1.feed.mark_connected()
 
         async def pin() -> str:
-            found = await s1.credentials.lookup(ALICE, "bank")
+            found = await s1.credentials.look_up_own(ALICE, "bank")
             assert found.cached_at is None
             return found.credentials["pin"]
 
@@ -224,7 +224,7 @@ def test_group_application_uses_the_first_mapping_after_each_change(run: Run) ->
 
         async def account_after(principal: str) -> str:
             s1.feed.publish([Change("mapping", "team", principal)])
-            return (await s1.credentials.lookup(ALICE, "team")).external_id
+            return (await s1.credentials.look_up_own(ALICE, "team")).external_id
 
         for principal, position in (("group:staff", 2), ("user:alice", 1)):
             spec = MappingSpec(principal, f"of {principal}", position, credentials={"pin": "1"})

@@ -14,10 +14,10 @@ from sqlalchemy import text
 from ssod.applications.repository import ApplicationRepository
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Application, KeyRecord, Mapping, MappingChange
-from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, StaleKey, VersionConflict
+from ssod.db.records import Application, Mapping, MappingChange, MasterKeyRecord
+from ssod.errors import ApplicationNotFound, ExternalIdTaken, InvalidValue, MappingNotFound, StaleMasterSecret, VersionConflict
 from ssod.mappings.repository import MappingRepository
-from ssod.mappings.ticket_repository import RETENTION, TicketRepository
+from ssod.mappings.ticket_repository import REDEEMED_TICKET_RETENTION, TicketRepository
 from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -37,8 +37,8 @@ def change(principal: str, account: str, version: int = 0, position: int = 0, **
 @pytest.fixture
 def repository(database: Database) -> MappingRepository:
     environment = EnvironmentRepository(database)
-    environment.activate("m1", 0, None)
-    environment.add_first_secret("m1", 1, KeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
+    environment.activate_master("m1", 0, None)
+    environment.add_first_secret("m1", 1, MasterKeyRecord(KEY, secret(1).make_canary(counting_random()), NOW))
     with database.transaction() as connection:
         connection.execute(
             text("INSERT INTO master_key (key_id, canary, created_at) VALUES (:i, :c, :t)"), {"i": OTHER, "c": b"canary", "t": NOW}
@@ -59,7 +59,9 @@ def test_mapping_is_stored_unchanged(repository: MappingRepository) -> None:
     desired = desired._replace(mapping=desired.mapping._replace(disabled_by_user=True, disabled_by_administrator=True))
     repository.put("individual", [desired], KEY, NOW)
     stored = desired.mapping._replace(version=1, updated_at=NOW)
-    assert repository.find("individual", ["user:a", "user:b"]) == {"user:a": (stored, {"password": b"p", "pin": b"n"})}
+    assert repository.find_by_principals("individual", ["user:a", "user:b"]) == {
+        "user:a": (stored, {"password": b"p", "pin": b"n"})
+    }
     assert repository.list_page("individual", "", 10) == [stored]
 
 
@@ -67,11 +69,11 @@ def test_new_values_replace_all_values_of_a_mapping(repository: MappingRepositor
     """Without envelopes, the values stay. New envelopes replace all of them, and an empty set deletes them."""
     repository.put("individual", [change("user:a", "A", password=b"p", pin=b"n")], KEY, NOW)
     repository.put("individual", [change("user:a", "B", 1)._replace(envelopes=None)], None, NOW)
-    assert repository.find("individual", ["user:a"])["user:a"].envelopes == {"password": b"p", "pin": b"n"}
+    assert repository.find_by_principals("individual", ["user:a"])["user:a"].envelopes == {"password": b"p", "pin": b"n"}
     repository.put("individual", [change("user:a", "B", 2, pin=b"2")], KEY, NOW)
-    assert repository.find("individual", ["user:a"])["user:a"].envelopes == {"pin": b"2"}
+    assert repository.find_by_principals("individual", ["user:a"])["user:a"].envelopes == {"pin": b"2"}
     repository.put("individual", [change("user:a", "B", 3)], None, NOW)
-    found = repository.find("individual", ["user:a"])["user:a"]
+    found = repository.find_by_principals("individual", ["user:a"])["user:a"]
     assert (found.envelopes, found.mapping.version, found.mapping.key_ids) == ({}, 4, {})
 
 
@@ -95,7 +97,7 @@ def test_lookup_returns_the_mapping_with_the_lowest_position(repository: Mapping
     repository.put("group", [change(name, "X", position=at, password=b"p") for name, at in placed], KEY, NOW)
 
     def first(*principals: str) -> str | None:
-        found = repository.find_first("group", principals)
+        found = repository.find_first_by_position("group", principals)
         assert found is None or found.envelopes == {"password": b"p"}
         return found.mapping.principal if found else None
 
@@ -154,7 +156,7 @@ def test_principal_must_fit_the_type_of_the_application(repository: MappingRepos
 def test_value_is_refused_unless_its_key_is_current(repository: MappingRepository) -> None:
     """This holds for a retired key, and for an unknown one. A mapping without values needs no key."""
     for key in (OTHER, bytes(16)):
-        with pytest.raises(StaleKey):
+        with pytest.raises(StaleMasterSecret):
             repository.put("individual", [change("user:a", "A", password=b"p")], key, NOW)
     repository.put("individual", [change("user:a", "A")], None, NOW)
     assert accounts(repository) == {"user:a": "A"}
@@ -196,24 +198,24 @@ def test_a_mapping_is_deleted_with_its_values(repository: MappingRepository) -> 
     with pytest.raises(MappingNotFound):
         repository.delete("individual", "user:a", 1)
     repository.put("individual", [change("user:a", "A")], None, NOW)
-    assert repository.find("individual", ["user:a"])["user:a"].envelopes == {}
+    assert repository.find_by_principals("individual", ["user:a"])["user:a"].envelopes == {}
 
 
 def test_a_ticket_is_redeemed_once_on_all_servers(open_database: Callable[[], Database], repository: MappingRepository) -> None:
     """If many redeem it at the same time, only the first succeeds."""
     servers = [TicketRepository(open_database()) for _ in range(6)]
-    outcomes = run_concurrently([partial(server.redeem, bytes(16), NOW, NOW) for server in servers])
+    outcomes = run_concurrently([partial(server.mark_redeemed, bytes(16), NOW, NOW) for server in servers])
     assert outcomes.count(True) == 1
     assert all(each is False or isinstance(each, VersionConflict) for each in outcomes if each is not True), outcomes
-    assert servers[0].redeem(b"1" * 16, NOW, NOW)
+    assert servers[0].mark_redeemed(b"1" * 16, NOW, NOW)
 
 
 def test_redeemed_ticket_is_deleted_long_after_it_has_expired(database: Database, repository: MappingRepository) -> None:
     """The next redeemed ticket removes the old row."""
     tickets = TicketRepository(database)
-    assert tickets.redeem(bytes(16), NOW, NOW)
-    assert not tickets.redeem(bytes(16), NOW, NOW + RETENTION)
-    tickets.redeem(b"1" * 16, NOW + 2 * RETENTION, NOW + 2 * RETENTION)
+    assert tickets.mark_redeemed(bytes(16), NOW, NOW)
+    assert not tickets.mark_redeemed(bytes(16), NOW, NOW + REDEEMED_TICKET_RETENTION)
+    tickets.mark_redeemed(b"1" * 16, NOW + 2 * REDEEMED_TICKET_RETENTION, NOW + 2 * REDEEMED_TICKET_RETENTION)
     with database.transaction() as connection:
         assert connection.execute(text("SELECT count(*) FROM redeemed_ticket")).scalar_one() == 1
 
@@ -221,7 +223,7 @@ def test_redeemed_ticket_is_deleted_long_after_it_has_expired(database: Database
 def test_redeemed_ticket_stays_redeemed_when_clock_of_another_server_is_ahead(database: Database) -> None:
     """That server deletes old tickets when it redeems one of its own."""
     tickets, now = TicketRepository(database), datetime.now(UTC)
-    assert tickets.redeem(bytes(16), now, now)
-    ahead = now + 2 * RETENTION
-    assert tickets.redeem(b"1" * 16, ahead, ahead)
-    assert not tickets.redeem(bytes(16), now, now)
+    assert tickets.mark_redeemed(bytes(16), now, now)
+    ahead = now + 2 * REDEEMED_TICKET_RETENTION
+    assert tickets.mark_redeemed(b"1" * 16, ahead, ahead)
+    assert not tickets.mark_redeemed(bytes(16), now, now)

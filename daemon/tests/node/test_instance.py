@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from ssod.core.ha.lease import Instance
-from ssod.node.instance import register_instance
+from ssod.core.ha.lease import DaemonInstance
+from ssod.node.instance import register_daemon_instance
 
 REGISTER_SCRIPT = """
 import sys
 from pathlib import Path
-from ssod.node.instance import register_instance
-print(register_instance(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3])).previous_id, flush=True)
+from ssod.node.instance import register_daemon_instance
+print(register_daemon_instance(Path(sys.argv[1]), sys.argv[2], Path(sys.argv[3])).previous_id, flush=True)
 input()
 """
 
@@ -47,14 +47,14 @@ def test_start_recognizes_that_the_previous_process_has_ended(tmp_path: Path, bo
     with start_process(path, "first", boot) as first:
         assert read_previous_id(first) == "None"
         shutil.copy(path, tmp_path / "copy")
-        assert register_instance(path, "second", boot) == Instance("second")
-        assert register_instance(tmp_path / "copy", "clone", boot) == Instance("clone")
+        assert register_daemon_instance(path, "second", boot) == DaemonInstance("second")
+        assert register_daemon_instance(tmp_path / "copy", "clone", boot) == DaemonInstance("clone")
         first.kill()
     with start_process(path, "third", boot) as third:
         assert read_previous_id(third) == "first"
         third.kill()
     boot.write_text("two\n")
-    assert register_instance(path, "fourth", boot) == Instance("fourth")
+    assert register_daemon_instance(path, "fourth", boot) == DaemonInstance("fourth")
 
 
 def test_unit_can_give_the_boot_id_that_its_sandbox_hides(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -62,7 +62,7 @@ def test_unit_can_give_the_boot_id_that_its_sandbox_hides(tmp_path: Path, monkey
     with start_process(tmp_path / "instance", "first", tmp_path / "hidden") as first:
         assert read_previous_id(first) == "None"
         first.kill()
-    assert register_instance(tmp_path / "instance", "second", tmp_path / "hidden") == Instance("second", "first")
+    assert register_daemon_instance(tmp_path / "instance", "second", tmp_path / "hidden") == DaemonInstance("second", "first")
 
 
 def test_unreadable_instance_file_is_replaced(tmp_path: Path, boot: Path) -> None:
@@ -72,9 +72,9 @@ def test_unreadable_instance_file_is_replaced(tmp_path: Path, boot: Path) -> Non
     with start_process(path, "first", boot) as first:
         assert read_previous_id(first) == "None"
         first.kill()
-    assert register_instance(path, "second", boot) == Instance("second", "first")
+    assert register_daemon_instance(path, "second", boot) == DaemonInstance("second", "first")
 
 
 def test_missing_directory_does_not_prevent_the_start(tmp_path: Path, boot: Path) -> None:
     """Only resuming the role of master takes longer."""
-    assert register_instance(tmp_path / "nowhere" / "instance", "first", boot) == Instance("first")
+    assert register_daemon_instance(tmp_path / "nowhere" / "instance", "first", boot) == DaemonInstance("first")

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 import pytest
 from simulation import ADMIN, APP, Host, World
 
-from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
 from ssod.errors import ActivationRefused, NotMaster, SsodError
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -22,7 +22,7 @@ def encrypt(host: Host) -> object:
 async def must_wait_for_old_master(world: World, host: Host) -> bool:
     """Whether a server that is activated now must wait for the earlier master."""
     environment = host.environment.read()
-    host.environment.activate(host.node.state.server, environment.epoch, environment.current_key_id)
+    host.environment.activate_master(host.node.state.server, environment.epoch, environment.current_key_id)
     return host.environment.read().earlier_master_confirmed is not None
 
 
@@ -62,7 +62,7 @@ def test_reading_the_mastership_changes_nothing(run: Run) -> None:
         assert node.mastership is Mastership.PASSIVE
         node.health.summary()
         assert (node.state, node.lease.pending_step_down) == (before, None)
-        assert node.check_mastership() is Mastership.PASSIVE
+        assert node.recheck_mastership() is Mastership.PASSIVE
         m1.mandate.gone = False
         assert node.mastership is Mastership.PASSIVE
         assert node.lease.pending_step_down is not None
@@ -79,7 +79,7 @@ def test_master_without_its_mandate_steps_down_before_it_reports_or_stops(run: R
             "stop": m1.ha.lease.release,
             "status": m1.ha.node_sync.sync_if_stale,
             "score": m1.eligibility.cluster_score,
-            "peer status": lambda: m1.peer_status.get_local(ADMIN, selftest=False),
+            "peer status": lambda: m1.peer_status.local_status(ADMIN, selftest=False),
         }[how]()
         assert m1.node.state.mastership is Mastership.PASSIVE
         if how == "stop":
@@ -164,7 +164,7 @@ def test_activation_fails_if_the_mandate_is_lost_meanwhile(run: Run) -> None:
         with pytest.raises(SsodError, match="no mandate"):
             await m2.mastership.activate(ADMIN, None, dry_run=False)
         assert m2.node.mastership is Mastership.PASSIVE
-        world.clock.seconds += CONFIRMATION_WINDOW + 1
+        world.clock.seconds += MASTER_LEASE_SECONDS + 1
         await m2.ha.node_sync.sync()
         assert m2.node.mastership is Mastership.PASSIVE
 

@@ -16,8 +16,8 @@ from ssod.common.ports import KeyringResponse
 from ssod.db.records import Certificate
 from ssod.errors import MasterLost, NoKeyring
 from ssod.node.keyring_store import create_keyring_store
-from ssod.seal.keys import CREDENTIAL, InMemoryKey, SealUnavailable
-from ssod.seal.sealed_file import is_cache
+from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey, SealingKeyUnavailable
+from ssod.seal.sealed_file import is_sealed_cache_file
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -102,7 +102,7 @@ def test_expired_cached_keyring_cannot_be_made_permanent(run: Run) -> None:
         cached = holder.keyring
         assert cached is not None
         world.clock.seconds += HOUR
-        holder.use(cached)
+        holder.set_keyring(cached)
         assert holder.keyring is None
 
     run(scenario)
@@ -193,7 +193,7 @@ def test_removed_server_destroys_its_sealed_cache(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1, s1, sealed = await start_with_ciphertext(world)
-        assert is_cache(world.root / "s1.sealed")
+        assert is_sealed_cache_file(world.root / "s1.sealed")
         world.network.disconnected.add("m1")
         restarted = await restart_s1(world)
         remove_s1(m1)
@@ -261,24 +261,24 @@ def test_former_standby_does_not_use_its_sealed_copy_as_a_cache(run: Run) -> Non
 def test_server_works_if_its_sealed_cache_cannot_be_used(run: Run) -> None:
     """For example, the token is missing. The reason is in the status, and the service continues."""
 
-    class Fickle(InMemoryKey):
+    class Fickle(InMemorySealingKey):
         away = False
 
         def seal(self, plaintext: bytes, associated: bytes) -> bytes:
             if self.away:
-                raise SealUnavailable("the token is not there")
+                raise SealingKeyUnavailable("the token is not there")
             return super().seal(plaintext, associated)
 
         def open(self, sealed: bytes, associated: bytes) -> bytes:
             if self.away:
-                raise SealUnavailable("the token is not there")
+                raise SealingKeyUnavailable("the token is not there")
             return super().open(sealed, associated)
 
     async def scenario(world: World) -> None:
         _, s1, sealed = await start_with_ciphertext(world)
         key = s1.sealed._keys[0]
-        assert isinstance(key, InMemoryKey)
-        fickle = Fickle(CREDENTIAL, key._key, key._random)
+        assert isinstance(key, InMemorySealingKey)
+        fickle = Fickle(SEALING_KEY_CREDENTIAL, key._key, key._random)
         restarted = world.host("s1")
         restarted.sealed._keys = (fickle,)
         fickle.away = True

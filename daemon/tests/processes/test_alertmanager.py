@@ -17,7 +17,7 @@ from postgres import free_port
 from waiting import LIMIT, wait_for
 from webhook_server import WebhookServer, running_webhook
 
-from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
+from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_alertmanager_message
 
 pytestmark = pytest.mark.needs("prometheus-alertmanager")
 
@@ -63,7 +63,7 @@ def shape(value: Any) -> Any:
 
 def test_webhook_message_matches_the_one_from_alertmanager(tmp_path: Path) -> None:
     """The fields, texts, labels, group and fingerprint are the same. Only the sender's address is different."""
-    ours = json.loads(encode_message(EVENT, AlertSource("prod", "m1:7443", "https://wiki.example")))
+    ours = json.loads(encode_alertmanager_message(EVENT, AlertSource("prod", "m1:7443", "https://wiki.example")))
     (alert,) = ours["alerts"]
     given = {name: alert[name] for name in ("labels", "annotations", "startsAt", "generatorURL")}
     with running_webhook() as listener, alertmanager(tmp_path, listener) as port:

@@ -17,7 +17,7 @@ from disks import ext4_disk, fill_disk, frozen, small_disk
 from servers import Fleet, Server
 from waiting import timed, wait_for
 
-from ssod.core.audit import LOG_CUT_ACTION
+from ssod.core.audit import AUDIT_ACTION_LOG_CUT
 
 
 def gauge(server: Server, name: str) -> str:
@@ -117,7 +117,7 @@ def test_deleted_audit_log_is_recreated_and_reported(fleet: Callable[..., Fleet]
     server.audit.unlink()
     server.encrypt(b"value")
     lines = [json.loads(line) for line in server.audit.read_bytes().splitlines()]
-    assert [(line["sequence"], line["act"]) for line in lines] == [(known + 1, LOG_CUT_ACTION), (known + 2, "encrypt")]
+    assert [(line["sequence"], line["act"]) for line in lines] == [(known + 1, AUDIT_ACTION_LOG_CUT), (known + 2, "encrypt")]
     assert f"ssod knows of line {known}" in server.log.read_text()
     assert reported_health(server) == HEALTHY
 

@@ -22,7 +22,7 @@ from pki import Authority
 from servers import IDENTITY, OWN_GROUP, Fleet, Server, back_up
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.crypto.shares import split
+from ssod.core.crypto.shares import split_into_shares
 from ssod.secret import backup as backups
 
 PASSPHRASE = "correct horse battery staple"
@@ -163,7 +163,7 @@ def test_backup_opens_only_with_enough_shares(m1: Server, m2: Server) -> None:
     """The recipient's identity exists only in shares. `compare` works on any server, reports what fits, and changes nothing."""
     identity = pyrage.x25519.Identity.generate()
     content = m1.ok("POST", "/v1/secret/backup", {"recipients": [str(identity.to_public())]})["backup"]
-    texts = [text.decode() for text in split(str(identity).encode(), 2, ["alice", "bob", "carol"])]
+    texts = [text.decode() for text in split_into_shares(str(identity).encode(), 2, ["alice", "bob", "carol"])]
     for two in (texts[:2], texts[1:], texts):
         compared = m2.ok("POST", "/v1/secret/backup/compare", {"backup": content, "shares": two})
         assert (compared["fits"], compared["recorded"], compared["reasons"]) == (True, False, [])
@@ -205,7 +205,7 @@ def test_armored_backup_opens_with_changed_line_endings(end: bytes) -> None:
     """Editors and mail programs change them, and add spaces before them."""
     keyring = Keyring("environment", 1, secret(5), backed_up=True)
     armored = pyrage.encrypt(keyring.to_document(), [IDENTITY.to_public()], armored=True).replace(b"\n", end)
-    opened = asyncio.run(backups.decrypt_backup(armored, backups.BackupKey(identity=str(IDENTITY))))
+    opened = asyncio.run(backups.decrypt_backup(armored, backups.BackupDecryptionKey(identity=str(IDENTITY))))
     assert opened.to_document() == keyring.to_document()
 
 

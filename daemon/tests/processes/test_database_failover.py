@@ -17,7 +17,7 @@ from sqlalchemy import select
 from waiting import LIMIT, report_seconds, wait_for
 
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 
 pytestmark = pytest.mark.needs("postgres")
 
@@ -82,7 +82,7 @@ def test_servers_reconnect_when_the_address_moves_to_the_new_primary(fleet: Call
 
 def test_hanging_query_is_retried_on_the_new_primary(pair: Pair) -> None:
     """The old server never answers, but its connections stay open, as behind a proxy."""
-    database, found = Database(connect(pair.url)), []
+    database, found = Database(create_database_engine(pair.url)), []
     try:
         database.fetch_all(select(1))
         pair.address.lead_to(None)

@@ -17,7 +17,7 @@ from servers import Fleet, Server, back_up
 from waiting import wait_for
 
 from ssod import __version__
-from ssod.daemon.loops import SEAL_CHECK_INTERVAL
+from ssod.daemon.loops import SEALED_COPY_CHECK_INTERVAL
 
 DOCUMENT = Path(__file__).parents[3] / "docs/operations/monitoring.md"
 # The Prometheus client adds this to every counter.
@@ -117,9 +117,9 @@ def test_deleted_sealed_copy_is_reported_and_recreated(fleet: Callable[..., Flee
     wait_for(lambda: samples(m2)["ssod_sealed_copy_current", ""] == 1, "it is there")
     m2.sealed.unlink()
     m2.sealed.mkdir()  # prevents a new copy
-    wait_for(lambda: samples(m2)["ssod_sealed_copy_current", ""] == 0, "it is missed", SEAL_CHECK_INTERVAL + 10)
+    wait_for(lambda: samples(m2)["ssod_sealed_copy_current", ""] == 0, "it is missed", SEALED_COPY_CHECK_INTERVAL + 10)
     m2.sealed.rmdir()
-    wait_for(lambda: samples(m2)["ssod_sealed_copy_current", ""] == 1, "there is another one", 2 * SEAL_CHECK_INTERVAL + 10)
+    wait_for(lambda: samples(m2)["ssod_sealed_copy_current", ""] == 1, "there is another one", 2 * SEALED_COPY_CHECK_INTERVAL + 10)
     assert m2.sealed.is_file()
 
 

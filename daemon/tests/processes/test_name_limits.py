@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from servers import Fleet
 
-from ssod.core.limits import ALL_LIMITS
+from ssod.core.limits import ALL_API_LIMITS
 
 APPLICATION = "/v1/applications/app"
 # A part of the row in the table, the length of the text that is not the name, and a request with the name.
@@ -29,7 +29,7 @@ def test_longest_names_are_accepted_and_longer_ones_refused(fleet: Callable[...,
     server.ok("PUT", f"{APPLICATION}/config/db", {"properties": {"password": "p"}})
     server.ok("PUT", "/v1/applications/people", {"type": "individual", "fields": [{"name": "password"}]})
     for words, taken, request in REQUESTS:
-        (limit,) = (each for each in ALL_LIMITS if words in each.description)
+        (limit,) = (each for each in ALL_API_LIMITS if words in each.description)
         server.ok("PUT", *request("x" * (limit.maximum - taken)))
         status, problem = server.call("PUT", *request("x" * (limit.maximum - taken + 1)))
         assert limit.response.startswith(f"{status} {problem['type'].rpartition(':')[2]}"), limit.description

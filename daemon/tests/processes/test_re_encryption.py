@@ -9,8 +9,8 @@ from collections.abc import Callable
 from servers import Fleet, Server
 from waiting import wait_for
 
-from ssod.rotation.worker import NICENESS
-from ssod.rotation.worker_client import IDLE_TIMEOUT
+from ssod.rotation.worker import RE_ENCRYPTION_NICENESS
+from ssod.rotation.worker_client import WORKER_IDLE_TIMEOUT_SECONDS
 
 
 def worker_pids(server: Server) -> list[int]:
@@ -31,7 +31,7 @@ def test_re_encryption_runs_in_its_own_temporary_process(fleet: Callable[..., Fl
     server = fleet("m1")["m1"]
     renew(server)
     (first,) = worker_pids(server)
-    assert os.getpriority(os.PRIO_PROCESS, first) == min(os.getpriority(os.PRIO_PROCESS, 0) + NICENESS, 19)
+    assert os.getpriority(os.PRIO_PROCESS, first) == min(os.getpriority(os.PRIO_PROCESS, 0) + RE_ENCRYPTION_NICENESS, 19)
     renew(server)
     assert worker_pids(server) == [first]
     os.kill(first, signal.SIGKILL)
@@ -39,4 +39,4 @@ def test_re_encryption_runs_in_its_own_temporary_process(fleet: Callable[..., Fl
     renew(server)
     (second,) = worker_pids(server)
     assert second != first
-    wait_for(lambda: not worker_pids(server), "nobody asks any more", IDLE_TIMEOUT + 5)
+    wait_for(lambda: not worker_pids(server), "nobody asks any more", WORKER_IDLE_TIMEOUT_SECONDS + 5)

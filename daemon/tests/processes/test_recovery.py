@@ -22,8 +22,8 @@ from servers import IDENTITY, OWN_GROUP, Fleet, Server, back_up
 from sqlalchemy import create_engine, text
 from waiting import wait_for
 
-from ssod.core.crypto.shares import split
-from ssod.recovery.repository import EPOCH_GAP
+from ssod.core.crypto.shares import split_into_shares
+from ssod.recovery.repository import EPOCH_INCREASE_AFTER_RESTORE
 
 CONFIGS = 5
 PASSWORD = "the password that nobody prints"
@@ -163,7 +163,7 @@ def test_passphrase_is_read_from_standard_input(disaster: DisasterCopy) -> None:
 
 def test_proof_needs_enough_shares(disaster: DisasterCopy, tmp_path: Path) -> None:
     shares = [tmp_path / f"share{number}" for number in range(3)]
-    for path, content in zip(shares, split(str(IDENTITY).encode(), 2, ["a", "b", "c"]), strict=True):
+    for path, content in zip(shares, split_into_shares(str(IDENTITY).encode(), 2, ["a", "b", "c"]), strict=True):
         path.write_bytes(content)
         path.chmod(0o600)
     words = ["secret", "prove", disaster.backup, "--database", disaster.copy, "--share-file"]
@@ -187,14 +187,14 @@ def test_recovered_dump_works_with_new_servers(disaster: DisasterCopy, authority
     done = disaster.recover({"group:old-users": "group:new-users", "group:old-admins": "group:new-admins"})
     assert done.returncode == 0, done.stderr
     taken = json.loads(done.stdout)
-    assert taken["epoch"] == known + EPOCH_GAP
+    assert taken["epoch"] == known + EPOCH_INCREASE_AFTER_RESTORE
     assert (taken["removed_servers"], taken["moved_mappings"]) == (["m1"], 1)
     proof = disaster.proof()
     assert (proof["servers"], proof["opened"]) == (0, CONFIGS + 2)
     assert set(proof["principals"]) == {"group:new-admins", "group:new-users", OWN_GROUP}
 
     with new_servers(disaster) as (n1, s9):
-        assert n1.status()["epoch"] > known + EPOCH_GAP
+        assert n1.status()["epoch"] > known + EPOCH_INCREASE_AFTER_RESTORE
         for server in (n1, s9):
             config = server.ok("GET", "/v1/applications/app/config/c0?reveal=true")
             assert config["properties"] == {"password": PASSWORD}

@@ -16,7 +16,7 @@ from postgres import Postgres
 from servers import IDENTITY, Fleet, Server, back_up
 from waiting import LIMIT, wait_for
 
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.migrations import migrate, upgrade
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
@@ -156,7 +156,7 @@ def test_lost_change_of_master_repairs_itself(fleet: Callable[..., Fleet], postg
 def test_dump_of_the_previous_schema_can_be_migrated_again(postgres: Postgres, tmp_path: Path) -> None:
     """pg_restore removes only the tables that are in the dump."""
     url = postgres.url()
-    name, engine = url.partition("@/")[2].partition("?")[0], connect(url)
+    name, engine = url.partition("@/")[2].partition("?")[0], create_database_engine(url)
     upgrade(engine, "0010")
     engine.dispose()
     postgres.dump(name, tmp_path / "dump")

@@ -17,7 +17,7 @@ from sqlalchemy import text
 from waiting import LIMIT, wait_for
 
 from ssod import __version__
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.migrations import upgrade
 from ssod.db.schema import REVISION
 
@@ -33,7 +33,7 @@ def empty_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
 
 def upgrade_to_future_schema(url: str, revision: str, oldest: str) -> None:
     """Change the database as a newer ssod (99.1) would. It has an additional column that this version does not use."""
-    engine = connect(url)
+    engine = create_database_engine(url)
     try:
         with engine.begin() as connection:
             connection.execute(text("ALTER TABLE environment ADD COLUMN of_a_newer_version VARCHAR(20)"))
@@ -116,7 +116,7 @@ def test_simultaneous_migrations_change_the_schema_once(
 ) -> None:
     """Each runs `ssoctl database migrate` before it starts, as the role does. One of them changes the database, and all start."""
     if before is not None:
-        engine = connect(empty_url)
+        engine = create_database_engine(empty_url)
         try:
             upgrade(engine, before)
         finally:

@@ -13,16 +13,16 @@ from postgres import free_port
 from servers import Fleet, Server
 from waiting import wait_for
 
-from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.failover.auto_takeover import SELF_CHECK_INTERVAL
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
+from ssod.failover.auto_takeover import ELIGIBILITY_CHECK_INTERVAL
 
 # A standby would have taken over after this time (seconds).
-TAKEOVER_DUE_SECONDS = 2 * SELF_CHECK_INTERVAL + CONFIRMATION_WINDOW + 3
+TAKEOVER_DUE_SECONDS = 2 * ELIGIBILITY_CHECK_INTERVAL + MASTER_LEASE_SECONDS + 3
 HANDOVER_MESSAGE = "asks a standby to take over"
 
 
 def automatic(server: Server) -> None:
-    server.configure("master", f'promotion = "automatic"\ntakeover_after = {CONFIRMATION_WINDOW}')
+    server.configure("master", f'promotion = "automatic"\ntakeover_after = {MASTER_LEASE_SECONDS}')
 
 
 def expire_certificate(server: Server) -> None:
@@ -82,7 +82,9 @@ def test_it_stays_without_a_fit_standby_and_after_it_has_recovered(fleet: Callab
         server.authority.issue(server.root, server.name)
         server.send(signal.SIGHUP)
         wait_for(lambda server=server: "EXPIRED" not in server.status()["sentence"], "the certificate is renewed")
-        time.sleep(SELF_CHECK_INTERVAL if server is m1 else TAKEOVER_DUE_SECONDS)  # the time in which a wrong takeover would happen
+        time.sleep(
+            ELIGIBILITY_CHECK_INTERVAL if server is m1 else TAKEOVER_DUE_SECONDS
+        )  # the time in which a wrong takeover would happen
     assert (m2.status()["master"], m2.status()["epoch"]) == ("m1", 1)
 
 
@@ -99,7 +101,7 @@ def test_master_that_accepts_no_new_connection_is_replaced(fleet: Callable[..., 
 
         _, m2, s1 = fleet("m1", "m2", "s1", prepare=prepare).servers
         s1.stop()
-        time.sleep(3 * SELF_CHECK_INTERVAL)  # the master connects to itself once, and closes this idle connection
+        time.sleep(3 * ELIGIBILITY_CHECK_INTERVAL)  # the master connects to itself once, and closes this idle connection
         firewalls["m1"].ignore_new_connections()
         s1.start()
         assert "accepts no new connection" in takeover_reason(m2)

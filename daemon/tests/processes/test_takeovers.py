@@ -15,11 +15,11 @@ from postgres import Postgres
 from servers import Fleet, Server
 from waiting import report_seconds, wait_for
 
-from ssod.core.ha.state import CONFIRMATION_WINDOW
-from ssod.core.ha.takeover import STAGGER_SECONDS
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
+from ssod.core.ha.takeover import TAKEOVER_STAGGER_SECONDS
 
 EMPTY = {"application": "app", "context": "context", "plaintext": ""}
-TAKEOVER_AFTER = CONFIRMATION_WINDOW
+TAKEOVER_AFTER = MASTER_LEASE_SECONDS
 # In seconds. A standby may be this much later, because of the time between two checks and a busy machine.
 SLACK = 10.0
 
@@ -151,7 +151,7 @@ def nobody_takes_over(ready: Fleet, said: str) -> Iterator[None]:
         wait_for(
             lambda standby=standby: said in standby.log.read_text()[offsets[standby.name] :],
             f"{standby.name} says why it does not take over",
-            target=TAKEOVER_AFTER + STAGGER_SECONDS + SLACK,
+            target=TAKEOVER_AFTER + TAKEOVER_STAGGER_SECONDS + SLACK,
         )
         assert not is_master(standby)
 
@@ -201,7 +201,7 @@ def test_standby_without_a_sealed_copy_does_not_take_over(ready: Fleet) -> None:
     m2.sealed.mkdir()
     try:
         m1.stop(signal.SIGKILL)
-        wait_for(lambda: is_master(m3), "m3 acts as the master", target=TAKEOVER_AFTER + STAGGER_SECONDS + SLACK)
+        wait_for(lambda: is_master(m3), "m3 acts as the master", target=TAKEOVER_AFTER + TAKEOVER_STAGGER_SECONDS + SLACK)
         found = m3.ok("GET", "/v1/master/candidates")["candidates"]
         assert [(each["name"], each["fit"]) for each in found if each["name"] == "m2"] == [("m2", False)]
     finally:

@@ -57,7 +57,7 @@ def test_status_is_true_during_and_after_a_takeover(fleet: FleetFactory) -> None
     m2.send(signal.SIGSTOP)  # so that the takeover waits for the test
     m1.stop(signal.SIGKILL)
     wait_for(lambda: not s1.status()["can_encrypt"], "s1 has lost the master")
-    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_TAKEOVER
+    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_WAIT_FOR_TAKEOVER
     assert attached_column(s1, "m1") == "LOST"
     m2.send(signal.SIGCONT)
     wait_for(lambda: s1.status()["can_encrypt"], "m2 has taken over")
@@ -107,8 +107,8 @@ def test_server_with_an_expired_certificate_advises_its_renewal(fleet: FleetFact
     s1.authority.issue(s1.root, "s1", days=-1)
     s1.send(signal.SIGHUP)
     wait_for(lambda: not s1.status()["can_encrypt"], "the master refuses s1")
-    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_RENEW
-    assert f"\nnext: {hints.HINT_RENEW}\n" in ssoctl(s1, "status")
+    assert s1.refused("POST", "/v1/selftest", {})["next"] == hints.HINT_RENEW_CERTIFICATE
+    assert f"\nnext: {hints.HINT_RENEW_CERTIFICATE}\n" in ssoctl(s1, "status")
 
 
 def test_server_names_the_expired_certificate_of_its_master(fleet: FleetFactory) -> None:
@@ -116,7 +116,7 @@ def test_server_names_the_expired_certificate_of_its_master(fleet: FleetFactory)
     m1.stop()
     m1.authority.issue(m1.root, "m1", days=-1)
     m1.start()
-    wait_for(lambda: s1.status()["next"] == hints.HINT_RENEW_MASTER, "s1 names the cause")
+    wait_for(lambda: s1.status()["next"] == hints.HINT_RENEW_MASTER_CERTIFICATE, "s1 names the cause")
 
 
 def replace_pg_hba(postgres: Postgres, rule: str) -> None:

@@ -11,7 +11,7 @@ from servers import OWN_GROUP, Fleet, Server
 from waiting import timed
 
 from ssod.api.response_stream import STALLED_READER_SECONDS
-from ssod.daemon.endpoints import STOP_GRACE
+from ssod.daemon.endpoints import SHUTDOWN_GRACE_SECONDS
 
 pytestmark = pytest.mark.slow
 
@@ -34,7 +34,7 @@ def test_server_stops_soon_although_a_client_reads_nothing(fleet: Callable[..., 
     connection.request("GET", f"{BIG}/config/c")
     answer = connection.getresponse()
     time.sleep(STALLED_READER_SECONDS)  # the client reads nothing more for this long
-    with timed("m1 stops", target=STOP_GRACE):
+    with timed("m1 stops", target=SHUTDOWN_GRACE_SECONDS):
         assert m1.stop() == 0
     answer.close()
     connection.close()

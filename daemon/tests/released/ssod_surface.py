@@ -75,9 +75,9 @@ def _ssoctl(modules: list[ModuleType]) -> Any:
     for value in (value for module in modules for value in vars(module).values()):
         if isinstance(value, typer.Typer) and value.info.name == "ssoctl":
             return typer.main.get_command(value)
-    from ssod.cli.main import COMMANDS, build_cli
+    from ssod.cli.main import COMMAND_LOCATIONS, build_cli
 
-    return build_cli(*COMMANDS)
+    return build_cli(*COMMAND_LOCATIONS)
 
 
 def _commands() -> Surface:

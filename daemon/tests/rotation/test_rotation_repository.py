@@ -12,21 +12,21 @@ from keys import counting_random, secret
 from sqlalchemy import text
 
 from ssod.applications.repository import ApplicationRepository
-from ssod.core.ha.ledger import PRUNE, LedgerRecord
+from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, LedgerRecord
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, KeyRecord, Mapping, MappingChange
+from ssod.db.records import Application, BackupRecord, ConfigRecord, Environment, Mapping, MappingChange, MasterKeyRecord
 from ssod.errors import StaleEpoch, VersionConflict
 from ssod.mappings.repository import MappingRepository
-from ssod.rotation.repository import RotationRepository, StoredValue, ValuePlace
+from ssod.rotation.repository import RotationRepository, StoredCiphertext, ValuePlace
 from ssod.schemas.applications import ApplicationType, Field
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 OLD, NEW = secret(1).id, secret(2).id
 
 
-def key(number: int) -> KeyRecord:
-    return KeyRecord(secret(number).id, secret(number).make_canary(counting_random()), NOW)
+def key(number: int) -> MasterKeyRecord:
+    return MasterKeyRecord(secret(number).id, secret(number).make_canary(counting_random()), NOW)
 
 
 def backup(held: bytes) -> BackupRecord:
@@ -43,7 +43,7 @@ def read_environment(environment: EnvironmentRepository) -> Environment:
 def environment(database: Database) -> EnvironmentRepository:
     """An environment with the master m1 in epoch 1 and the secret OLD."""
     environment = EnvironmentRepository(database)
-    environment.activate("m1", 0, None)
+    environment.activate_master("m1", 0, None)
     environment.add_first_secret("m1", 1, key(1))
     return environment
 
@@ -54,19 +54,19 @@ def rotation(database: Database, environment: EnvironmentRepository) -> Rotation
 
 
 def rotate(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
-    rotation.prepare("m1", 1, key(2))
+    rotation.set_next_secret("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
-    rotation.switch("m1", 1, OLD, NEW, NOW)
+    rotation.switch_to_next_secret("m1", 1, OLD, NEW, NOW)
 
 
 def test_next_key_is_not_required_before_the_switch(environment: EnvironmentRepository, rotation: RotationRepository) -> None:
     """A keyring without the next key is complete, because its canary is not checked yet."""
-    rotation.prepare("m1", 1, key(2))
+    rotation.set_next_secret("m1", 1, key(2))
     found = environment.read()
     assert found.next_key is not None
     assert (found.next_key.key_id, found.next_key.backup) == (NEW, None)
     assert set(found.canaries) == {OLD}
-    rotation.prepare("m1", 1, key(3))
+    rotation.set_next_secret("m1", 1, key(3))
     assert environment.read().next_key[0] == secret(3).id  # type: ignore[index]
 
 
@@ -74,7 +74,7 @@ def test_backup_counts_for_the_next_key_only_if_it_contains_it(
     environment: EnvironmentRepository, rotation: RotationRepository
 ) -> None:
     """A backup from before the next key does not count."""
-    rotation.prepare("m1", 1, key(2))
+    rotation.set_next_secret("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD})
     assert environment.read().next_key.backup is None  # type: ignore[union-attr]
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
@@ -95,14 +95,14 @@ def test_switch_is_refused_if_the_keys_have_changed_or_the_backup_is_missing(
 ) -> None:
     """Nothing may have changed since the decision, and the new key needs a verified backup."""
     if how != "nothing next":
-        rotation.prepare("m1", 1, key(2))
+        rotation.set_next_secret("m1", 1, key(2))
     if how not in {"no backup", "nothing next"}:
         environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
     before = read_environment(environment)
     current = secret(9).id if how == "another current key" else OLD
     next_key = secret(9).id if how == "another next key" else NEW
     with pytest.raises(VersionConflict):
-        rotation.switch("m1", 1, current, next_key, NOW)
+        rotation.switch_to_next_secret("m1", 1, current, next_key, NOW)
     assert read_environment(environment) == before
 
 
@@ -111,14 +111,14 @@ def test_only_the_current_master_can_rotate_the_key(
     environment: EnvironmentRepository, rotation: RotationRepository, server: str, epoch: int
 ) -> None:
     """Each step checks this in its own transaction."""
-    rotation.prepare("m1", 1, key(2))
+    rotation.set_next_secret("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
     before = read_environment(environment)
     for step in (
-        partial(rotation.prepare, server, epoch, key(3)),
-        partial(rotation.switch, server, epoch, OLD, NEW, NOW),
-        partial(rotation.replace, server, epoch, OLD, []),
-        partial(rotation.prune, server, epoch, [OLD]),
+        partial(rotation.set_next_secret, server, epoch, key(3)),
+        partial(rotation.switch_to_next_secret, server, epoch, OLD, NEW, NOW),
+        partial(rotation.store_re_encrypted, server, epoch, OLD, []),
+        partial(rotation.prune_retired_secrets, server, epoch, [OLD]),
     ):
         with pytest.raises(StaleEpoch):
             step()
@@ -129,10 +129,10 @@ def test_only_one_of_two_simultaneous_switches_succeeds(
     environment: EnvironmentRepository, rotation: RotationRepository, open_database: Callable[[], Database]
 ) -> None:
     """The slower one finds no next key."""
-    rotation.prepare("m1", 1, key(2))
+    rotation.set_next_secret("m1", 1, key(2))
     environment.record_backup("m1", 1, backup(OLD), {OLD, NEW})
     both = [RotationRepository(open_database()) for _ in range(2)]
-    outcomes = run_concurrently([partial(each.switch, "m1", 1, OLD, NEW, NOW) for each in both])
+    outcomes = run_concurrently([partial(each.switch_to_next_secret, "m1", 1, OLD, NEW, NOW) for each in both])
     assert sorted(type(each).__name__ for each in outcomes) == ["NoneType", "VersionConflict"]
 
 
@@ -158,17 +158,17 @@ def filled(database: Database, environment: EnvironmentRepository) -> Applicatio
     return applications
 
 
-def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) -> list[StoredValue]:
+def renew(rotation: RotationRepository, after: ValuePlace | None, limit: int) -> list[StoredCiphertext]:
     """Re-encrypt one batch."""
-    values = rotation.read_outdated(NEW, after, limit)
+    values = rotation.read_values_to_re_encrypt(NEW, after, limit)
     assert {value.envelope for value in values} <= {b"old"}
-    assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == len(values)
+    assert rotation.store_re_encrypted("m1", 1, NEW, [(value, b"new") for value in values]) == len(values)
     return values
 
 
 def test_values_left_to_re_encrypt_are_counted_by_key(rotation: RotationRepository, filled: ApplicationRepository) -> None:
     """Values of configurations and of mappings count. Without any key, the result is 0."""
-    assert [rotation.count_values(keys) for keys in ([OLD], [NEW], [], [OLD, NEW])] == [len(PLACES), 0, 0, len(PLACES)]
+    assert [rotation.count_values_under_keys(keys) for keys in ([OLD], [NEW], [], [OLD, NEW])] == [len(PLACES), 0, 0, len(PLACES)]
 
 
 @pytest.mark.parametrize("limit", [1, 3, 6, 7, 8, 100])
@@ -177,14 +177,14 @@ def test_all_values_are_re_encrypted_with_any_batch_size(
 ) -> None:
     """Each value comes once and in order, and is not returned again afterwards."""
     rotate(environment, rotation)
-    assert rotation.count_by_key() == {OLD: 8}
+    assert rotation.count_values_by_key_id() == {OLD: 8}
     seen: list[ValuePlace] = []
     while batch := renew(rotation, seen[-1] if seen else None, limit):
         seen += [value.place for value in batch]
     assert seen == PLACES
-    assert rotation.count_by_key() == {NEW: 8}
+    assert rotation.count_values_by_key_id() == {NEW: 8}
     assert filled.get_config("store", "b").envelopes == {"x": b"new", "y": b"new"}
-    assert rotation.read_outdated(NEW, None, limit) == []
+    assert rotation.read_values_to_re_encrypt(NEW, None, limit) == []
 
 
 def test_re_encryption_keeps_values_that_were_changed_meanwhile(
@@ -192,11 +192,11 @@ def test_re_encryption_keeps_values_that_were_changed_meanwhile(
 ) -> None:
     """All other values are replaced."""
     rotate(environment, rotation)
-    values = rotation.read_outdated(NEW, None, 100)
+    values = rotation.read_values_to_re_encrypt(NEW, None, 100)
     filled.put_config(ConfigRecord("store", "b", 1, NOW, {"x": b"newer"}), NEW, 1)
-    assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
+    assert rotation.store_re_encrypted("m1", 1, NEW, [(value, b"new") for value in values]) == 6
     assert filled.get_config("store", "b").envelopes == {"x": b"newer"}
-    assert rotation.count_by_key() == {NEW: 7}
+    assert rotation.count_values_by_key_id() == {NEW: 7}
 
 
 def test_values_are_re_encrypted_only_with_the_current_key(
@@ -205,12 +205,12 @@ def test_values_are_re_encrypted_only_with_the_current_key(
     """A caller that works for an earlier rotation gets an error."""
     rotate(environment, rotation)
     with pytest.raises(VersionConflict):
-        rotation.replace("m1", 1, OLD, [(value, b"new") for value in rotation.read_outdated(NEW, None, 100)])
-    assert rotation.count_by_key() == {OLD: 8}
+        rotation.store_re_encrypted("m1", 1, OLD, [(value, b"new") for value in rotation.read_values_to_re_encrypt(NEW, None, 100)])
+    assert rotation.count_values_by_key_id() == {OLD: 8}
 
 
 def prunes(*key_ids: bytes) -> dict[LedgerRecord, bytes]:
-    return {LedgerRecord(PRUNE, key_id.hex(), "now"): b"tag" for key_id in key_ids}
+    return {LedgerRecord(LEDGER_KIND_PRUNE, key_id.hex(), "now"): b"tag" for key_id in key_ids}
 
 
 def test_key_is_not_deleted_while_a_value_uses_it(
@@ -220,10 +220,10 @@ def test_key_is_not_deleted_while_a_value_uses_it(
     rotate(environment, rotation)
     renew(rotation, None, 7)
     with pytest.raises(VersionConflict):
-        rotation.prune("m1", 1, prunes(OLD))
+        rotation.prune_retired_secrets("m1", 1, prunes(OLD))
     assert len(environment.read().keys) == 2
     renew(rotation, None, 7)
-    rotation.prune("m1", 1, prunes(OLD, NEW))
+    rotation.prune_retired_secrets("m1", 1, prunes(OLD, NEW))
     found = environment.read()
     assert (set(found.canaries), found.backup) == ({NEW}, backup(NEW))
     assert environment.read_snapshot().stored.tags == prunes(OLD)
@@ -235,8 +235,8 @@ def test_re_encryption_skips_locked_values(
 ) -> None:
     """PostgreSQL locks rows, so nobody has to wait. SQLite allows only one writer at a time."""
     rotate(environment, rotation)
-    values = rotation.read_outdated(NEW, None, 100)
+    values = rotation.read_values_to_re_encrypt(NEW, None, 100)
     with database.transaction() as connection:
         connection.execute(text("SELECT * FROM config_value WHERE name = 'b' FOR UPDATE"))
-        assert rotation.replace("m1", 1, NEW, [(value, b"new") for value in values]) == 6
-    assert rotation.count_by_key() == {OLD: 2, NEW: 6}
+        assert rotation.store_re_encrypted("m1", 1, NEW, [(value, b"new") for value in values]) == 6
+    assert rotation.count_values_by_key_id() == {OLD: 2, NEW: 6}

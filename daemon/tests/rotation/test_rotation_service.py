@@ -11,10 +11,10 @@ from datetime import timedelta
 import pytest
 from simulation import ADMIN, APP, NOBODY, START_TIME, Host, World
 
-from ssod.core.crypto.envelope import read_key_id
+from ssod.core.crypto.envelope import read_envelope_key_id
 from ssod.db.records import BackupRecord
-from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleKey
-from ssod.rotation.service import RetainedSecret
+from ssod.errors import DatabaseUnavailable, Forbidden, NotMaster, RotationRefused, ServerNotFound, StaleMasterSecret
+from ssod.rotation.service import SecretKeptFromPrune
 from ssod.schemas.applications import Field
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -31,9 +31,9 @@ def record_backup(master: Host) -> None:
 
 async def rotate(master: Host, *others: Host) -> bytes:
     """Rotate the secret, but do not re-encrypt the values. Returns the new current key."""
-    prepared = await master.rotation.prepare(ADMIN)
+    prepared = await master.rotation.prepare_next_secret(ADMIN)
     record_backup(master)
-    assert (await master.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
+    assert (await master.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)).changed
     for host in others:
         await host.ha.fetcher.refresh_now()
     return prepared.next_key_id
@@ -77,12 +77,12 @@ def test_next_secret_is_not_used_before_the_switch(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         current = m1.node.key_id
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         await s1.ha.fetcher.refresh_now()
         for host in (m1, s1):
             assert host.node.key_id == current
             assert prepared.next_key_id.hex() in host.node.held_key_ids
-        assert await m1.rotation.prepare(ADMIN) == prepared._replace(changed=False)
+        assert await m1.rotation.prepare_next_secret(ADMIN) == prepared._replace(changed=False)
 
     run(scenario)
 
@@ -93,7 +93,7 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
 
     async def scenario(world: World) -> None:
         m1, m2, _ = await world.servers("m1", "m2", "s1")
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         if who != "no backup":
             record_backup(m1)
         if who == "s1 is cut off":
@@ -102,14 +102,14 @@ def test_switch_is_refused_if_a_server_or_the_backup_is_not_ready(run: Run, who:
             await m2.ha.fetcher.refresh_now()
             m2.node.seal.set_key_id(None)
         with pytest.raises(RotationRefused) as refusal:
-            await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+            await m1.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
         (condition,) = refusal.value.conditions
         assert condition.startswith(who.split(maxsplit=1)[0])
         assert m1.node.key_id == prepared.current.hex() == m1.environment.read().current_key_id.hex()  # type: ignore[union-attr]
         world.network.disconnected.clear()
         record_backup(m1)
-        await m2.ha.keyring_store.check_sealed_copy()
-        assert (await m1.rotation.switch(ADMIN, [], 1, dry_run=False)).changed
+        await m2.ha.keyring_store.refresh_sealed_copy()
+        assert (await m1.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)).changed
 
     run(scenario)
 
@@ -120,13 +120,13 @@ def test_switch_can_leave_a_named_server_behind(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
         world.network.disconnected.add("s1")
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         record_backup(m1)
         with pytest.raises(ServerNotFound, match="s9"):
-            await m1.rotation.switch(ADMIN, ["s9"], 1, dry_run=False)
-        assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=True)).changed
+            await m1.rotation.switch_to_next_secret(ADMIN, ["s9"], 1, dry_run=False)
+        assert (await m1.rotation.switch_to_next_secret(ADMIN, ["s1"], 1, dry_run=True)).changed
         assert m1.node.key_id == prepared.current.hex()
-        assert (await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)).current == prepared.next_key_id
+        assert (await m1.rotation.switch_to_next_secret(ADMIN, ["s1"], 1, dry_run=False)).current == prepared.next_key_id
         assert s1.node.key_id == prepared.current.hex()
         await s1.ha.fetcher.refresh_now()
         assert s1.node.key_id == prepared.next_key_id.hex()
@@ -139,9 +139,9 @@ def test_a_server_learns_of_the_switch_from_the_database(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         record_backup(m1)
-        await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+        await m1.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
         world.network.disconnected.add("m1")
         await s1.ha.node_sync.sync()
         assert s1.node.key_id == prepared.next_key_id.hex()
@@ -161,7 +161,7 @@ def test_outdated_master_does_not_return_servers_to_the_old_secret(run: Run) -> 
         next_key = await rotate(m1, s1)
         held = m1.node.keyring
         assert held is not None
-        m1.node.keyring_holder.use(held.with_current(before.current.id).with_backup(True))
+        m1.node.keyring_holder.set_keyring(held.with_current_secret(before.current.id).with_backed_up_flag(True))
         await s1.ha.fetcher.fetch(s1.node.view.enrolled["m1"], 0)
         assert s1.node.key_id == next_key.hex()
 
@@ -179,7 +179,7 @@ def test_write_during_a_rotation_is_retried_with_the_new_secret(run: Run) -> Non
         next_key = await rotate(m1)
         assert s1.node.key_id != next_key.hex()
         await write_config(s1, "in", "value")
-        assert read_key_id(m1.application_repository.get_config("app", "in").envelopes["x"]) == next_key
+        assert read_envelope_key_id(m1.application_repository.get_config("app", "in").envelopes["x"]) == next_key
         assert await read_config(m1, "in") == "value"
 
     run(scenario)
@@ -192,17 +192,17 @@ def test_write_fails_if_the_server_cannot_get_the_new_secret(run: Run) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await create_application(m1, s1)
         world.network.disconnected.add("s1")
-        await m1.rotation.prepare(ADMIN)
+        await m1.rotation.prepare_next_secret(ADMIN)
         record_backup(m1)
-        await m1.rotation.switch(ADMIN, ["s1"], 1, dry_run=False)
+        await m1.rotation.switch_to_next_secret(ADMIN, ["s1"], 1, dry_run=False)
         before = s1.node.keyring
         assert before is not None
 
         async def stay(*, join: bool = False) -> None:
-            s1.node.keyring_holder.use(before)
+            s1.node.keyring_holder.set_keyring(before)
 
         s1.ha.fetcher.refresh = stay  # type: ignore[method-assign]
-        with pytest.raises(StaleKey):
+        with pytest.raises(StaleMasterSecret):
             await write_config(s1, "in", "value")
 
     run(scenario)
@@ -263,12 +263,12 @@ def test_master_counts_the_values_left_to_re_encrypt(run: Run) -> None:
             await write_config(s1, name, "value")
         await m1.re_encryption_counter.recount()
         assert (m1.re_encryption_counter.phase, m1.re_encryption_counter.remaining) == ("idle", 0)
-        await m1.rotation.prepare(ADMIN)
+        await m1.rotation.prepare_next_secret(ADMIN)
         assert m1.re_encryption_counter.phase == "prepared"
         record_backup(m1)
         await m1.ha.node_sync.sync()
         assert m1.re_encryption_counter.phase == "backed_up"
-        await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+        await m1.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
         assert (await m1.rotation.progress(ADMIN)).remaining == m1.re_encryption_counter.remaining == 3
         await m1.rotation.re_encrypt(ADMIN, None, 2)
         assert (m1.re_encryption_counter.phase, m1.re_encryption_counter.remaining, m1.re_encryption_counter.re_encrypted) == (
@@ -320,16 +320,16 @@ def test_new_master_continues_a_rotation(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         await m2.ha.fetcher.refresh_now()
         await m2.mastership.activate(ADMIN, None, dry_run=False)
-        assert await m2.rotation.prepare(ADMIN) == prepared._replace(changed=False)
+        assert await m2.rotation.prepare_next_secret(ADMIN) == prepared._replace(changed=False)
         record_backup(m2)
-        await m2.rotation.switch(ADMIN, [], 1, dry_run=False)
+        await m2.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
         await m1.ha.fetcher.refresh_now()
         assert m1.node.key_id == m2.node.key_id == prepared.next_key_id.hex()
         with pytest.raises(NotMaster):
-            await m1.rotation.prepare(ADMIN)
+            await m1.rotation.prepare_next_secret(ADMIN)
 
     run(scenario)
 
@@ -340,11 +340,11 @@ def test_new_master_replaces_a_next_secret_that_was_lost(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
         world.network.disconnected.add("m1")
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         with pytest.raises(RotationRefused, match="another master made it"):
-            await m2.rotation.switch(ADMIN, ["m1"], 1, dry_run=False)
-        again = await m2.rotation.prepare(ADMIN)
+            await m2.rotation.switch_to_next_secret(ADMIN, ["m1"], 1, dry_run=False)
+        again = await m2.rotation.prepare_next_secret(ADMIN)
         assert again.changed
         assert again.next_key_id != prepared.next_key_id
 
@@ -359,8 +359,8 @@ def test_sealed_copy_from_before_the_switch_works_after_it(run: Run) -> None:
         next_key = await rotate(m1, m2)
         keyring = m1.node.keyring
         assert keyring is not None
-        before = keyring.with_current(next(key for key in keyring.keys if key != next_key))
-        m2.node.keyring_holder.use(None)
+        before = keyring.with_current_secret(next(key for key in keyring.keys if key != next_key))
+        m2.node.keyring_holder.set_keyring(None)
         m2.sealed.write(before)
         await m2.ha.node_sync.sync()
         assert m2.node.key_id == next_key.hex()
@@ -395,7 +395,7 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         seen = m1.node.state.epoch
         if moved:
             assert (await m1.mastership.deactivate(ADMIN, dry_run=False)).epoch == m1.environment.read().epoch < seen
-        await m1.repair.activate(ADMIN, None, dry_run=False)
+        await m1.repair.activate_and_repair(ADMIN, None, dry_run=False)
         for host in (m1, s1):
             assert host.node.key_id == newest.hex()
             assert await read_config(host, "in") == "before"
@@ -418,7 +418,7 @@ def test_retired_secret_is_kept_while_it_may_be_needed(run: Run) -> None:
         assert first is not None
         await rotate(m1, s1)
         found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)
-        assert found.kept == [RetainedSecret(first, "1 values are sealed under it: re-encrypt them first")]
+        assert found.kept == [SecretKeptFromPrune(first, "1 values are sealed under it: re-encrypt them first")]
         await m1.rotation.re_encrypt(ADMIN, None, 100)
         assert "retired last" in (await m1.rotation.prune(ADMIN, 0, 1, dry_run=False)).kept[0].reason
         assert "only" in (await m1.rotation.prune(ADMIN, 1, 0, dry_run=False)).kept[0].reason
@@ -449,7 +449,7 @@ def test_retired_secret_is_kept_while_a_server_may_still_use_it(run: Run, who: s
         if who == "cut off":
             world.network.disconnected.add("s1")
         else:
-            s1.node.keyring_holder.use(before)
+            s1.node.keyring_holder.set_keyring(before)
             s1.ha.fetcher.refresh_now = nothing  # type: ignore[method-assign]
         for dry_run in (True, False):
             found = await m1.rotation.prune(ADMIN, 0, 0, dry_run=dry_run)
@@ -469,7 +469,7 @@ def test_rotation_is_refused_while_the_database_is_lost(run: Run) -> None:
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
         m1.database.lost = True
-        for step in (m1.rotation.prepare(ADMIN), m1.rotation.switch(ADMIN, [], 1, dry_run=False)):
+        for step in (m1.rotation.prepare_next_secret(ADMIN), m1.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)):
             with pytest.raises(DatabaseUnavailable, match="which cannot be reached"):
                 await step
 
@@ -485,7 +485,7 @@ def test_rotation_is_refused_if_the_next_secret_cannot_be_sealed(run: Run) -> No
         path.unlink()
         path.mkdir()
         with pytest.raises(RotationRefused, match="cannot be sealed on this master's disk") as refusal:
-            await m1.rotation.prepare(ADMIN)
+            await m1.rotation.prepare_next_secret(ADMIN)
         assert refusal.value.next_step
         assert m1.environment.read().next_key is None
         assert len(m1.node.held_key_ids) == 1
@@ -500,8 +500,8 @@ def test_only_sso_administrators_can_rotate_the_secret(run: Run) -> None:
         (m1,) = await world.servers("m1")
         for step in (
             m1.rotation.progress(NOBODY),
-            m1.rotation.prepare(NOBODY),
-            m1.rotation.switch(NOBODY, [], 1, dry_run=True),
+            m1.rotation.prepare_next_secret(NOBODY),
+            m1.rotation.switch_to_next_secret(NOBODY, [], 1, dry_run=True),
             m1.rotation.re_encrypt(NOBODY, None, 1),
             m1.rotation.prune(NOBODY, 0, 0, dry_run=True),
         ):
@@ -514,12 +514,12 @@ def test_only_sso_administrators_can_rotate_the_secret(run: Run) -> None:
 def test_next_secret_does_not_become_current_if_its_canary_fails(run: Run) -> None:
     async def scenario(world: World) -> None:
         (m1,) = await world.servers("m1")
-        await m1.rotation.prepare(ADMIN)
+        await m1.rotation.prepare_next_secret(ADMIN)
         record_backup(m1)
         with m1.database.transaction() as connection:
             connection.exec_driver_sql("UPDATE next_key SET canary = (SELECT canary FROM master_key)")
         with pytest.raises(RotationRefused, match="this master does not hold it"):
-            await m1.rotation.switch(ADMIN, [], 1, dry_run=False)
+            await m1.rotation.switch_to_next_secret(ADMIN, [], 1, dry_run=False)
 
     run(scenario)
 

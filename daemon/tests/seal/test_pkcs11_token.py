@@ -17,11 +17,11 @@ from softhsm import MODULE, PIN, SoftHsm
 
 from ssod.core.crypto.aead import DecryptionFailed
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.seal.keys import SealUnavailable
-from ssod.seal.pkcs11_token import TokenConfig, TokenKey
-from ssod.seal.sealed_file import MAGIC_2, SealedCopy, UnsealError
+from ssod.seal.keys import SealingKeyUnavailable
+from ssod.seal.pkcs11_token import Pkcs11SealingKey, Pkcs11TokenConfig
+from ssod.seal.sealed_file import SEALED_COPY_MAGIC_V2, SealedCopy, UnsealError
 
-HOLDFAST = TokenConfig(MODULE, "holdfast", "holdfast m1")
+HOLDFAST = Pkcs11TokenConfig(MODULE, "holdfast", "holdfast m1")
 
 
 @pytest.fixture
@@ -40,8 +40,8 @@ def random_bytes(count: int) -> bytes:
     return Path("/dev/urandom").open("rb").read(count)
 
 
-def token_key(description: TokenConfig = HOLDFAST, pin: str | None = PIN) -> TokenKey:
-    return TokenKey(description, SecretBytes(pin.encode()) if pin is not None else None, random_bytes)
+def token_key(description: Pkcs11TokenConfig = HOLDFAST, pin: str | None = PIN) -> Pkcs11SealingKey:
+    return Pkcs11SealingKey(description, SecretBytes(pin.encode()) if pin is not None else None, random_bytes)
 
 
 def session() -> pkcs11.Session:
@@ -55,7 +55,7 @@ def test_sealing_key_never_leaves_the_token(hsm: SoftHsm, tmp_path: Path) -> Non
     content = SealedCopy(tmp_path / "keyring.sealed", [token_key()]).read()
     assert content is not None
     assert content.keyring.to_document() == make_keyring(1, 2).to_document()
-    assert (tmp_path / "keyring.sealed").read_bytes().startswith(MAGIC_2 + b"pkcs11\n")
+    assert (tmp_path / "keyring.sealed").read_bytes().startswith(SEALED_COPY_MAGIC_V2 + b"pkcs11\n")
     (key,) = session().get_objects({Attribute.LABEL: "holdfast m1"})
     assert (key[Attribute.SENSITIVE], key[Attribute.EXTRACTABLE], key[Attribute.VALUE_LEN]) == (True, False, 32)
     with pytest.raises(pkcs11.AttributeSensitive):
@@ -79,11 +79,11 @@ def test_data_with_any_altered_part_is_refused(hsm: SoftHsm) -> None:
 def test_reading_with_another_token_fails_and_creates_no_key(hsm: SoftHsm, tmp_path: Path) -> None:
     hsm.create_token("other")
     pkcs11.lib(MODULE).reinitialize()
-    other = TokenConfig(MODULE, "other", "holdfast m1")
+    other = Pkcs11TokenConfig(MODULE, "other", "holdfast m1")
     SealedCopy(tmp_path / "keyring.sealed", [token_key()]).write(make_keyring(1))
     reading = SealedCopy(tmp_path / "keyring.sealed", [token_key(other)])
     for _ in range(2):
-        with pytest.raises(SealUnavailable, match="has no key with the label 'holdfast m1'"):
+        with pytest.raises(SealingKeyUnavailable, match="has no key with the label 'holdfast m1'"):
             reading.read()
     token_key(other).seal(b"", b"")
     with pytest.raises(UnsealError):
@@ -91,8 +91,8 @@ def test_reading_with_another_token_fails_and_creates_no_key(hsm: SoftHsm, tmp_p
 
 
 def test_missing_token_is_reported_and_used_once_it_is_back(hsm: SoftHsm) -> None:
-    away = token_key(TokenConfig(MODULE, "nowhere", "k"))
-    with pytest.raises(SealUnavailable, match="the token 'nowhere' is not there"):
+    away = token_key(Pkcs11TokenConfig(MODULE, "nowhere", "k"))
+    with pytest.raises(SealingKeyUnavailable, match="the token 'nowhere' is not there"):
         away.seal(b"", b"")
     hsm.create_token("nowhere")
     sealed = away.seal(b"secret", b"")
@@ -104,12 +104,12 @@ def test_missing_token_is_reported_and_used_once_it_is_back(hsm: SoftHsm) -> Non
 def test_a_refused_pin_is_not_tried_again(hsm: SoftHsm) -> None:
     """The token sees no second attempt, whatever happens meanwhile. After a restart with the right PIN, it can be used."""
     key = token_key(pin="wrong-pin")
-    with pytest.raises(SealUnavailable, match=r"refuses the PIN .*; it is not tried again before a restart"):
+    with pytest.raises(SealingKeyUnavailable, match=r"refuses the PIN .*; it is not tried again before a restart"):
         key.seal(b"", b"")
     # If the PIN were tried again, the error would be about the missing token.
     hsm.remove_tokens()
     for _ in range(3):
-        with pytest.raises(SealUnavailable, match="refuses the PIN"):
+        with pytest.raises(SealingKeyUnavailable, match="refuses the PIN"):
             key.open(b"x" * 200, b"")
     hsm.restore_tokens()
     pkcs11.lib(MODULE).reinitialize()
@@ -126,8 +126,8 @@ def test_a_refused_pin_is_not_tried_again(hsm: SoftHsm) -> None:
 )
 def test_missing_pin_or_bad_module_is_reported(hsm: SoftHsm, tmp_path: Path, module: str, pin: str | None, reason: str) -> None:
     (tmp_path / "text.so").write_text("no library")
-    with pytest.raises(SealUnavailable, match=reason):
-        token_key(TokenConfig(str(tmp_path / module), "holdfast", "k"), pin).seal(b"", b"")
+    with pytest.raises(SealingKeyUnavailable, match=reason):
+        token_key(Pkcs11TokenConfig(str(tmp_path / module), "holdfast", "k"), pin).seal(b"", b"")
 
 
 def test_extractable_or_duplicate_keys_are_refused(hsm: SoftHsm) -> None:
@@ -138,8 +138,8 @@ def test_extractable_or_duplicate_keys_are_refused(hsm: SoftHsm) -> None:
         opened.generate_key(KeyType.AES, 256, label="two", store=True)
     opened.close()
     for label, reason in (("weak", "is extractable"), ("two", "has 2 keys with the label")):
-        with pytest.raises(SealUnavailable, match=reason):
-            token_key(TokenConfig(MODULE, "holdfast", label)).seal(b"", b"")
+        with pytest.raises(SealingKeyUnavailable, match=reason):
+            token_key(Pkcs11TokenConfig(MODULE, "holdfast", label)).seal(b"", b"")
 
 
 def test_pkcs11_library_is_not_loaded_without_a_token() -> None:

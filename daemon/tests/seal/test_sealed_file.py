@@ -13,20 +13,34 @@ from keys import counting_random, make_keyring
 
 from ssod.core.crypto.aead import Xaes256Gcm
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.core.ha.cache_expiry import LastConfirmed
+from ssod.core.ha.cache_expiry import KeyringConfirmation
 from ssod.errors import ConfigurationRefused
-from ssod.seal.files import destroy
-from ssod.seal.keys import CREDENTIAL, InMemoryKey, SealingKey, SealUnavailable, key_from_file, keys_from_credentials
+from ssod.seal.files import shred_file
+from ssod.seal.keys import (
+    SEALING_KEY_CREDENTIAL,
+    InMemorySealingKey,
+    SealingKey,
+    SealingKeyUnavailable,
+    load_file_sealing_key,
+    load_systemd_sealing_keys,
+)
 from ssod.seal.provider import load_sealing_keys
-from ssod.seal.sealed_file import MAGIC, MAGIC_2, MAGIC_CACHE, SealedCopy, UnsealError, is_cache
+from ssod.seal.sealed_file import (
+    SEALED_CACHE_MAGIC,
+    SEALED_COPY_MAGIC_V1,
+    SEALED_COPY_MAGIC_V2,
+    SealedCopy,
+    UnsealError,
+    is_sealed_cache_file,
+)
 
 KEY = SecretBytes(b"k" * 32)
 TPM = "sealing-key-tpm2"
-CONFIRMED = LastConfirmed(1000.0, 1000.5)
+CONFIRMED = KeyringConfirmation(1000.0, 1000.5)
 
 
-def key(name: str = CREDENTIAL, content: SecretBytes = KEY) -> InMemoryKey:
-    return InMemoryKey(name, content, counting_random())
+def key(name: str = SEALING_KEY_CREDENTIAL, content: SecretBytes = KEY) -> InMemorySealingKey:
+    return InMemorySealingKey(name, content, counting_random())
 
 
 def sealed_copy(directory: Path, *keys: SealingKey) -> SealedCopy:
@@ -39,10 +53,10 @@ class UnavailableKey:
     name = "pkcs11"
 
     def seal(self, plaintext: bytes, associated: bytes) -> bytes:
-        raise SealUnavailable("the token is not there")
+        raise SealingKeyUnavailable("the token is not there")
 
     def open(self, sealed: bytes, associated: bytes) -> bytes:
-        raise SealUnavailable("the token is not there")
+        raise SealingKeyUnavailable("the token is not there")
 
 
 def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> None:
@@ -54,11 +68,11 @@ def test_sealed_copy_is_read_back_and_contains_no_plain_text(tmp_path: Path) -> 
     found = copy.read()
     assert found is not None
     assert found.keyring.to_document() == keyring.to_document()
-    assert (found.key_name, found.confirmed) == (CREDENTIAL, None)
+    assert (found.key_name, found.confirmed) == (SEALING_KEY_CREDENTIAL, None)
     (file,) = tmp_path.iterdir()
     assert file.stat().st_mode & 0o777 == 0o600
     content = file.read_bytes()
-    assert content.startswith(MAGIC)
+    assert content.startswith(SEALED_COPY_MAGIC_V1)
     assert b"epoch" not in content
     assert keyring.current.secret.reveal() not in content
 
@@ -71,10 +85,12 @@ def test_key_of_another_host_does_not_open_the_copy(tmp_path: Path) -> None:
 
 
 @settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
-@pytest.mark.parametrize(("name", "confirmed"), [(CREDENTIAL, None), (TPM, None), (CREDENTIAL, CONFIRMED), (TPM, CONFIRMED)])
+@pytest.mark.parametrize(
+    ("name", "confirmed"), [(SEALING_KEY_CREDENTIAL, None), (TPM, None), (SEALING_KEY_CREDENTIAL, CONFIRMED), (TPM, CONFIRMED)]
+)
 @given(st.data())
 def test_altered_or_truncated_copy_is_refused(
-    tmp_path: Path, name: str, confirmed: LastConfirmed | None, data: st.DataObject
+    tmp_path: Path, name: str, confirmed: KeyringConfirmation | None, data: st.DataObject
 ) -> None:
     """If any part was altered, the whole file is refused. This includes the keyring, its age and the key's name."""
     copy = sealed_copy(tmp_path, key(name), key("sealing-key-tpm3"))
@@ -95,7 +111,8 @@ def test_simultaneous_writes_leave_one_complete_copy(tmp_path: Path) -> None:
     copy = sealed_copy(tmp_path)
     for _ in range(5):
         assert (
-            run_concurrently([partial(copy.write, make_keyring(1, epoch=epoch)) for epoch in range(8)]) == [(CREDENTIAL, None)] * 8
+            run_concurrently([partial(copy.write, make_keyring(1, epoch=epoch)) for epoch in range(8)])
+            == [(SEALING_KEY_CREDENTIAL, None)] * 8
         )
         content = copy.read()
         assert content is not None
@@ -114,7 +131,7 @@ def test_failed_write_keeps_the_old_copy(tmp_path: Path) -> None:
 
     sealed_copy(tmp_path).write(make_keyring(1))
     with pytest.raises(NoChance):
-        sealed_copy(tmp_path, InMemoryKey(CREDENTIAL, KEY, fails)).write(make_keyring(2))
+        sealed_copy(tmp_path, InMemorySealingKey(SEALING_KEY_CREDENTIAL, KEY, fails)).write(make_keyring(2))
     content = sealed_copy(tmp_path).read()
     assert content is not None
     assert content.keyring.current.id == make_keyring(1).current.id
@@ -127,20 +144,20 @@ def test_copy_is_written_in_the_oldest_possible_format(tmp_path: Path) -> None:
     """
     file = tmp_path / "keyring.sealed"
     for name, confirmed, magic in (
-        (CREDENTIAL, None, MAGIC),
-        ("file", None, MAGIC),
-        (TPM, None, MAGIC_2),
-        (CREDENTIAL, CONFIRMED, MAGIC_CACHE),
+        (SEALING_KEY_CREDENTIAL, None, SEALED_COPY_MAGIC_V1),
+        ("file", None, SEALED_COPY_MAGIC_V1),
+        (TPM, None, SEALED_COPY_MAGIC_V2),
+        (SEALING_KEY_CREDENTIAL, CONFIRMED, SEALED_CACHE_MAGIC),
     ):
         sealed_copy(tmp_path, key(name)).write(make_keyring(1), confirmed)
         assert file.read_bytes().startswith(magic)
-        assert is_cache(file) is (confirmed is not None)
+        assert is_sealed_cache_file(file) is (confirmed is not None)
         found = sealed_copy(tmp_path, key(name)).read()
         assert found is not None
         assert (found.key_name, found.confirmed) == (name, confirmed)
     sealed_copy(tmp_path).write(make_keyring(1))
-    content = file.read_bytes().removeprefix(MAGIC)
-    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], MAGIC) == make_keyring(1).to_document()
+    content = file.read_bytes().removeprefix(SEALED_COPY_MAGIC_V1)
+    assert Xaes256Gcm(KEY.reveal()).open(content[:24], content[24:], SEALED_COPY_MAGIC_V1) == make_keyring(1).to_document()
 
 
 def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Path) -> None:
@@ -149,7 +166,7 @@ def test_copy_is_read_with_the_old_key_and_written_with_the_new_one(tmp_path: Pa
     changing = sealed_copy(tmp_path, new, old)
     content = changing.read()
     assert content is not None
-    assert content.key_name == CREDENTIAL
+    assert content.key_name == SEALING_KEY_CREDENTIAL
     assert changing.write(content.keyring) == (TPM, None)
     alone = sealed_copy(tmp_path, new).read()
     assert alone is not None
@@ -164,7 +181,7 @@ def test_copy_keeps_the_old_key_while_the_new_one_is_unavailable(tmp_path: Path)
     """
     sealed_copy(tmp_path).write(make_keyring(1))
     changing = sealed_copy(tmp_path, UnavailableKey(), key())
-    assert changing.write(make_keyring(2)) == (CREDENTIAL, "the token is not there")
+    assert changing.write(make_keyring(2)) == (SEALING_KEY_CREDENTIAL, "the token is not there")
     content = sealed_copy(tmp_path).read()
     assert content is not None
     assert content.keyring.current.id == make_keyring(2).current.id
@@ -173,12 +190,12 @@ def test_copy_keeps_the_old_key_while_the_new_one_is_unavailable(tmp_path: Path)
 def test_copy_never_returns_to_an_earlier_key(tmp_path: Path) -> None:
     """The old key may have been destroyed since. The copy with the new key stays, even if its token is missing."""
 
-    class Token(InMemoryKey):
+    class Token(InMemorySealingKey):
         pass
 
     sealed_copy(tmp_path, Token("pkcs11", KEY, counting_random())).write(make_keyring(1))
     before = (tmp_path / "keyring.sealed").read_bytes()
-    with pytest.raises(SealUnavailable, match="the token is not there"):
+    with pytest.raises(SealingKeyUnavailable, match="the token is not there"):
         sealed_copy(tmp_path, UnavailableKey(), key()).write(make_keyring(2))
     assert (tmp_path / "keyring.sealed").read_bytes() == before
 
@@ -189,10 +206,10 @@ def test_destroyed_file_is_overwritten_first(tmp_path: Path) -> None:
     sealed_copy(tmp_path).write(make_keyring(1))
     size = file.stat().st_size
     other.hardlink_to(file)
-    destroy(file)
+    shred_file(file)
     assert not file.exists()
     assert other.read_bytes() == bytes(size)
-    destroy(file)
+    shred_file(file)
 
 
 def test_sealing_key_file_is_created_only_once(tmp_path: Path) -> None:
@@ -200,11 +217,11 @@ def test_sealing_key_file_is_created_only_once(tmp_path: Path) -> None:
     created.
     """
     path = tmp_path / "sealing.key"
-    assert key_from_file(path, counting_random(1), create=False) is None
-    assert key_from_file(path, counting_random(1), create=True) is not None
+    assert load_file_sealing_key(path, counting_random(1), create=False) is None
+    assert load_file_sealing_key(path, counting_random(1), create=True) is not None
     made = path.read_bytes()
     assert len(made) == 32
-    assert key_from_file(path, counting_random(2), create=True) is not None
+    assert load_file_sealing_key(path, counting_random(2), create=True) is not None
     assert path.read_bytes() == made
     assert path.stat().st_mode & 0o777 == 0o600
 
@@ -216,24 +233,24 @@ def test_missing_or_invalid_sealing_credential_is_refused(tmp_path: Path, conten
         (tmp_path / TPM).write_bytes(content)
     for directory in (str(tmp_path), None):
         with pytest.raises(ConfigurationRefused) as refusal:
-            keys_from_credentials(directory, TPM, counting_random())
+            load_systemd_sealing_keys(directory, TPM, counting_random())
         hint = "ssoctl sealing create" if content is not None and directory is not None else f"LoadCredentialEncrypted={TPM}"
         assert hint in refusal.value.conditions[0]
 
 
 def test_configured_sealing_key_comes_before_all_others(tmp_path: Path) -> None:
     """Keys come from systemd and from the state directory. Credentials for other purposes are ignored."""
-    for name in (CREDENTIAL, TPM, "other"):
+    for name in (SEALING_KEY_CREDENTIAL, TPM, "other"):
         (tmp_path / name).write_bytes(name.encode().ljust(32, b"c"))
     (tmp_path / "sealing.key").write_bytes(b"f" * 32)
     none = tmp_path / "token.toml"
 
-    def names(provider: str, credential: str = CREDENTIAL) -> list[str]:
+    def names(provider: str, credential: str = SEALING_KEY_CREDENTIAL) -> list[str]:
         return [each.name for each in load_sealing_keys(provider, credential, none, tmp_path, str(tmp_path), counting_random())]
 
-    assert names("systemd-creds", TPM) == [TPM, CREDENTIAL, "file"]
-    assert names("systemd-creds") == [CREDENTIAL, TPM, "file"]
-    assert names("file") == ["file", CREDENTIAL, TPM]
+    assert names("systemd-creds", TPM) == [TPM, SEALING_KEY_CREDENTIAL, "file"]
+    assert names("systemd-creds") == [SEALING_KEY_CREDENTIAL, TPM, "file"]
+    assert names("file") == ["file", SEALING_KEY_CREDENTIAL, TPM]
     with pytest.raises(ConfigurationRefused, match=r"token\.toml cannot be read"):
         names("pkcs11")
     none.write_text("module = 1")

@@ -7,7 +7,7 @@ import re
 import pytest
 from cheap_age import ENCRYPTED_FILE, PASSPHRASE_OF_FILE
 
-from ssod.secret.age_process import AgeRequest, _decrypt, encrypt_strongest
+from ssod.secret.age_process import AgeRequest, _decrypt_age_file, encrypt_until_min_work_factor
 
 
 def with_work_factor(factor: int) -> bytes:
@@ -25,7 +25,7 @@ FASTER = with_work_factor(40)
 )
 def test_backup_with_a_low_work_factor_is_made_again(chosen: list[int], kept: int) -> None:
     files = map(with_work_factor, chosen)
-    assert encrypt_strongest(lambda: next(files)) == with_work_factor(kept)
+    assert encrypt_until_min_work_factor(lambda: next(files)) == with_work_factor(kept)
     assert list(files) == []
 
 
@@ -40,4 +40,4 @@ def test_backup_with_a_low_work_factor_is_made_again(chosen: list[int], kept: in
     ids=["right", "wrong", "cut off", "too much work for this machine"],
 )
 def test_age_reports_why_a_backup_does_not_open(content: bytes, passphrase: str, failure: str | None) -> None:
-    assert _decrypt(AgeRequest("open", content, passphrase)).failure == failure
+    assert _decrypt_age_file(AgeRequest("open", content, passphrase)).failure == failure

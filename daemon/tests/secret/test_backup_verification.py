@@ -13,7 +13,7 @@ from simulation import ADMIN, START_TIME, Host, World
 from ssod.core.crypto.keyring import Keyring
 from ssod.errors import BackupOfAnotherEnvironment, BackupTooOld, NotBackedUp
 from ssod.secret.age_process import AgeRequest, AgeResponse
-from ssod.secret.backup import BINARY_HEADER, BackupKey
+from ssod.secret.backup import AGE_BINARY_HEADER, BackupDecryptionKey
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
 
@@ -25,7 +25,7 @@ class FakeAge:
 
     async def communicate(self, request: bytes) -> tuple[bytes, None]:
         content = msgspec.json.decode(request, type=AgeRequest).content
-        return msgspec.json.encode(AgeResponse(content.removeprefix(BINARY_HEADER))), None
+        return msgspec.json.encode(AgeResponse(content.removeprefix(AGE_BINARY_HEADER))), None
 
 
 @pytest.fixture(autouse=True)
@@ -45,7 +45,9 @@ async def master_without_a_backup(world: World) -> tuple[Host, Keyring]:
 
 
 async def verify(master: Host, keyring: Keyring) -> None:
-    await master.secret.verify(ADMIN, BINARY_HEADER + keyring.to_document(), BackupKey(identity="any"), "m1:/backup", record=True)
+    await master.secret.verify_backup(
+        ADMIN, AGE_BINARY_HEADER + keyring.to_document(), BackupDecryptionKey(identity="any"), "m1:/backup", record=True
+    )
 
 
 async def check_that_a_backup_is_still_needed(master: Host, keyring: Keyring) -> None:

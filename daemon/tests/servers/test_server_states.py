@@ -13,8 +13,8 @@ from sqlalchemy import update
 
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.ha.hints import HINT_CLUSTER
-from ssod.core.ha.staleness import MAX_IDLE_SECONDS, STALE_AFTER_SECONDS
+from ssod.core.ha.hints import HINT_WAIT_FOR_CLUSTER
+from ssod.core.ha.staleness import MAX_KEYRING_POLL_GAP_SECONDS, REPORT_STALE_AFTER_SECONDS
 from ssod.db import schema as t
 from ssod.db.records import ServerReport
 from ssod.status.page import StatusPage
@@ -43,9 +43,14 @@ def test_status_page_reports_no_problem_if_all_servers_are_attached(run: Run) ->
         for host in (m1, s1):
             page = await synced_page(host)
             assert states(page) == {"m1": ("master", "attached"), "m2": ("standby", "attached"), "s1": ("server", "attached")}
-            assert (page.level([]), page.concerns(), host.node.health.next_step, page.candidates()) == ("well", [], None, [])
-            assert page.last_known() is None
-        assert (await synced_page(m1)).level(["the disk is full"]) == "warning"
+            assert (page.severity([]), page.additional_problems(), host.node.health.next_step, page.promotion_candidates()) == (
+                "well",
+                [],
+                None,
+                [],
+            )
+            assert page.last_known_environment() is None
+        assert (await synced_page(m1)).severity(["the disk is full"]) == "warning"
 
     run(scenario)
 
@@ -60,24 +65,24 @@ def test_status_page_lists_standbys_to_promote_if_the_master_is_lost(run: Run) -
         world.network.disconnected.add("m1")
         for host in (m2, s1):
             await host.ha.fetcher.refresh_now()
-        a2.servers.report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
+        a2.servers.store_report("a2", ServerReport(False, a2.node.key_id, None, a2.node.state.epoch, "0"))
         page = await synced_page(s1)
         assert states(page)["m1"] == ("master", "lost")
         assert states(page)["m2"] == ("standby", "detached")
         assert states(page)["s1"] == ("server", "detached")
         lost = next(each for each in page.server_states() if each.name == "m1")
         assert lost.reason == "this server does not reach it: no answer from m1"
-        assert page.level([]) == "alarm"
+        assert page.severity([]) == "alarm"
         assert "promote_master.yml" in str(s1.node.health.next_step)
-        assert page.candidates() == ["m2", "a2"]
+        assert page.promotion_candidates() == ["m2", "a2"]
         m2.certificate_problem = "its certificate has expired"
         for host in (m2, a2):
             await host.auto_takeover.check_master()
-        assert page.candidates(await s1.pauses.eligible_names()) == ["a2"]
-        long_ago = datetime.now(UTC) - timedelta(seconds=STALE_AFTER_SECONDS + 60)
+        assert page.promotion_candidates(await s1.pauses.eligible_standby_names()) == ["a2"]
+        long_ago = datetime.now(UTC) - timedelta(seconds=REPORT_STALE_AFTER_SECONDS + 60)
         for host in (m2, a2):
-            host.servers.report(host.node.state.server, ServerReport(False, a2.node.key_id, None, 1, "0"), long_ago)
-        assert (await synced_page(s1)).candidates() == []
+            host.servers.store_report(host.node.state.server, ServerReport(False, a2.node.key_id, None, 1, "0"), long_ago)
+        assert (await synced_page(s1)).promotion_candidates() == []
         assert states(page)["m2"] == ("standby", "silent")
 
     run(scenario)
@@ -92,7 +97,7 @@ def test_status_page_recommends_no_promotion_in_a_cluster(run: Run) -> None:
         m2.mandate.managed_by = "cluster"
         await m2.ha.fetcher.refresh_now()
         page = await synced_page(m2)
-        assert (m2.node.health.next_step, page.candidates()) == (HINT_CLUSTER, [])
+        assert (m2.node.health.next_step, page.promotion_candidates()) == (HINT_WAIT_FOR_CLUSTER, [])
 
     run(scenario)
 
@@ -107,8 +112,8 @@ def test_old_master_is_shown_as_behind_after_a_promotion(run: Run) -> None:
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         page = await synced_page(m2)
         assert states(page) == {"m1": ("standby", "behind"), "m2": ("master", "attached")}
-        assert page.level([]) == "warning"
-        assert page.concerns() == ["m1 is behind: it last reported epoch 1, and this is epoch 2"]
+        assert page.severity([]) == "warning"
+        assert page.additional_problems() == ["m1 is behind: it last reported epoch 1, and this is epoch 2"]
 
     run(scenario)
 
@@ -122,11 +127,11 @@ def test_idle_master_is_not_shown_as_silent(run: Run) -> None:
         m1, s1 = await world.servers("m1", "s1")
         await m1.ha.node_sync.sync()
         for _ in range(3):
-            world.clock.seconds += STALE_AFTER_SECONDS / 2
+            world.clock.seconds += REPORT_STALE_AFTER_SECONDS / 2
             await m1.ha.node_sync.sync()
             await s1.ha.fetcher.refresh_now()
         before = {each.name: each.last_seen for each in m1.servers.all()}
-        world.clock.seconds += STALE_AFTER_SECONDS / 2
+        world.clock.seconds += REPORT_STALE_AFTER_SECONDS / 2
         await m1.ha.node_sync.sync()
         assert states(await synced_page(s1))["m1"] == ("master", "attached")
         (reported,) = [each for each in m1.servers.all() if each.name == "m1"]
@@ -141,7 +146,7 @@ def test_master_shows_a_server_that_has_stopped_asking_as_silent(run: Run) -> No
     async def scenario(world: World) -> None:
         m1, *_ = await world.servers("m1", "m2", "s1")
         with m1.ha.followers.track_request("s1"):
-            world.clock.seconds += MAX_IDLE_SECONDS + 1
+            world.clock.seconds += MAX_KEYRING_POLL_GAP_SECONDS + 1
             by_name = states(await synced_page(m1))
         assert (by_name["m2"], by_name["s1"]) == (("standby", "silent"), ("server", "attached"))
 
@@ -154,7 +159,7 @@ def test_reports_are_judged_at_the_time_when_they_were_read(run: Run) -> None:
     async def scenario(world: World) -> None:
         _, _, s1 = await world.servers("m1", "m2", "s1")
         page = await synced_page(s1)
-        world.clock.seconds += STALE_AFTER_SECONDS + 1
+        world.clock.seconds += REPORT_STALE_AFTER_SECONDS + 1
         await s1.ha.node_sync.sync()
         assert states(page)["m2"] == ("standby", "attached")
 
@@ -201,17 +206,17 @@ def test_status_page_shows_the_last_known_state_without_the_database(run: Run) -
         last_seen = world.clock.now().utc
         s1.database.lost = True
         # If the server could still read reports, it would call the others silent after this time.
-        world.clock.seconds += STALE_AFTER_SECONDS + 1
+        world.clock.seconds += REPORT_STALE_AFTER_SECONDS + 1
         page = await synced_page(s1)
-        remembered = page.last_known()
+        remembered = page.last_known_environment()
         assert remembered is not None
         assert (remembered.at, remembered.environment.master) == (last_seen, "m1")
         assert states(page).keys() == {"m1", "s1"}
-        assert page.concerns() == ["the SSO database cannot be reached: the cable is pulled"]
+        assert page.additional_problems() == ["the SSO database cannot be reached: the cable is pulled"]
         new = world.host("s2")
         new.database.lost = True
         page = await synced_page(new)
-        assert (page.last_known(), page.server_states(), page.candidates()) == (None, [], [])
+        assert (page.last_known_environment(), page.server_states(), page.promotion_candidates()) == (None, [], [])
 
     run(scenario)
 

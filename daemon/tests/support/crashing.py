@@ -17,11 +17,11 @@ from typing import Any
 from sqlalchemy import Connection, Engine, event
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.cache_expiry import LastConfirmed
+from ssod.core.ha.cache_expiry import KeyringConfirmation
 from ssod.db.database import Database
 from ssod.rotation import worker
-from ssod.rotation.worker_client import ReEncryptionWorker
-from ssod.seal.sealed_file import SealedCopy, WriteResult
+from ssod.rotation.worker_client import ReEncryptionWorkerClient
+from ssod.seal.sealed_file import SealedCopy, SealedCopyWriteResult
 
 # With this argument, the process is the one that re-encrypts for an ssod.
 WORKER_FLAG = "--re-encrypts"
@@ -62,7 +62,7 @@ class CrashTrigger:
 
 def install_trigger(fuse: CrashTrigger) -> None:
     """Add the fuse to the code."""
-    use, write = Database.use, SealedCopy.write
+    use, write = Database.transaction_on, SealedCopy.write
 
     @contextmanager
     def watched(database: Database, engine: Engine) -> Iterator[Connection]:
@@ -75,7 +75,7 @@ def install_trigger(fuse: CrashTrigger) -> None:
         if writes:
             fuse.count_change(f"after the commit of {writes}")
 
-    def written(copy: SealedCopy, keyring: Keyring, vouched: LastConfirmed | None = None) -> WriteResult:
+    def written(copy: SealedCopy, keyring: Keyring, vouched: KeyringConfirmation | None = None) -> SealedCopyWriteResult:
         fuse.count_change("before the sealed copy is written")
         done = write(copy, keyring, vouched)
         fuse.count_change("after the sealed copy is written")
@@ -85,7 +85,7 @@ def install_trigger(fuse: CrashTrigger) -> None:
         if statement.startswith(("INSERT", "UPDATE", "DELETE")) and not any(each in statement for each in PERIODIC_STATEMENTS):
             connection.info["writes"] = " ".join(statement.split()[:3])
 
-    Database.use = watched  # type: ignore[method-assign]
+    Database.transaction_on = watched  # type: ignore[method-assign]
     SealedCopy.write = written  # type: ignore[method-assign]
     event.listen(Engine, "before_cursor_execute", note)
 
@@ -97,5 +97,5 @@ if __name__ == "__main__":
     else:
         from ssod.daemon.main import main  # the other process does not need it, and starts often
 
-        ReEncryptionWorker.program = (sys.executable, __file__, WORKER_FLAG)
+        ReEncryptionWorkerClient.program = (sys.executable, __file__, WORKER_FLAG)
         main()

@@ -11,7 +11,7 @@ from typing import Any
 from sqlalchemy import Dialect, Engine, event
 from waiting import LIMIT
 
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 
 
 def _lengthen_limits(dialect: Dialect, _record: object, _arguments: object, parameters: dict[str, Any]) -> None:
@@ -23,6 +23,6 @@ def _lengthen_limits(dialect: Dialect, _record: object, _arguments: object, para
 
 
 def connect_with_long_timeouts(url: str) -> Engine:
-    engine = connect(url)
+    engine = create_database_engine(url)
     event.listen(engine, "do_connect", _lengthen_limits)
     return engine

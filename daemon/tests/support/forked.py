@@ -22,11 +22,11 @@ from functools import cache
 from importlib import import_module
 from typing import Any, NoReturn
 
-from ssod.cli.main import COMMANDS
+from ssod.cli.main import COMMAND_LOCATIONS
 
 # The modules that ssod and ssoctl import, at their start or later. Importing them must not start a thread or open a file.
 MODULES = ("ssod.daemon.main", "ssod.recovery.service", "sqlalchemy.dialects.postgresql.psycopg", "psycopg")
-MODULES += tuple(f"ssod.cli.{module}" for module, _attribute in COMMANDS.values())
+MODULES += tuple(f"ssod.cli.{module}" for module, _attribute in COMMAND_LOCATIONS.values())
 MAX_MESSAGE_BYTES = 1 << 17  # of a request, with the environment (bytes)
 # From <linux/prctl.h>
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36

@@ -29,13 +29,15 @@ class QueryPlans:
 def record_plans(database: Database) -> Iterator[QueryPlans]:
     """Reads the plan of each reading statement just before the statement runs."""
     plans = QueryPlans()
-    explain = "EXPLAIN " if database.kind == "postgresql" else "EXPLAIN QUERY PLAN "
+    explain = "EXPLAIN " if database.dialect_name == "postgresql" else "EXPLAIN QUERY PLAN "
 
     def record_plan(_connection: Any, cursor: Any, statement: str, parameters: Any, *_: object) -> None:
         if not statement.startswith(("SELECT", "DELETE", "UPDATE")) or " FROM " not in statement.replace("\n", " "):
             return
         plans.seen += 1
-        with cursor.connection.cursor() if database.kind == "postgresql" else _closing(cursor.connection.cursor()) as another:
+        with (
+            cursor.connection.cursor() if database.dialect_name == "postgresql" else _closing(cursor.connection.cursor()) as another
+        ):
             another.execute(explain + statement, parameters)
             plan = "\n".join(str(row[-1]) for row in another.fetchall())
         for found in _FULL_SCAN.finditer(plan):

@@ -17,28 +17,37 @@ from keys import counting_random
 from sqlalchemy import Connection, Engine
 from waiting import LIMIT
 
-from ssod.access.authorizer import NO_ROLE, Authorizer
+from ssod.access.authorizer import NO_ROLE_REQUIRED, Authorizer
 from ssod.access.repository import AccessRepository
 from ssod.applications.repository import ApplicationRepository
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Call, KeyringResponse, LedgerRequest, NoticeResult, PeerFailed, PeerNotMaster, PeerRefused, PeerTooOld
-from ssod.core.access import Caller, Grants
-from ssod.core.audit import AuditLine, AuditProblem, Head
+from ssod.common.ports import (
+    Call,
+    KeyringResponse,
+    LedgerRequest,
+    MasterNoticeResult,
+    PeerFailed,
+    PeerNotMaster,
+    PeerRefusedAsRevoked,
+    PeerTooOld,
+)
+from ssod.core.access import Caller, RoleGrants
+from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.core.ha.events import LogMessage
-from ssod.core.ha.lease import Instance
+from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.state import Instant, State
+from ssod.core.ha.state import Instant, ServerHaState
 from ssod.daemon.wiring import Services
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.records import Application, BackupRecord, ServerRecord
 from ssod.errors import AuditUnavailable, DatabaseUnavailable, NotMaster, SsodError
 from ssod.failover.repository import TakeoverRepository
-from ssod.node.context import Context
-from ssod.node.ha.services import HaPorts, HaServices
+from ssod.node.context import ServiceContext
+from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.sealed_cache import SealedCache
@@ -46,7 +55,7 @@ from ssod.node.state import Node, NodeSettings
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository
 from ssod.schemas.peers import PeerLook
-from ssod.seal.keys import CREDENTIAL, InMemoryKey
+from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
 from ssod.seal.sealed_file import SealedCopy
 
 ADMIN = Call(Caller("user:admin", frozenset({"group:admins"})), "t-1")
@@ -75,12 +84,12 @@ class FakeAudit:
     def __init__(self) -> None:
         self.lines: list[tuple[str, str, str, str]] = []
         self.full = False
-        self.last_checkpoint: Head | None = None
-        self.expected: list[Head] = []
+        self.last_checkpoint: AuditLogHead | None = None
+        self.expected: list[AuditLogHead] = []
 
     @property
-    def head(self) -> Head:
-        return Head(len(self.lines), "0" * 64)
+    def head(self) -> AuditLogHead:
+        return AuditLogHead(len(self.lines), "0" * 64)
 
     @property
     def recent_lines(self) -> list[AuditLine]:
@@ -88,7 +97,7 @@ class FakeAudit:
             AuditLine(number, 0, "t", who, act, subject, "", how) for number, (who, act, subject, how) in enumerate(self.lines, 1)
         ]
 
-    async def verify_head(self, known: Head, by: str) -> str | None:
+    async def verify_head(self, known: AuditLogHead, by: str) -> str | None:
         self.expected.append(known)
         return f"{by} knows of line {known.sequence}" if known.sequence > len(self.lines) else None
 
@@ -101,7 +110,7 @@ class FakeAudit:
     def problem(self) -> AuditProblem | None:
         return AuditProblem("no space left", blocks_requests=True) if self.full else None
 
-    async def check(self) -> bool:
+    async def check_writable(self) -> bool:
         return True
 
 
@@ -126,11 +135,11 @@ class SwitchedDatabase(Database):
     hold: Callable[[], None] = staticmethod(lambda: None)
 
     @contextmanager
-    def use(self, engine: Engine) -> Iterator[Connection]:
+    def transaction_on(self, engine: Engine) -> Iterator[Connection]:
         if self.lost:
             raise DatabaseUnavailable("the cable is pulled")
         self.hold()
-        with super().use(engine) as connection:
+        with super().transaction_on(engine) as connection:
             yield connection
 
 
@@ -197,7 +206,7 @@ class Network:
         if caller not in host.node.view.enrolled:
             raise PeerFailed(f"{caller} is not enrolled")
         try:
-            permit = host.authorizer.authorize(ADMIN, NO_ROLE, audit="later")
+            permit = host.authorizer.authorize(ADMIN, NO_ROLE_REQUIRED, audit="later")
             return host.ha.ledger_sync.handle_pull(permit, caller, request)
         except SsodError as error:
             raise PeerFailed(error.detail) from None
@@ -205,17 +214,17 @@ class Network:
     def _refuse_revoked(self, one: str, other: str) -> None:
         """Each host's certificate has its name as the key."""
         if one in self.hosts[other].authorizer.revoked_keys:
-            raise PeerRefused(f"{other} answered 403: the certificate is revoked")
+            raise PeerRefusedAsRevoked(f"{other} answered 403: the certificate is revoked")
         if other in self.hosts[one].authorizer.revoked_keys:
             raise PeerFailed(f"{other} is not trusted")
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult:
         if server.name in self.disconnected:
-            return NoticeResult(server.name, False, False, None, None, 0.0, "no answer")
+            return MasterNoticeResult(server.name, False, False, None, None, 0.0, "no answer")
         host = self.hosts[server.name]
         await host.ha.fetcher.refresh_now()
         node = host.node
-        return NoticeResult(
+        return MasterNoticeResult(
             server.name, True, node.is_attached, node.key_id, node.state.epoch, 0.0, None, node.held_key_ids, node.seal.key_id
         )
 
@@ -224,7 +233,7 @@ class Network:
             raise PeerFailed(f"no answer from {server.name}")
         if server.name in self.old_versions:
             raise PeerTooOld(f"{server.name} answered 404: there is nothing at this path")
-        return await self.hosts[server.name].peer_status.get_local(ADMIN, selftest=selftest)
+        return await self.hosts[server.name].peer_status.local_status(ADMIN, selftest=selftest)
 
 
 class PeerLink:
@@ -238,7 +247,7 @@ class PeerLink:
         self._network.waits.append(wait)
         return await self._network.fetch_keyring(self._name, master, etag)
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult:
         return await self._network.notify(server, master, epoch, timeout)
 
     async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
@@ -254,7 +263,7 @@ class Host(Services):
     """
 
     def __init__(
-        self, world: World, name: str, instance: Instance | None = None, *, standby: bool = True, cache_max_age: float = 0
+        self, world: World, name: str, instance: DaemonInstance | None = None, *, standby: bool = True, cache_max_age: float = 0
     ) -> None:
         self.root = world.root
         self.log_messages: list[LogMessage] = []
@@ -263,10 +272,10 @@ class Host(Services):
         self.mandate = FakeMandate()
         self.certificate_problem: str | None = None
         self.host_checks: list[Callable[[], str | None]] = [lambda: self.certificate_problem]
-        self.database = SwitchedDatabase(connect(world.url), instance)
+        self.database = SwitchedDatabase(create_database_engine(world.url), instance)
         self.sealed = world.sealed_copy(name)
         self.executor = BlockingExecutor()
-        state = State(name, 60, since=world.clock.now())
+        state = ServerHaState(name, 60, since=world.clock.now())
         self.node = Node(
             state, NodeSettings(self.mandate, standby), world.clock, self.log_messages.append, self.audit, lambda: True
         )
@@ -277,11 +286,13 @@ class Host(Services):
         self.takeover_repository = TakeoverRepository(self.database)
         self.access_repository = AccessRepository(self.database)
         self.authorizer = Authorizer(
-            self.access_repository, self.executor, Grants(frozenset({"group:admins"})), self.audit, self._update_revocation
+            self.access_repository, self.executor, RoleGrants(frozenset({"group:admins"})), self.audit, self._update_revocation
         )
         self.ha = HaServices(
             self.node,
-            HaPorts(self.database, self.executor, PeerLink(world.network, name), self.audit, lambda: None, self.warnings.append),
+            HaDependencies(
+                self.database, self.executor, PeerLink(world.network, name), self.audit, lambda: None, self.warnings.append
+            ),
             KeyringStore(self.node, self.sealed if standby else None, self.executor, self.warnings.append, self.cache),
             LedgerStore(
                 self.node,
@@ -295,7 +306,7 @@ class Host(Services):
         self.ha.ledger_store.load()
         random = counting_random(next(world.starts) * 1000)
         self.feed = ChangeFeed(lambda: name)
-        self.context = Context(
+        self.context = ServiceContext(
             node=self.node,
             ha=self.ha,
             database=self.database,
@@ -360,14 +371,17 @@ class World:
             await host.authorizer.reload()
 
     def sealed_copy(self, name: str) -> SealedCopy:
-        return SealedCopy(self.root / f"{name}.sealed", [InMemoryKey(CREDENTIAL, SecretBytes(bytes(32)), counting_random(10_000))])
+        return SealedCopy(
+            self.root / f"{name}.sealed",
+            [InMemorySealingKey(SEALING_KEY_CREDENTIAL, SecretBytes(bytes(32)), counting_random(10_000))],
+        )
 
     def sealed(self, name: str) -> Keyring | None:
         """The keyring that is sealed on a server's disk."""
         content = self.sealed_copy(name).read()
         return content.keyring if content is not None else None
 
-    def host(self, name: str, instance: Instance | None = None) -> Host:
+    def host(self, name: str, instance: DaemonInstance | None = None) -> Host:
         return Host(
             self, name, instance, standby=not name.startswith("s"), cache_max_age=0 if name.startswith("m") else self.cache_max_age
         )

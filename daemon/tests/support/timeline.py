@@ -111,18 +111,18 @@ class Timeline:
         """The database has a real clock, so withdraw the earlier master's confirmation instead of waiting until it expires."""
         self.world.clock.seconds += 10
         self.sql("UPDATE environment SET confirmed_at = NULL, confirmed_epoch = NULL")
-        await host.repair.activate(ADMIN, None, dry_run=False)
+        await host.repair.activate_and_repair(ADMIN, None, dry_run=False)
         await drain()
 
     async def rotate(self, master: Host) -> bytes:
         """Rotate without the servers that do not get the next secret. Returns the new key id."""
-        prepared = await master.rotation.prepare(ADMIN)
+        prepared = await master.rotation.prepare_next_secret(ADMIN)
         held = master.node.keyring_for_decryption().keys.keys()
         record = BackupRecord(prepared.next_key_id.hex() * 2, prepared.current, START_TIME, "m1:/backup", "passphrase")
         master.environment.record_backup(master.node.state.server, master.node.state.epoch, record, held)
         answers = await master.ha.notifier.notify_and_wait(sorted(master.node.view.enrolled), 30)
         without = [each.name for each in answers if prepared.next_key_id.hex() not in each.held_key_ids]
-        await master.rotation.switch(ADMIN, without, 30, dry_run=False)
+        await master.rotation.switch_to_next_secret(ADMIN, without, 30, dry_run=False)
         await drain()
         return prepared.next_key_id
 

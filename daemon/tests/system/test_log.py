@@ -10,7 +10,7 @@ LOGGING_SCRIPT = """
 import logging, sys
 from ssod.system import log
 
-log.quiet_libraries()
+log.quiet_library_logs()
 for number in range(20_000):
     log.warning("a word of a hundred bytes " + "x" * 60, number=number)
     logging.warning("a library's word")

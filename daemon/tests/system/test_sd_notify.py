@@ -32,10 +32,10 @@ def test_lost_state_is_sent_again_with_the_next_watchdog_message(
 ) -> None:
     """If a reload ends while systemd does not listen, systemd must still learn of its end."""
     notifier, listen = systemd
-    notifier.reloading()
-    notifier.ready("attached")
+    notifier.report_reloading()
+    notifier.report_ready("attached")
     notifier.ping_watchdog()
-    assert not notifier.status("attached")
+    assert not notifier.report_status("attached")
     with listen() as systemd_listens:
         notifier.ping_watchdog()
         assert systemd_listens.recv(4096) == b"READY=1\nSTATUS=attached"
@@ -49,6 +49,6 @@ def test_notifier_does_not_wait_for_a_full_queue(systemd: tuple[SystemdNotifier,
     notifier, listen = systemd
     with listen():
         for _ in range(10_000):
-            if not notifier.status("attached"):
+            if not notifier.report_status("attached"):
                 return
         raise AssertionError("the queue has no end")

@@ -15,7 +15,7 @@ from waiting import LIMIT
 
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
-from ssod.unit_credentials.socket import REFUSAL, CredentialsSocket
+from ssod.unit_credentials.socket import OVERSIZED_REFUSAL_PAYLOAD, UnitCredentialSocket
 
 Log = asyncio.Queue[str]
 
@@ -30,10 +30,10 @@ async def give(_call: Call, _unit: str, _credential: str) -> bytes:
     return b"value"
 
 
-def serve(path: str, audit: FakeAudit, *, is_starting: bool = False, patience: float = LIMIT) -> tuple[CredentialsSocket, Log]:
+def serve(path: str, audit: FakeAudit, *, is_starting: bool = False, patience: float = LIMIT) -> tuple[UnitCredentialSocket, Log]:
     log: Log = asyncio.Queue()
     denials = DenialLog(audit, FakeClock())
-    server = CredentialsSocket(give, "t", denials, lambda text, **_: log.put_nowait(text), lambda: is_starting, patience)
+    server = UnitCredentialSocket(give, "t", denials, lambda text, **_: log.put_nowait(text), lambda: is_starting, patience)
     server.start(path)
     return server, log
 
@@ -54,7 +54,7 @@ def test_process_outside_the_unit_is_refused_although_it_uses_the_units_address(
 
     async def scenario() -> None:
         server, _ = serve(path, audit)
-        assert await ask(path) == REFUSAL
+        assert await ask(path) == OVERSIZED_REFUSAL_PAYLOAD
         await server.stop()
 
     asyncio.run(scenario())
@@ -66,7 +66,7 @@ def test_each_request_waits_for_a_start_until_its_own_time_is_over(path: str) ->
         server, _ = serve(path, FakeAudit(), is_starting=True, patience=0.3)
         for _ in range(2):
             began = time.monotonic()
-            assert await asyncio.gather(ask(path), ask(path)) == [REFUSAL] * 2
+            assert await asyncio.gather(ask(path), ask(path)) == [OVERSIZED_REFUSAL_PAYLOAD] * 2
             assert time.monotonic() - began >= 0.3
         await server.stop()
 
@@ -79,6 +79,6 @@ def test_stop_refuses_the_requests_that_wait(path: str) -> None:
         asking = asyncio.create_task(ask(path))
         assert "a unit waits" in await log.get()
         await server.stop()
-        assert await asking == REFUSAL
+        assert await asking == OVERSIZED_REFUSAL_PAYLOAD
 
     asyncio.run(scenario())

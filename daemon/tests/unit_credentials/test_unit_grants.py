@@ -27,14 +27,14 @@ async def host_with_grant(world: World) -> tuple[Host, UnitCredentialService]:
     await m1.configs.put(ADMIN, "app", "in", {"host": "h", "password": "p"}, 0, dry_run=False)
     repository = UnitCredentialRepository(m1.database)
     units = UnitCredentialService(m1.context, repository, m1.configs)
-    await units.put(ADMIN, UnitCredential("job.service", "key", "app", "in", "password"), dry_run=False)
+    await units.put_grant(ADMIN, UnitCredential("job.service", "key", "app", "in", "password"), dry_run=False)
     return m1, units
 
 
 def test_unit_gets_its_value_and_the_read_is_audited(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, units = await host_with_grant(world)
-        assert await units.load(UNIT, "job.service", "key") == b"p"
+        assert await units.load_value(UNIT, "job.service", "key") == b"p"
         assert m1.audit.lines[-1][:3] == ("unit:job.service", "load unit credential", "app/in/password")
 
     run(scenario)
@@ -44,9 +44,9 @@ def test_unit_gets_its_value_and_the_read_is_audited(run: Run) -> None:
 def test_grant_holds_only_for_its_unit_and_its_name(run: Run, unit: str, credential: str) -> None:
     async def scenario(world: World) -> None:
         _, units = await host_with_grant(world)
-        await units.load(UNIT, "job.service", "key")  # now the grant is cached
+        await units.load_value(UNIT, "job.service", "key")  # now the grant is cached
         with pytest.raises(Forbidden):
-            await units.load(UNIT, unit, credential)
+            await units.load_value(UNIT, unit, credential)
 
     run(scenario)
 
@@ -57,6 +57,6 @@ def test_unit_gets_nothing_from_a_disabled_application(run: Run) -> None:
         m1.application_repository.put(APPLICATION._replace(enabled=False), 2)
         await m1.authorizer.reload()
         with pytest.raises(ApplicationDisabled):
-            await units.load(UNIT, "job.service", "key")
+            await units.load_value(UNIT, "job.service", "key")
 
     run(scenario)

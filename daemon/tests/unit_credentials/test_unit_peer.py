@@ -17,21 +17,21 @@ from hypothesis import given
 from hypothesis import strategies as st
 from units import control_group
 
-from ssod.errors import Malformed
-from ssod.unit_credentials.unit_peer import CredentialRequest, identify_peer, parse_address, unit_from_cgroup
+from ssod.errors import MalformedRequest
+from ssod.unit_credentials.unit_peer import UnitCredentialRequest, identify_unit_peer, parse_systemd_peer_address, unit_from_cgroup
 
 
 @pytest.mark.parametrize(
     ("address", "asked"),
     [
-        (b"\0a1b2c3d4e5f60718/unit/job.service/password", CredentialRequest("job.service", "password")),
-        (b"\x000/unit/job@x.service/a.b-c_d", CredentialRequest("job@x.service", "a.b-c_d")),
-        (rb"%c1/unit/a\x2db.service/p" % 0, CredentialRequest(r"a\x2db.service", "p")),
+        (b"\0a1b2c3d4e5f60718/unit/job.service/password", UnitCredentialRequest("job.service", "password")),
+        (b"\x000/unit/job@x.service/a.b-c_d", UnitCredentialRequest("job@x.service", "a.b-c_d")),
+        (rb"%c1/unit/a\x2db.service/p" % 0, UnitCredentialRequest(r"a\x2db.service", "p")),
     ],
 )
-def test_unit_and_credential_are_read_from_the_address_of_systemd(address: bytes, asked: CredentialRequest) -> None:
+def test_unit_and_credential_are_read_from_the_address_of_systemd(address: bytes, asked: UnitCredentialRequest) -> None:
     """The address has the form of systemd 252 and 257."""
-    assert parse_address(address) == asked
+    assert parse_systemd_peer_address(address) == asked
 
 
 @pytest.mark.parametrize(
@@ -59,16 +59,16 @@ def test_unit_and_credential_are_read_from_the_address_of_systemd(address: bytes
 )
 def test_invalid_address_is_refused(address: bytes | str) -> None:
     """No part of it is used as a name."""
-    with pytest.raises(Malformed):
-        parse_address(address)
+    with pytest.raises(MalformedRequest):
+        parse_systemd_peer_address(address)
 
 
 @given(st.binary(max_size=108) | st.text(max_size=108))
 def test_random_address_is_refused_or_gives_safe_names(address: bytes | str) -> None:
     """There is no other error, and no name contains a slash or a control character."""
     try:
-        asked = parse_address(address)
-    except Malformed:
+        asked = parse_systemd_peer_address(address)
+    except MalformedRequest:
         return
     assert all(name.isascii() and name.isprintable() and "/" not in name for name in asked)
 
@@ -121,7 +121,7 @@ class Connection:
 
 
 def unit_of(pid: int, descriptor: int, since: float = float("inf")) -> str | None:
-    return identify_peer(cast("socket.socket", Connection(pid, descriptor)), since).unit
+    return identify_unit_peer(cast("socket.socket", Connection(pid, descriptor)), since).unit
 
 
 @pytest.mark.needs("root", "control groups")

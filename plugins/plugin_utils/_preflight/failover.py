@@ -19,7 +19,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers im
 )
 
 # A master stops acting this many seconds after its last confirmation in the database. ssod uses the same rule.
-CONFIRMATION_WINDOW = 6.0
+MASTER_LEASE_SECONDS = 6.0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -38,7 +38,7 @@ class FailoverPreflight:
 def master_is_active(environment: t.Mapping[str, t.Any] | None) -> bool:
     """Whether the master is active, judged by its last confirmation in the database."""
     seconds = (environment or {}).get("master_confirmed_seconds")
-    return seconds is not None and float(seconds) < CONFIRMATION_WINDOW
+    return seconds is not None and float(seconds) < MASTER_LEASE_SECONDS
 
 
 def failover_plan(failover: FailoverPreflight) -> dict[str, list[str]]:

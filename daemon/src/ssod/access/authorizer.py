@@ -16,20 +16,20 @@ from msgspec.structs import astuple
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import AuditRecorder, Call
-from ssod.core.access import RIGHTS, Caller, Grants, Role, effective_roles, require_right
+from ssod.core.access import ROLES_BY_RIGHT, Caller, Role, RoleGrants, effective_roles, require_right
 from ssod.core.ha.ledger import LedgerRevocation
-from ssod.core.names import VALID_NAME
+from ssod.core.names import VALID_NAME_PATTERN
 from ssod.db.records import Application, Revocation
 from ssod.errors import ApplicationDisabled, ApplicationNotFound, CertificateRevoked, DatabaseUnavailable, SsoDisabled
 
-# If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RELOAD_INTERVAL
-# seconds, or for RELOAD_BACKOFF_FACTOR times the duration of the read if that is longer.
-MIN_RELOAD_INTERVAL = 0.2
-RELOAD_BACKOFF_FACTOR = 10
+# If a caller has no role, read the rights again, because the role may be new. Then do not repeat this for MIN_RIGHTS_RELOAD_SECONDS
+# seconds, or for RIGHTS_RELOAD_BACKOFF_FACTOR times the duration of the read if that is longer.
+MIN_RIGHTS_RELOAD_SECONDS = 0.2
+RIGHTS_RELOAD_BACKOFF_FACTOR = 10
 
 # In place of a right: the action needs no role. The caller is an enrolled server, a unit with a grant, or ssod itself, or the
 # action is open to everybody.
-NO_ROLE: Final = None
+NO_ROLE_REQUIRED: Final = None
 
 
 class Permit:
@@ -55,7 +55,7 @@ class Authorizer:
         self,
         repository: AccessRepository,
         executor: BlockingExecutor,
-        configured: Grants,
+        configured: RoleGrants,
         audit: AuditRecorder,
         on_revocations_changed: Callable[[], None] = lambda: None,
     ) -> None:
@@ -74,7 +74,7 @@ class Authorizer:
         self._applied_full_reload = 0
         self._applied_reload_by_name: dict[str, int] = {}
         self.configured_grants = configured
-        self.stored_grants = Grants()
+        self.stored_grants = RoleGrants()
         self.disabled_at: datetime | None = None
         self.revocations: list[Revocation] = []
         self.revoked_keys: dict[str, Revocation] = {}
@@ -102,9 +102,9 @@ class Authorizer:
 
         Raises Forbidden, which the API audits (common/denial_log.py). Also raises DatabaseUnavailable and AuditUnavailable.
         """
-        if right is not NO_ROLE:
+        if right is not NO_ROLE_REQUIRED:
             subject = f"application {application.name}" if application else ""
-            require_right(right, call.caller, self._roles(call.caller, application), subject)
+            require_right(right, call.caller, self._caller_roles(call.caller, application), subject)
         permit = Permit(self._audit, call)
         if isinstance(audit, tuple):
             permit.audit(*audit)
@@ -112,9 +112,9 @@ class Authorizer:
 
     def has_right(self, caller: Caller, right: str, application: Application | None) -> bool:
         """Use this only to filter a list."""
-        return not self._roles(caller, application).isdisjoint(RIGHTS[right])
+        return not self._caller_roles(caller, application).isdisjoint(ROLES_BY_RIGHT[right])
 
-    def configure(self, configured: Grants) -> None:
+    def set_configured_grants(self, configured: RoleGrants) -> None:
         self.configured_grants = configured
         self._grants = configured | self.stored_grants
 
@@ -129,35 +129,37 @@ class Authorizer:
         reload_number = self._reloads_started
         self._reloads_running += 1
         try:
-            policy = await self._executor(self._repository.read, names)
+            policy = await self._executor(self._repository.read_policy, names)
         finally:
             self._reloads_running -= 1
         # Reloads overlap: an older result must not overwrite a newer one.
-        self._update_applications(reload_number, names, policy.applications)
+        self._update_application_cache(reload_number, names, policy.applications)
         if reload_number < self._applied_reload:
             return
         self._applied_reload = reload_number
-        self.stored_grants = Grants.from_members(policy.members)
+        self.stored_grants = RoleGrants.from_members(policy.members)
         self._grants = self.configured_grants | self.stored_grants
         self.disabled_at = policy.disabled_at
         self._stored_revocations = policy.revoked
-        self._update_revocations()
+        self._merge_revocations()
 
     def set_ledger_revocations(self, revocations: Iterable[LedgerRevocation]) -> None:
         """Refuse these certificates, even if the database does not list them."""
         self._ledger_revocations = [Revocation(*astuple(each)) for each in revocations]
-        self._update_revocations()
+        self._merge_revocations()
 
-    def _update_revocations(self) -> None:
+    def _merge_revocations(self) -> None:
         merged = sorted({(each.key, each.serial): each for each in (*self._ledger_revocations, *self._stored_revocations)}.values())
         if merged != self.revocations:
             self.revocations, self.revoked_keys = merged, {each.key: each for each in merged}
             self._on_revocations_changed()
 
-    def _update_applications(self, reload_number: int, names: Collection[str] | None, applications: Sequence[Application]) -> None:
+    def _update_application_cache(
+        self, reload_number: int, names: Collection[str] | None, applications: Sequence[Application]
+    ) -> None:
         if self._applications is None:
             self._applications = {}
-        cached, loaded = self._applications, {each.name: each for each in (a.visible for a in applications) if each}
+        cached, loaded = self._applications, {each.name: each for each in (a.visible_to_callers for a in applications) if each}
         for name in cached.keys() | loaded.keys() if names is None else names:
             if reload_number < max(self._applied_full_reload, self._applied_reload_by_name.get(name, 0)):
                 continue
@@ -172,7 +174,7 @@ class Authorizer:
         if not self._reloads_running:
             self._applied_reload_by_name.clear()
 
-    def reject_revoked(self, key: str) -> None:
+    def reject_revoked_certificate(self, key: str) -> None:
         revocation = self.revoked_keys.get(key)
         if revocation is not None:
             raise CertificateRevoked(
@@ -192,14 +194,14 @@ class Authorizer:
     def cached_application(self, name: str) -> Application | None:
         return self._applications.get(name) if self._applications is not None else None
 
-    async def get_application(self, name: str) -> Application:
+    async def load_application(self, name: str) -> Application:
         """Return the application. Raises ApplicationNotFound. Raises DatabaseUnavailable if the database cannot be reached,
         and this server has no copy of the application.
         """
         cached = self.cached_application(name)
         if cached is not None:
             return cached
-        if VALID_NAME.fullmatch(name):
+        if VALID_NAME_PATTERN.fullmatch(name):
             await self.reload([name])
         cached = self.cached_application(name)
         if cached is None:
@@ -215,15 +217,15 @@ class Authorizer:
         started = loop.time()
         if self._applications is not None and started < self._next_reload_at:
             return
-        self._next_reload_at = started + MIN_RELOAD_INTERVAL
+        self._next_reload_at = started + MIN_RIGHTS_RELOAD_SECONDS
         try:
             await self.reload()
         except DatabaseUnavailable:
             if self._applications is None:
                 raise
-        self._next_reload_at = started + max(MIN_RELOAD_INTERVAL, RELOAD_BACKOFF_FACTOR * (loop.time() - started))
+        self._next_reload_at = started + max(MIN_RIGHTS_RELOAD_SECONDS, RIGHTS_RELOAD_BACKOFF_FACTOR * (loop.time() - started))
 
-    async def precheck(self, caller: Caller, right: str) -> None:
+    async def require_right_anywhere(self, caller: Caller, right: str) -> None:
         """Raises Forbidden if no role of the caller gives this right, neither in the environment nor in any application.
 
         Use this only to decide whether to read a large request. Before `ssod` carries out the request, it must check the exact
@@ -235,7 +237,7 @@ class Authorizer:
                 require_right(right, caller, frozenset())
 
     def _has_right_anywhere(self, caller: Caller, right: str) -> bool:
-        if effective_roles(caller, self._grants) & RIGHTS[right]:
+        if effective_roles(caller, self._grants) & ROLES_BY_RIGHT[right]:
             return True
         # There may be thousands of applications. So first try the one in which this caller had a role last time.
         last = self.cached_application(self._last_application.get(caller.name, ""))
@@ -245,7 +247,7 @@ class Authorizer:
                 return True
         return False
 
-    def _roles(self, caller: Caller, application: Application | None) -> frozenset[Role]:
+    def _caller_roles(self, caller: Caller, application: Application | None) -> frozenset[Role]:
         if application is not None:
             return effective_roles(caller, self._grants, application.administrators, application.users)
         # Before its first read of the database, a server does not know which certificates are revoked. So it refuses all callers
@@ -257,7 +259,7 @@ class Authorizer:
             )
         return effective_roles(caller, self._grants)
 
-    def require_enabled(self, application: Application) -> None:
+    def require_application_enabled(self, application: Application) -> None:
         """Raises SsoDisabled or ApplicationDisabled. In both cases, no caller gets a value, whatever role the caller has."""
         self.require_sso_enabled()
         if not application.enabled:

@@ -13,19 +13,23 @@ from sqlalchemy import Connection, func, insert, select, update
 
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce
+from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
-from ssod.db.ledger import put_records
+from ssod.db.ledger import put_ledger_records
 from ssod.db.records import Certificate, Revocation
-from ssod.db.revocations import delete_expired
-from ssod.errors import LastCertificate
+from ssod.db.revocations import delete_expired_certificates
+from ssod.errors import LastCertificateOfServer
 
-_COLUMNS = t.certificate.c
+_CERTIFICATE_COLUMNS = t.certificate.c
 
 
 def read_revocations(connection: Connection) -> tuple[Revocation, ...]:
-    statement = select(t.certificate).where(_COLUMNS.revoked_at.is_not(None)).order_by(_COLUMNS.name, _COLUMNS.key, _COLUMNS.serial)
+    statement = (
+        select(t.certificate)
+        .where(_CERTIFICATE_COLUMNS.revoked_at.is_not(None))
+        .order_by(_CERTIFICATE_COLUMNS.name, _CERTIFICATE_COLUMNS.key, _CERTIFICATE_COLUMNS.serial)
+    )
     return tuple(
         Revocation(row.name, row.key, row.serial, as_utc(row.expires_at), as_utc(row.revoked_at))
         for row in connection.execute(statement)
@@ -36,57 +40,65 @@ class CertificateRepository(Repository):
     def record(self, certificate: Certificate, now: datetime) -> None:
         """Record the certificate of an enrolled server. If the server is not enrolled, do nothing."""
         with self._database.read_only_connection() as connection:
-            if _is_known(connection, certificate):
+            if _is_certificate_recorded(connection, certificate):
                 return
         with self._database.transaction() as connection:
             # Lock the server's row. So two requests at the same time do not record the certificate twice, and nothing is recorded
             # while the server is being removed.
             server = select(t.server.c.name).where(t.server.c.name == certificate.name).with_for_update()
             enrolled = connection.execute(server).one_or_none()
-            if enrolled is None or _is_known(connection, certificate):
+            if enrolled is None or _is_certificate_recorded(connection, certificate):
                 return
-            delete_expired(connection, now)
+            delete_expired_certificates(connection, now)
             # If the key is already revoked, this certificate is revoked too.
-            first_revocation = select(func.min(_COLUMNS.revoked_at)).where(_COLUMNS.key == certificate.key)
+            first_revocation = select(func.min(_CERTIFICATE_COLUMNS.revoked_at)).where(_CERTIFICATE_COLUMNS.key == certificate.key)
             revoked_at = connection.execute(first_revocation).scalar_one()
             connection.execute(insert(t.certificate).values(**certificate._asdict(), revoked_at=revoked_at))
 
     def revoke(self, certificate: Certificate, now: datetime) -> None:
-        """Revoke this certificate, and all others with the same key. Raises LastCertificate if an enrolled server would have no
-        other certificate.
+        """Revoke this certificate, and all others with the same key. Raises LastCertificateOfServer if an enrolled server would
+        have no other certificate.
         """
         with self._database.transaction() as connection:
-            holders = select(_COLUMNS.name).where(_COLUMNS.key == certificate.key, _COLUMNS.revoked_at.is_(None))
+            holders = select(_CERTIFICATE_COLUMNS.name).where(
+                _CERTIFICATE_COLUMNS.key == certificate.key, _CERTIFICATE_COLUMNS.revoked_at.is_(None)
+            )
             for name in sorted({certificate.name, *connection.execute(holders).scalars()}):
                 _require_other_certificate(connection, name, certificate.key)
-            if not _is_known(connection, certificate):
+            if not _is_certificate_recorded(connection, certificate):
                 connection.execute(insert(t.certificate).values(certificate._asdict()))
-            delete_expired(connection, now)
+            delete_expired_certificates(connection, now)
             connection.execute(
-                update(t.certificate).where(_COLUMNS.key == certificate.key, _COLUMNS.revoked_at.is_(None)).values(revoked_at=now)
+                update(t.certificate)
+                .where(_CERTIFICATE_COLUMNS.key == certificate.key, _CERTIFICATE_COLUMNS.revoked_at.is_(None))
+                .values(revoked_at=now)
             )
-            announce(connection, Change("certificate", name=certificate.name))
+            announce_changes(connection, Change("certificate", name=certificate.name))
 
-    def restore(self, name: str, key: str, cancellations: Mapping[LedgerRecord, bytes]) -> None:
+    def cancel_revocation(self, name: str, key: str, cancellations: Mapping[LedgerRecord, bytes]) -> None:
         """Cancel the revocation of a key, and store the records of that with their tags."""
         with self._database.transaction() as connection:
-            connection.execute(update(t.certificate).where(_COLUMNS.key == key).values(revoked_at=None))
-            put_records(connection, cancellations)
-            announce(connection, Change("certificate", name=name))
+            connection.execute(update(t.certificate).where(_CERTIFICATE_COLUMNS.key == key).values(revoked_at=None))
+            put_ledger_records(connection, cancellations)
+            announce_changes(connection, Change("certificate", name=name))
 
 
-def _is_known(connection: Connection, certificate: Certificate) -> bool:
-    same = select(_COLUMNS.key).where(_COLUMNS.key == certificate.key, _COLUMNS.serial == certificate.serial)
+def _is_certificate_recorded(connection: Connection, certificate: Certificate) -> bool:
+    same = select(_CERTIFICATE_COLUMNS.key).where(
+        _CERTIFICATE_COLUMNS.key == certificate.key, _CERTIFICATE_COLUMNS.serial == certificate.serial
+    )
     return connection.execute(same).one_or_none() is not None
 
 
 def _require_other_certificate(connection: Connection, name: str, key: str) -> None:
     if connection.execute(select(t.server.c.name).where(t.server.c.name == name)).one_or_none() is None:
         return
-    others = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key != key, _COLUMNS.revoked_at.is_(None))
-    with_key = select(func.count()).where(_COLUMNS.name == name, _COLUMNS.key == key)
+    others = select(func.count()).where(
+        _CERTIFICATE_COLUMNS.name == name, _CERTIFICATE_COLUMNS.key != key, _CERTIFICATE_COLUMNS.revoked_at.is_(None)
+    )
+    with_key = select(func.count()).where(_CERTIFICATE_COLUMNS.name == name, _CERTIFICATE_COLUMNS.key == key)
     if connection.execute(with_key).scalar_one() and not connection.execute(others).scalar_one():
-        raise LastCertificate(
+        raise LastCertificateOfServer(
             f"{name} is an enrolled server, and this is its only known certificate",
             next_step=f"remove the server (remove_server.yml, or `ssoctl servers remove {name}`), which revokes it too",
         )

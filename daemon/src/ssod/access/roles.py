@@ -10,8 +10,8 @@ from ssod.access.authorizer import Authorizer
 from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
-from ssod.core.access import ENVIRONMENT_ROLES, Caller, Grants, Role, check_principal, effective_roles, reject_joined_principals
-from ssod.errors import RoleNotFound, WouldLockOut
+from ssod.core.access import ENVIRONMENT_ROLES, Caller, Role, RoleGrants, check_principal, effective_roles, reject_joined_principals
+from ssod.errors import RoleNotFound, WouldLockOutCaller
 from ssod.schemas import access as schemas
 
 
@@ -24,38 +24,38 @@ class RoleService:
     async def list_roles(self, call: Call) -> list[schemas.Role]:
         self._authorizer.authorize(call, "read roles", audit="never")
         await self._authorizer.reload([])
-        stored = self._authorizer.stored_grants.members()
+        stored = self._authorizer.stored_grants.members_by_role()
         return [
             schemas.Role(role=role, members=sorted(stored[role]), configured=self._configured_members(role))
             for role in ENVIRONMENT_ROLES
         ]
 
-    async def put(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> schemas.RoleWritten:
-        """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOut if the caller would lose the right to
-        undo the change.
+    async def replace_members(self, call: Call, role: str, principals: Sequence[str], *, dry_run: bool) -> schemas.RoleWritten:
+        """Replace the members of a role. Raises InvalidValue, RoleNotFound, and WouldLockOutCaller if the caller would lose the
+        right to undo the change.
         """
         permit = self._authorizer.authorize(call, "manage roles", audit="later")
         if role not in ENVIRONMENT_ROLES:
             raise RoleNotFound(f"there is no role {role!r}", next_step=f"name one of {', '.join(ENVIRONMENT_ROLES)}")
         desired = frozenset(map(check_principal, principals))
         await self._authorizer.reload([])
-        stored = self._authorizer.stored_grants.members()
+        stored = self._authorizer.stored_grants.members_by_role()
         reject_joined_principals(sorted(desired - stored[role]))
-        self._prevent_lockout(call.caller, Grants.from_members(stored | {role: desired}))
+        self._prevent_lockout(call.caller, RoleGrants.from_members(stored | {role: desired}))
         before = stored[role]
         if desired != before and not dry_run:
             permit.audit("manage roles", role)
-            before = await self._executor(self._repository.put_members, role, desired)
+            before = await self._executor(self._repository.replace_role_members, role, desired)
             await self._authorizer.reload([])
         changes = schemas.MemberChanges(added=sorted(desired - before), removed=sorted(before - desired))
         return schemas.RoleWritten(role=role, members=sorted(desired), configured=self._configured_members(role), changes=changes)
 
-    def _prevent_lockout(self, caller: Caller, stored: Grants) -> None:
+    def _prevent_lockout(self, caller: Caller, stored: RoleGrants) -> None:
         if Role.SSO_ADMINISTRATOR not in effective_roles(caller, stored | self._authorizer.configured_grants):
-            raise WouldLockOut(
+            raise WouldLockOutCaller(
                 f"{caller.name} would not be an SSO administrator any more, and could not undo this",
                 next_step="keep one of your own principals among the members, or let another SSO administrator do it",
             )
 
     def _configured_members(self, role: str) -> list[str]:
-        return sorted(self._authorizer.configured_grants.members()[role])
+        return sorted(self._authorizer.configured_grants.members_by_role()[role])

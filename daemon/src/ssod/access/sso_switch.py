@@ -27,6 +27,6 @@ class SsoSwitch:
     async def set_enabled(self, call: Call, *, enabled: bool) -> datetime | None:
         """Enable or disable SSO. Returns when it was disabled, or None if it is enabled."""
         self._authorizer.authorize(call, "enable SSO", audit=("enable SSO" if enabled else "disable SSO", ""))
-        disabled_at = await self._executor(self._repository.set_disabled, None if enabled else self._clock.now().utc)
+        disabled_at = await self._executor(self._repository.set_sso_disabled, None if enabled else self._clock.now().utc)
         await self._authorizer.reload([])
         return disabled_at

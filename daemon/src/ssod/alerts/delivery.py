@@ -7,16 +7,16 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from ssod.common.ports import DeliveryFailed
+from ssod.common.ports import AlertDeliveryFailed
 from ssod.system import log
 
 # How long to wait before the second, third and fourth attempt (seconds).
-RETRY_DELAYS = (1.0, 5.0, 20.0)
+DELIVERY_RETRY_DELAYS = (1.0, 5.0, 20.0)
 # If the receiver does not answer, at most this many messages wait for it. Later ones are dropped.
-MAX_QUEUED = 100
+MAX_QUEUED_ALERTS = 100
 
 
-class DeliveryQueue:
+class AlertDeliveryQueue:
     """`count` is called for each message: with True if it was delivered, otherwise with False."""
 
     def __init__(
@@ -24,26 +24,26 @@ class DeliveryQueue:
         receiver: str,
         deliver: Callable[[bytes], Awaitable[None]],
         count: Callable[[bool], None],
-        retry_delays: tuple[float, ...] = RETRY_DELAYS,
+        retry_delays: tuple[float, ...] = DELIVERY_RETRY_DELAYS,
     ) -> None:
         self._receiver = receiver
         self._deliver = deliver
         self._count = count
         self._retry_delays = retry_delays
-        self._queue: asyncio.Queue[tuple[str, bytes]] = asyncio.Queue(MAX_QUEUED)
+        self._queue: asyncio.Queue[tuple[str, bytes]] = asyncio.Queue(MAX_QUEUED_ALERTS)
 
     def put(self, event: str, body: bytes) -> None:
         try:
             self._queue.put_nowait((event, body))
         except asyncio.QueueFull:
-            self._give_up(event, f"{MAX_QUEUED} other events are already queued")
+            self._give_up(event, f"{MAX_QUEUED_ALERTS} other events are already queued")
 
     async def deliver_next(self) -> None:
         event, body = await self._queue.get()
         for delay in (*self._retry_delays, None):
             try:
                 await self._deliver(body)
-            except (DeliveryFailed, OSError) as error:
+            except (AlertDeliveryFailed, OSError) as error:
                 if delay is None:
                     self._give_up(event, str(error))
                     return

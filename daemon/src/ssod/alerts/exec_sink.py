@@ -8,44 +8,44 @@ import stat
 import subprocess
 from pathlib import Path
 
-from ssod.common.ports import DeliveryFailed
+from ssod.common.ports import AlertDeliveryFailed
 
-TIMEOUT = 30.0
+ALERT_PROGRAM_TIMEOUT = 30.0
 
 # The program must not get ssod's own environment, which says where ssod's credentials are.
-ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/bin:/bin", "LANG": "C.UTF-8"}
+ALERT_PROGRAM_ENV = {"PATH": "/usr/local/bin:/usr/bin:/bin", "LANG": "C.UTF-8"}
 
 
-class ExecSink:
-    def __init__(self, path: str, timeout: float = TIMEOUT) -> None:
+class AlertProgramSink:
+    def __init__(self, path: str, timeout: float = ALERT_PROGRAM_TIMEOUT) -> None:
         self._path = path
         self._timeout = timeout
 
     def __call__(self, body: bytes) -> None:
-        """Run the program and wait for its end. Raises DeliveryFailed if it cannot run, takes too long, or fails.
+        """Run the program and wait for its end. Raises AlertDeliveryFailed if it cannot run, takes too long, or fails.
 
         Its output goes to the journal, like that of ssod.
         """
-        unsafe = find_unsafe_reason(self._path)
+        unsafe = find_unsafe_program_reason(self._path)
         if unsafe is not None:
-            raise DeliveryFailed(unsafe)
+            raise AlertDeliveryFailed(unsafe)
         try:
-            process = subprocess.Popen(  # noqa: S603  `find_unsafe_reason` has checked who can change this file
-                [self._path], stdin=subprocess.PIPE, stdout=2, env=ENVIRONMENT, cwd="/", start_new_session=True
+            process = subprocess.Popen(  # noqa: S603  `find_unsafe_program_reason` has checked who can change this file
+                [self._path], stdin=subprocess.PIPE, stdout=2, env=ALERT_PROGRAM_ENV, cwd="/", start_new_session=True
             )
         except OSError as error:
-            raise DeliveryFailed(f"it cannot be started: {error.strerror}") from None
+            raise AlertDeliveryFailed(f"it cannot be started: {error.strerror}") from None
         try:
             process.communicate(body, timeout=self._timeout)
         except subprocess.TimeoutExpired:
             os.killpg(process.pid, signal.SIGKILL)  # also kills the processes that the program has started
             process.wait()
-            raise DeliveryFailed(f"it did not end within {self._timeout:g} s and was killed") from None
+            raise AlertDeliveryFailed(f"it did not end within {self._timeout:g} s and was killed") from None
         if process.returncode != 0:
-            raise DeliveryFailed(f"it ended with {process.returncode}")
+            raise AlertDeliveryFailed(f"it ended with {process.returncode}")
 
 
-def find_unsafe_reason(path: str) -> str | None:
+def find_unsafe_program_reason(path: str) -> str | None:
     """Why ssod must not start this program, or None. The program would run with the rights of ssod. So ssod refuses a program that
     anybody except root and the user of ssod can change.
     """

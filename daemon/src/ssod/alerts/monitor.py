@@ -6,21 +6,21 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from ssod.alerts import exec_sink
-from ssod.alerts.delivery import DeliveryQueue
+from ssod.alerts.delivery import AlertDeliveryQueue
 from ssod.alerts.repository import AlertRepository
 from ssod.alerts.service import AlertService
 from ssod.alerts.webhook_sink import WebhookSink
 from ssod.common.executor import BlockingExecutor, disk_timeout_error
 from ssod.config import Config
-from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message
-from ssod.core.alerts.kinds import Thresholds
+from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_alertmanager_message
+from ssod.core.alerts.kinds import AlertThresholds
 from ssod.db.database import Database
 from ssod.node.state import Node
 from ssod.system import log
-from ssod.system.tasks import Loop, every, forever
+from ssod.system.tasks import BackgroundLoop, repeat_every, repeat_forever
 
 # Seconds between two checks for events. By default, an event must last for at least three checks before it is sent.
-CHECK_INTERVAL = 5.0
+ALERT_CHECK_INTERVAL = 5.0
 
 
 class AlertMonitor:
@@ -31,25 +31,27 @@ class AlertMonitor:
     ) -> None:
         events = config.events
         self._source = AlertSource(events.environment, config.server.address, events.runbooks)
-        self._queues: list[DeliveryQueue] = []
+        self._queues: list[AlertDeliveryQueue] = []
         if events.webhook is not None:
             webhook = WebhookSink(events.webhook, events.webhook_ca, (config.tls.certificate, config.tls.key))
-            self._queues.append(DeliveryQueue("webhook", webhook, count))
+            self._queues.append(AlertDeliveryQueue("webhook", webhook, count))
         if events.program is not None:
-            program_executor = BlockingExecutor(1, exec_sink.TIMEOUT + 5, disk_timeout_error)
-            self._queues.append(DeliveryQueue(events.program, partial(program_executor, exec_sink.ExecSink(events.program)), count))
-            unsafe = exec_sink.find_unsafe_reason(events.program)
+            program_executor = BlockingExecutor(1, exec_sink.ALERT_PROGRAM_TIMEOUT + 5, disk_timeout_error)
+            self._queues.append(
+                AlertDeliveryQueue(events.program, partial(program_executor, exec_sink.AlertProgramSink(events.program)), count)
+            )
+            unsafe = exec_sink.find_unsafe_program_reason(events.program)
             if unsafe is not None:
                 log.error("the program for events will not be started", why=unsafe)
-        thresholds = Thresholds(events.master_lost_after, events.certificate_days, events.secret_days)
-        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._send)
+        thresholds = AlertThresholds(events.master_lost_after, events.certificate_days, events.secret_days)
+        self._alerts = AlertService(node, AlertRepository(database), executor, thresholds, self._enqueue_alert)
 
-    def loops(self) -> Iterator[Loop]:
+    def background_loops(self) -> Iterator[BackgroundLoop]:
         if self._queues:
-            yield every(CHECK_INTERVAL, self._alerts.check)
-        yield from (forever(queue.deliver_next) for queue in self._queues)
+            yield repeat_every(ALERT_CHECK_INTERVAL, self._alerts.check_and_notify)
+        yield from (repeat_forever(queue.deliver_next) for queue in self._queues)
 
-    def _send(self, alert: AlertEvent) -> None:
-        body = encode_message(alert, self._source)
+    def _enqueue_alert(self, alert: AlertEvent) -> None:
+        body = encode_alertmanager_message(alert, self._source)
         for queue in self._queues:
             queue.put(alert.event, body)

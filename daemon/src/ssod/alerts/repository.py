@@ -8,28 +8,28 @@ from __future__ import annotations
 
 from sqlalchemy import delete, insert, select, update
 
-from ssod.core.alerts.conditions import EnvironmentView, ServerView
-from ssod.core.alerts.kinds import HOLD_OFF_SECONDS, SentAlert
+from ssod.core.alerts.conditions import EnvironmentAlertFacts, LastServerReport
+from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, SentAlert
 from ssod.db import schema as t
-from ssod.db.clock import read_clock
+from ssod.db.clock import read_database_clock
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment, read_servers
 from ssod.errors import VersionConflict
 from ssod.failover.repository import read_standby_reports
 
-# Delete an event this long after its end (seconds). This must be longer than HOLD_OFF_SECONDS.
-RETENTION_SECONDS = 86_400.0
+# Delete an event this long after its end (seconds). This must be longer than ALERT_HOLD_OFF_SECONDS.
+ENDED_ALERT_RETENTION_SECONDS = 86_400.0
 
 
 class AlertRepository(Repository):
-    def read_view(self, servers: bool) -> EnvironmentView:
+    def read_environment_view(self, servers: bool) -> EnvironmentAlertFacts:
         """Read what is needed to check the events. `servers` says whether to read the enrolled servers too."""
         with self._database.read_only_connection() as connection:
             environment = read_environment(connection)
             reported = None
             if servers:
                 reported = tuple(
-                    ServerView(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen, each.epoch)
+                    LastServerReport(each.name, each.may_become_master, each.key_id, each.sealed_key_id, each.last_seen, each.epoch)
                     for each in read_servers(connection)
                 )
             standby_reports = read_standby_reports(connection) if servers else ()
@@ -37,9 +37,9 @@ class AlertRepository(Repository):
                 SentAlert(row.event, row.subject, row.value, row.began_at, row.ended_at)
                 for row in connection.execute(select(t.told_event))
             )
-            now = read_clock(connection)  # read the clock last, so that nothing in the rows above has happened after `now`
+            now = read_database_clock(connection)  # read the clock last, so that nothing in the rows above has happened after `now`
         current = next((key for key in environment.keys if key.key_id == environment.current_key_id), None)
-        return EnvironmentView(
+        return EnvironmentAlertFacts(
             now,
             environment.master,
             environment.epoch,
@@ -54,16 +54,16 @@ class AlertRepository(Repository):
 
     def record_start(self, event: str, subject: str, value: str) -> SentAlert | None:
         """Record the beginning of an event. If this returns an event, the caller must send it. If this returns None, another server
-        sends it, or the same event ended less than HOLD_OFF_SECONDS ago.
+        sends it, or the same event ended less than ALERT_HOLD_OFF_SECONDS ago.
         """
         same = (t.told_event.c.event == event, t.told_event.c.subject == subject)
         try:
             with self._database.transaction() as connection:
-                now = read_clock(connection)
-                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < now - RETENTION_SECONDS))
+                now = read_database_clock(connection)
+                connection.execute(delete(t.told_event).where(t.told_event.c.ended_at < now - ENDED_ALERT_RETENTION_SECONDS))
                 reopen = (
                     update(t.told_event)
-                    .where(*same, t.told_event.c.ended_at <= now - HOLD_OFF_SECONDS)
+                    .where(*same, t.told_event.c.ended_at <= now - ALERT_HOLD_OFF_SECONDS)
                     .values(value=value, began_at=now, ended_at=None)
                 )
                 sent = SentAlert(event, subject, value, now, None)
@@ -84,6 +84,6 @@ class AlertRepository(Repository):
         # Compare the time of the beginning, because the same event may have ended and begun again in the meantime.
         this = (*same, t.told_event.c.began_at == sent.began_at, t.told_event.c.ended_at.is_(None))
         with self._database.transaction() as connection:
-            now = read_clock(connection)
+            now = read_database_clock(connection)
             ended = connection.execute(update(t.told_event).where(*this).values(ended_at=now)).rowcount
         return sent._replace(ended_at=now) if ended == 1 else None

@@ -13,19 +13,19 @@ from datetime import UTC, datetime
 from ssod.alerts.repository import AlertRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.core.alerts.alertmanager import AlertEvent
-from ssod.core.alerts.conditions import EnvironmentView, LocalState, evaluate_conditions
+from ssod.core.alerts.conditions import EnvironmentAlertFacts, LocalAlertFacts, evaluate_alert_conditions
 from ssod.core.alerts.kinds import (
-    DATABASE_UNREACHABLE,
-    ActiveSince,
-    Condition,
-    Notification,
-    Thresholds,
-    debounce,
-    due_notifications,
-    is_settled,
+    ALERT_DATABASE_UNREACHABLE,
+    AlertCondition,
+    AlertNotification,
+    AlertStartTimes,
+    AlertThresholds,
+    are_all_alerts_sent,
+    debounce_alerts,
+    due_alert_notifications,
 )
-from ssod.core.ha.health_messages import days_left
-from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
+from ssod.core.ha.health_messages import days_until_expiry
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
 from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import DatabaseUnavailable
 from ssod.node.state import Node
@@ -39,7 +39,7 @@ class AlertService:
         node: Node,
         repository: AlertRepository,
         executor: BlockingExecutor,
-        thresholds: Thresholds,
+        thresholds: AlertThresholds,
         send: Callable[[AlertEvent], None],
     ) -> None:
         self._node = node
@@ -47,20 +47,20 @@ class AlertService:
         self._executor = executor
         self._thresholds = thresholds
         self._send = send
-        self._active_since: ActiveSince = {}
-        self._outage_since: ActiveSince = {}
+        self._active_since: AlertStartTimes = {}
+        self._outage_since: AlertStartTimes = {}
         # The time at which the database was lost. None if this server has not notified people of the loss.
         self._outage_notified_at: datetime | None = None
         # The last findings for which nothing was left to send. While the findings stay the same, do not ask the database again.
-        self._settled: tuple[Condition, ...] | None = None
+        self._settled: tuple[AlertCondition, ...] | None = None
         # The time at which the database became reachable (monotonic seconds). Before that, no master could confirm its mastership.
         self._reachable_since: float | None = None
         # The master's last confirmation of its mastership, and when this server first saw this confirmation (monotonic seconds).
         self._confirmation: tuple[float | None, float] = (None, 0.0)
 
-    async def check(self) -> None:
+    async def check_and_notify(self) -> None:
         """Check once which events are active, and send the notifications that are due."""
-        if self._check_database():
+        if self._check_database_outage():
             self._active_since, self._settled, self._reachable_since = (
                 {},
                 None,
@@ -72,64 +72,64 @@ class AlertService:
         except DatabaseUnavailable:
             return  # the database poller reports that the database is lost
 
-    def _check_database(self) -> bool:
+    def _check_database_outage(self) -> bool:
         """Return whether the database is lost. If this server was the master, send a notification when the database is lost, and
         another one when the database is back.
         """
         node = self._node
         now, lost = node.clock.now(), node.state.database_error is not None
         subject = node.state.server
-        condition = Condition(DATABASE_UNREACHABLE, subject, lost)
-        self._outage_since, stable = debounce(self._outage_since, [condition], now.monotonic, self._thresholds)
+        condition = AlertCondition(ALERT_DATABASE_UNREACHABLE, subject, lost)
+        self._outage_since, stable = debounce_alerts(self._outage_since, [condition], now.monotonic, self._thresholds)
         if lost and stable and self._outage_notified_at is None and node.state.master == subject:
             self._outage_notified_at = now.utc
-            self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", now.utc, None))
+            self._send(AlertEvent(ALERT_DATABASE_UNREACHABLE, subject, "", now.utc, None))
         elif not lost and self._outage_notified_at is not None:
             started, self._outage_notified_at = self._outage_notified_at, None
-            self._send(AlertEvent(DATABASE_UNREACHABLE, subject, "", started, now.utc))
+            self._send(AlertEvent(ALERT_DATABASE_UNREACHABLE, subject, "", started, now.utc))
         return lost
 
     async def _check_conditions(self) -> None:
         node = self._node
-        local = self._local_state()
+        local = self._collect_local_state()
         # To reduce the load, a server reads the database here only if it is the master, or if the master seems to have a problem.
-        must_read = local.is_master or not local.attached or self._misses_confirmations()
-        view = await self._read_view(servers=local.is_master) if must_read else None
+        must_read = local.is_master or not local.attached or self._has_master_stopped_confirming()
+        view = await self._read_environment_view(servers=local.is_master) if must_read else None
         now = node.clock.monotonic()
         self._reachable_since = now if self._reachable_since is None else self._reachable_since
         conditions = [
             each._replace(active_for=min(each.active_for, now - self._reachable_since))
-            for each in evaluate_conditions(local, view, self._thresholds)
+            for each in evaluate_alert_conditions(local, view, self._thresholds)
         ]
-        self._active_since, stable = debounce(self._active_since, conditions, now, self._thresholds)
+        self._active_since, stable = debounce_alerts(self._active_since, conditions, now, self._thresholds)
         if view is None:
             if stable == self._settled:
                 return
-            view = await self._read_view(servers=False)
-        for each in due_notifications(stable, view.sent, view.now):
+            view = await self._read_environment_view(servers=False)
+        for each in due_alert_notifications(stable, view.sent, view.now):
             await self._claim_and_send(each)
-        self._settled = stable if is_settled(stable, view.sent) else None
+        self._settled = stable if are_all_alerts_sent(stable, view.sent) else None
 
-    async def _read_view(self, *, servers: bool) -> EnvironmentView:
-        return await self._executor(self._repository.read_view, servers)
+    async def _read_environment_view(self, *, servers: bool) -> EnvironmentAlertFacts:
+        return await self._executor(self._repository.read_environment_view, servers)
 
-    def _local_state(self) -> LocalState:
+    def _collect_local_state(self) -> LocalAlertFacts:
         node, known = self._node, self._node.view.last_known
         expires = node.certificate.expires_at
-        return LocalState(
+        return LocalAlertFacts(
             node.state.server,
             node.state.server in self._node.view.enrolled and node.certificate.removal_message is None,
             node.is_attached,
             node.mastership is Mastership.ACTIVE,
             node.keyring is None and known is not None and known.current_key_id is not None,
-            days_left(expires, node.clock.now()) if expires is not None else self._thresholds.certificate_days,
+            days_until_expiry(expires, node.clock.now()) if expires is not None else self._thresholds.certificate_days,
             node.health.is_audit_down,
             node.certificate.expiring_ca,
             summarize_takeovers(node.takeover.state),
             node.view.rollback.describe(node.keyring),
         )
 
-    def _misses_confirmations(self) -> bool:
+    def _has_master_stopped_confirming(self) -> bool:
         """Return whether the master has stopped confirming its mastership. Only this shows a frozen master, because the connections
         of the other servers to it stay open.
         """
@@ -139,18 +139,20 @@ class AlertService:
         if confirmation is None or confirmation != last:
             self._confirmation = (confirmation, self._node.view.synced_at)
             return confirmation is None
-        return self._node.view.synced_at - first_seen > CONFIRMATION_WINDOW
+        return self._node.view.synced_at - first_seen > MASTER_LEASE_SECONDS
 
-    async def _claim_and_send(self, notification: Notification) -> None:
+    async def _claim_and_send(self, notification: AlertNotification) -> None:
         condition, open_alert = notification
         if open_alert is None:
             sent = await self._executor(self._repository.record_start, condition.event, condition.subject, condition.value)
         else:
             sent = await self._executor(self._repository.record_end, open_alert)
         if sent is not None:
-            ended = _to_datetime(sent.ended_at) if sent.ended_at is not None else None
-            self._send(AlertEvent(sent.event, sent.subject, sent.value, _to_datetime(sent.began_at), ended, condition.detail))
+            ended = _timestamp_to_datetime(sent.ended_at) if sent.ended_at is not None else None
+            self._send(
+                AlertEvent(sent.event, sent.subject, sent.value, _timestamp_to_datetime(sent.began_at), ended, condition.detail)
+            )
 
 
-def _to_datetime(seconds: float) -> datetime:
+def _timestamp_to_datetime(seconds: float) -> datetime:
     return datetime.fromtimestamp(seconds, UTC)

@@ -7,12 +7,12 @@ import ssl
 
 import httpcore
 
-from ssod.common.ports import DeliveryFailed
+from ssod.common.ports import AlertDeliveryFailed
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls_files import file_error
+from ssod.system.tls_files import pem_file_error
 
 # The time limit from the first packet to the status of the answer (seconds).
-TIMEOUT = 5.0
+WEBHOOK_TIMEOUT = 5.0
 
 
 class WebhookSink:
@@ -20,26 +20,26 @@ class WebhookSink:
     certificate and its key, for a webhook that wants to identify this server.
     """
 
-    def __init__(self, url: str, ca: str | None, client_certificate: tuple[str, str], timeout: float = TIMEOUT) -> None:
+    def __init__(self, url: str, ca: str | None, client_certificate: tuple[str, str], timeout: float = WEBHOOK_TIMEOUT) -> None:
         self._url = url
         self._ca = ca
         self._client_certificate = client_certificate
         self._timeout = timeout
 
     async def __call__(self, body: bytes) -> None:
-        """Raises DeliveryFailed. A redirection is not followed, and counts as a failure."""
+        """Raises AlertDeliveryFailed. A redirection is not followed, and counts as a failure."""
         try:
             async with asyncio.timeout(self._timeout):
                 status = await self._post(body)
         except (TimeoutError, httpcore.TimeoutException):
-            raise DeliveryFailed(f"no answer within {self._timeout:g} s") from None
+            raise AlertDeliveryFailed(f"no answer within {self._timeout:g} s") from None
         except (httpcore.NetworkError, httpcore.ProtocolError, OSError, ValueError, ConfigurationRefused) as error:
-            raise DeliveryFailed(str(error) or type(error).__name__) from None
+            raise AlertDeliveryFailed(str(error) or type(error).__name__) from None
         if not 200 <= status < 300:
-            raise DeliveryFailed(f"it answered {status}")
+            raise AlertDeliveryFailed(f"it answered {status}")
 
     async def _post(self, body: bytes) -> int:
-        context = await asyncio.to_thread(self._context)
+        context = await asyncio.to_thread(self._create_tls_context)
         headers: dict[bytes | str, bytes | str] = {"content-type": "application/json", "user-agent": "ssod"}
         async with (
             httpcore.AsyncConnectionPool(context) as pool,
@@ -47,7 +47,7 @@ class WebhookSink:
         ):
             return response.status
 
-    def _context(self) -> ssl.SSLContext:
+    def _create_tls_context(self) -> ssl.SSLContext:
         """Read the certificates again for each message, because a file may have been renewed. Do this outside the event loop,
         because reading all CAs of the system takes time.
         """
@@ -60,6 +60,6 @@ class WebhookSink:
             try:
                 context.load_verify_locations(self._ca)
             except OSError as error:
-                raise file_error(self._ca, "CERTIFICATE", error) from None
+                raise pem_file_error(self._ca, "CERTIFICATE", error) from None
         context.load_cert_chain(*self._client_certificate)
         return context

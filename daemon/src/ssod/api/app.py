@@ -17,10 +17,10 @@ from httptools import HttpParserInvalidURLError, parse_url
 
 from ssod.api.bodies import body_decoder
 from ssod.api.callers import CallerNotCached, CallerResolver
-from ssod.api.protocol import Peer, Send, TlsPeer
-from ssod.api.request_body import Admit, BodyBudget, BodyReader, require_json
+from ssod.api.protocol import Peer, SendResponse, TlsPeer
+from ssod.api.request_body import BodyMemoryBudget, BodyReader, LargeBodyAuthorizer, require_json_content_type
 from ssod.api.response import Response, encode_json, json_response, problem_response, response_headers, serialize_response
-from ssod.api.response_stream import CHUNK_BYTES, response_budget
+from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
 from ssod.api.route_spec import RouteSpec
 from ssod.common.denial_log import DenialLog
 from ssod.common.ports import Call
@@ -29,7 +29,7 @@ from ssod.errors import (
     AuditUnavailable,
     CertificateRevoked,
     Forbidden,
-    Malformed,
+    MalformedRequest,
     MethodNotAllowed,
     NoSuchPath,
     PreconditionNotSupported,
@@ -37,22 +37,22 @@ from ssod.errors import (
     UnknownCaller,
 )
 from ssod.system import audit_barrier, log
-from ssod.system.audit_barrier import Batch
+from ssod.system.audit_barrier import AuditBatch
 
 # Marks a part of a route's path that matches any one segment.
-WILDCARD = "{}"
+PATH_WILDCARD = "{}"
 # How many URLs are cached, and up to which length. Clients request the same ones again and again.
-URL_CACHE_SIZE = 4096
+MAX_CACHED_URLS = 4096
 MAX_CACHED_URL_BYTES = 512
 
 T = TypeVar("T")
 
-_PRECONDITIONS = frozenset({b"if-match", b"if-none-match"})
+_PRECONDITION_HEADERS = frozenset({b"if-match", b"if-none-match"})
 # Weak tags lose their W/, because If-None-Match ignores it (RFC 9110, 13.1.2). A tag may contain a comma.
 _ENTITY_TAG = re.compile(r'"[^"]*"')
 
 
-class _AnyTag:
+class _AnyEntityTag:
     """The tags that match `If-None-Match: *`."""
 
     def __contains__(self, tag: object) -> bool:
@@ -68,29 +68,29 @@ class Request(NamedTuple):
     body: bytes
     callers: CallerResolver
 
-    async def reidentify(self) -> Request:
+    async def reidentify_caller(self) -> Request:
         """The same request with the present identity of the peer. During a long wait, a user's groups may change, or a certificate
         may be revoked.
 
         Raises UnknownCaller, CertificateRevoked.
         """
-        return self._replace(call=Call(await identify(self.callers, self.peer), self.call.tracking_id))
+        return self._replace(call=Call(await identify_caller(self.callers, self.peer), self.call.tracking_id))
 
-    def flag(self, name: str) -> bool:
+    def query_flag(self, name: str) -> bool:
         """A query parameter that is `true` or `false`. Without it, false."""
         value = self.query.get(name, "false")
         if value not in {"true", "false"}:
-            raise Malformed(f"{name} must be true or false")
+            raise MalformedRequest(f"{name} must be true or false")
         return value == "true"
 
-    def seconds(self, name: str, maximum: float) -> float:
+    def query_seconds(self, name: str, maximum: float) -> float:
         """A query parameter with the time to wait, at most `maximum`. Without it, 0."""
         try:
             value = float(self.query.get(name, "0"))
         except ValueError:
             value = -1.0
         if not value >= 0:  # this also refuses NaN
-            raise Malformed(f"{name} must be a number of seconds")
+            raise MalformedRequest(f"{name} must be a number of seconds")
         return min(value, maximum)
 
     def header(self, name: bytes) -> bytes | None:
@@ -98,20 +98,20 @@ class Request(NamedTuple):
         values = [value for key, value in self.headers if key == name]
         return b", ".join(values) if values else None
 
-    def decode(self, body_type: type[T]) -> T:
+    def decode_body(self, body_type: type[T]) -> T:
         """The body as a struct. Raises Malformed."""
         return body_decoder(body_type)(self.body)
 
-    def entity_tags(self) -> Container[str]:
+    def if_none_match_tags(self) -> Container[str]:
         """The tags in If-None-Match, which name what the caller already has."""
         header = self.header(b"if-none-match")
         if header is None:
             return ()
         text = header.decode("latin-1")
-        return _AnyTag() if text.strip() == "*" else _ENTITY_TAG.findall(text)
+        return _AnyEntityTag() if text.strip() == "*" else _ENTITY_TAG.findall(text)
 
 
-async def identify(callers: CallerResolver, peer: Peer) -> Caller:
+async def identify_caller(callers: CallerResolver, peer: Peer) -> Caller:
     """Identify the peer. If a user must be looked up, this waits for the host's name service. Raises UnknownCaller,
     CertificateRevoked.
     """
@@ -122,8 +122,8 @@ async def identify(callers: CallerResolver, peer: Peer) -> Caller:
 
 
 # What a handler returns: an answer to send as JSON, None for status 204, or a response with its own status and headers.
-Result = msgspec.Struct | Response | None
-Handler = Callable[[Request], Result | Awaitable[Result]]
+HandlerResult = msgspec.Struct | Response | None
+RouteHandler = Callable[[Request], HandlerResult | Awaitable[HandlerResult]]
 
 
 class FastRoute(NamedTuple):
@@ -148,7 +148,7 @@ class Route(NamedTuple):
 
     method: str
     path: str
-    handler: Handler
+    handler: RouteHandler
     description: RouteSpec
     cancel_on_disconnect: bool = False
     fast: bool = False
@@ -169,7 +169,7 @@ class AppContext:
     tracking_prefix: str
     denials: DenialLog
     observe: Callable[[str, SsodError | None], None]
-    admit: Admit
+    admit: LargeBodyAuthorizer
 
 
 class App:
@@ -178,27 +178,27 @@ class App:
     # Shared by every App of this process, so that no two requests have the same tracking id.
     _request_counter = itertools.count(1)
     # Subclasses replace these: the check of a body's headers, and the form of a refusal.
-    check_content_type = staticmethod(require_json)
+    check_content_type = staticmethod(require_json_content_type)
     error_response = staticmethod(problem_response)
 
     def __init__(self, routes: list[Route], context: AppContext) -> None:
         self._callers = context.callers
-        self._body_budget = BodyBudget(context.admit)
-        self._prefixes = {_path_prefix(route.path) for route in routes}
+        self._body_budget = BodyMemoryBudget(context.admit)
+        self._prefixes = {_first_two_path_segments(route.path) for route in routes}
         self._exact_routes: dict[str, dict[str, Route]] = {}
         self._pattern_routes: list[tuple[tuple[str, ...], dict[str, Route]]] = []
         for route in routes:
             if "{" not in route.path:
                 self._exact_routes.setdefault(route.path, {})[route.method] = route
                 continue
-            parts = tuple(WILDCARD if part.startswith("{") else part for part in route.path.split("/"))
+            parts = tuple(PATH_WILDCARD if part.startswith("{") else part for part in route.path.split("/"))
             methods = next((known for pattern, known in self._pattern_routes if pattern == parts), None)
             if methods is None:
                 methods = {}
                 self._pattern_routes.append((parts, methods))
             methods[route.method] = route
         # If two paths differ in one segment, try the path with a fixed name there before the path with `{name}`.
-        self._pattern_routes.sort(key=lambda known: [part == WILDCARD for part in known[0]])
+        self._pattern_routes.sort(key=lambda known: [part == PATH_WILDCARD for part in known[0]])
         # The route of each cached URL. None if that route has no fast path.
         self._url_cache: dict[tuple[bytes, bytes], FastRoute | None] = {}
         self._tracking_prefix = context.tracking_prefix
@@ -208,47 +208,47 @@ class App:
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
         tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
         body_reader = BodyReader(scope["headers"], receive, self.check_content_type)
-        audit_barrier.begin()
+        audit_barrier.begin_audit_tracking()
         try:
             try:
                 response = await self._respond(scope, body_reader, tracking_id)
             finally:
-                await audit_barrier.wait_written()
+                await audit_barrier.wait_for_audit_lines()
             self._observe(scope["path"], None)
         except Exception as error:
             response = self._handle_error(scope["method"], scope["path"], scope["peer"], tracking_id, error)
             with suppress(AuditUnavailable):  # send the refusal even if it cannot be logged
-                await audit_barrier.wait_written()
+                await audit_barrier.wait_for_audit_lines()
         headers, has_unread_body = response_headers(response), body_reader.is_incomplete
         if has_unread_body:
             headers.append((b"connection", b"close"))
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         body = response.body
-        if len(body) > CHUNK_BYTES:
+        if len(body) > RESPONSE_CHUNK_BYTES:
 
             async def write(part: bytes) -> None:
                 await send({"type": "http.response.body", "body": part, "more_body": True})
 
-            await response_budget.send(body, write, scope["abort"])
+            await response_budget.send_in_chunks(body, write, scope["abort"])
             body = b""
         await send({"type": "http.response.body", "body": body, "more_body": has_unread_body})
         if has_unread_body:
-            await body_reader.discard()
+            await body_reader.discard_rest()
             await send({"type": "http.response.body"})
 
     def _handle_error(self, method: str, path: str, peer: Peer, tracking_id: str, error: Exception) -> Response:
         if isinstance(error, SsodError):
             self._observe(path, error)
             if isinstance(error, Forbidden):
-                self._denials.record(Call(self._audit_caller(peer), tracking_id), error, f"{method} {path}")
+                self._denials.record(Call(self._caller_for_audit(peer), tracking_id), error, f"{method} {path}")
             return self.error_response(error, tracking_id)
         # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in
         # the journal.
-        log.internal_error(tracking_id, error)
+        log.log_internal_error(tracking_id, error)
         internal_error = SsodError("an unexpected error occurred in ssod", next_step=f"look in the journal for {tracking_id}")
         return self.error_response(internal_error, tracking_id)
 
-    def _audit_caller(self, peer: Peer) -> Caller:
+    def _caller_for_audit(self, peer: Peer) -> Caller:
         """The caller for the audit log. If the caller is unknown, use the uid or the name in the certificate."""
         try:
             return self._callers.resolve_cached(peer)
@@ -256,13 +256,13 @@ class App:
             name = f"certificate:{peer.name or ''}" if isinstance(peer, TlsPeer) else f"uid:{peer.uid}"
             return Caller(name, frozenset())
 
-    def has_path(self, path: str) -> bool:
+    def has_exact_route(self, path: str) -> bool:
         """Whether a route has exactly this path, without a pattern."""
         return path in self._exact_routes
 
-    def has_prefix(self, path: str) -> bool:
+    def has_route_prefix(self, path: str) -> bool:
         """Whether the first two parts of `path`, such as `/v1/applications`, are also those of a route."""
-        return _path_prefix(path) in self._prefixes
+        return _first_two_path_segments(path) in self._prefixes
 
     def find_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
         """The route that may answer this request on the fast path. None if uvicorn must handle the request."""
@@ -270,7 +270,7 @@ class App:
             return self._url_cache[method, url]
         except KeyError:
             pass
-        if len(self._url_cache) >= URL_CACHE_SIZE:
+        if len(self._url_cache) >= MAX_CACHED_URLS:
             self._url_cache.clear()
         fast_route = self._resolve_fast_route(method, url)
         if len(url) <= MAX_CACHED_URL_BYTES:
@@ -288,13 +288,15 @@ class App:
         # Leave HEAD to uvicorn, which omits the body of the answer.
         return FastRoute(self, route, url_path, path, query) if route.fast and method != b"HEAD" else None
 
-    def handle_fast(self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: Send) -> bool:
+    def handle_fast(
+        self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: SendResponse
+    ) -> bool:
         """Send the whole HTTP answer to a request: now, or when its audit line has been written.
 
         Returns False if the handler must wait for something else. In this case, nothing has been done yet.
         """
         tracking_id = f"{self._tracking_prefix}-{next(self._request_counter)}"
-        lines, send_unlogged = audit_barrier.begin(), False
+        lines, send_unlogged = audit_barrier.begin_audit_tracking(), False
         try:
             caller = self._callers.resolve_cached(peer)
             if body:
@@ -306,7 +308,7 @@ class App:
             elif isinstance(result, msgspec.Struct):
                 response = Response(encode_json(result))
             else:
-                cast("Coroutine[Any, Any, Result]", result).close()  # the coroutine has not started, so nothing was done
+                cast("Coroutine[Any, Any, HandlerResult]", result).close()  # the coroutine has not started, so nothing was done
                 return False
             self._observe(fast_route.url_path, None)
         except CallerNotCached:
@@ -318,7 +320,7 @@ class App:
             send(serialize_response(response))
             return True
 
-        def send_when_logged(batch: Batch) -> None:
+        def send_when_logged(batch: AuditBatch) -> None:
             unavailable = batch.result()
             if unavailable is None or send_unlogged:
                 send(serialize_response(response))
@@ -336,18 +338,20 @@ class App:
         return serialize_response(refusal._replace(headers=((b"connection", b"close"),)))
 
     async def _respond(self, scope: dict[str, Any], body_reader: BodyReader, tracking_id: str) -> Response:
-        await body_reader.read_small()
-        caller = await identify(self._callers, scope["peer"])
+        await body_reader.read_if_small()
+        caller = await identify_caller(self._callers, scope["peer"])
         if scope["method"] == "OPTIONS" and scope["path"] == "*":
             return Response(b"", 204)  # some proxies send `OPTIONS *` to check a server (RFC 9110, 9.3.7)
         route, path = self._find_route(scope["method"], scope["path"], scope["raw_path"])
         headers = scope["headers"]
         if route.is_mutating:
-            _refuse_preconditions(headers)
+            _reject_precondition_headers(headers)
         query = self._parse_query(scope["query_string"], route) if scope["query_string"] else {}
-        reserved = await self._body_budget.read(body_reader, caller, route.description)
+        reserved = await self._body_budget.reserve_and_read(body_reader, caller, route.description)
         try:
-            request = Request(Call(caller, tracking_id), scope["peer"], path, query, headers, body_reader.take(), self._callers)
+            request = Request(
+                Call(caller, tracking_id), scope["peer"], path, query, headers, body_reader.take_bytes(), self._callers
+            )
             outcome = route.handler(request)
             if isawaitable(outcome):
                 outcome = await (_cancel_on_disconnect(outcome, body_reader.receive) if route.cancel_on_disconnect else outcome)
@@ -372,12 +376,12 @@ class App:
         try:
             parts = [unquote(part, errors="strict") for part in raw_path.decode("ascii").split("/")]
         except UnicodeDecodeError:
-            raise Malformed("the path is not UTF-8") from None
+            raise MalformedRequest("the path is not UTF-8") from None
         if any("\0" in part for part in parts):
-            raise Malformed("a name must not contain a NUL character")  # PostgreSQL cannot even search for it
+            raise MalformedRequest("a name must not contain a NUL character")  # PostgreSQL cannot even search for it
         for pattern, methods in self._pattern_routes:
-            if len(pattern) == len(parts) and all(p in (WILDCARD, part) for p, part in zip(pattern, parts, strict=True)):
-                return methods, tuple(part for p, part in zip(pattern, parts, strict=True) if p == WILDCARD)
+            if len(pattern) == len(parts) and all(p in (PATH_WILDCARD, part) for p, part in zip(pattern, parts, strict=True)):
+                return methods, tuple(part for p, part in zip(pattern, parts, strict=True) if p == PATH_WILDCARD)
         raise NoSuchPath("there is nothing at this path")
 
     @staticmethod
@@ -385,36 +389,36 @@ class App:
         try:
             parsed = parse_qs(text.decode("ascii"), keep_blank_values=True, strict_parsing=True, errors="strict")
         except ValueError:
-            raise Malformed("the query cannot be read") from None
+            raise MalformedRequest("the query cannot be read") from None
         # Refuse unknown and repeated parameters. Otherwise, a request with a misspelled dry_run would carry out the change.
         known = {query.name for query in route.description.query}
         if not parsed.keys() <= known:
-            raise Malformed(f"unknown query parameter; this path accepts {', '.join(sorted(known)) or 'none'}")
+            raise MalformedRequest(f"unknown query parameter; this path accepts {', '.join(sorted(known)) or 'none'}")
         if any(len(values) > 1 for values in parsed.values()):
-            raise Malformed("a query parameter is given twice")
+            raise MalformedRequest("a query parameter is given twice")
         return {name: value for name, (value,) in parsed.items()}
 
 
-def _path_prefix(path: str) -> str:
+def _first_two_path_segments(path: str) -> str:
     return "/".join(path.split("/", 3)[:3])
 
 
-def _refuse_preconditions(headers: list[tuple[bytes, bytes]]) -> None:
+def _reject_precondition_headers(headers: list[tuple[bytes, bytes]]) -> None:
     """Raises PreconditionNotTaken for If-Match and similar headers. A change that ignored them could overwrite somebody's work."""
-    if any(name in _PRECONDITIONS for name, _ in headers):
+    if any(name in _PRECONDITION_HEADERS for name, _ in headers):
         raise PreconditionNotSupported(
             "If-Match and If-None-Match are not supported for changes", next_step="give `if_version` in the body"
         )
 
 
-async def _cancel_on_disconnect(outcome: Awaitable[Result], receive: Any) -> Result:
+async def _cancel_on_disconnect(outcome: Awaitable[HandlerResult], receive: Any) -> HandlerResult:
     """Cancel a handler that only waits, if its client has disconnected."""
     work = asyncio.ensure_future(outcome)
     disconnected = asyncio.ensure_future(receive())
     try:
         await asyncio.wait({work, disconnected}, return_when=asyncio.FIRST_COMPLETED)
         if not work.done():
-            raise Malformed("the client disconnected")
+            raise MalformedRequest("the client disconnected")
         return work.result()
     finally:
         for task in (work, disconnected):

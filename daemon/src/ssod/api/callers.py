@@ -15,20 +15,20 @@ from ssod.api.protocol import LoopbackPeer, Peer, TlsPeer, UnixPeer
 from ssod.common.ports import Clock
 from ssod.core.access import Caller
 from ssod.errors import UnknownCaller
-from ssod.system.nss import get_group_ids, get_group_name, get_user
+from ssod.system.nss import get_unix_group_name, get_unix_user, get_user_group_ids
 
 # A change of a user's groups takes effect within this many seconds.
-CACHE_SECONDS = 5.0
+CALLER_CACHE_SECONDS = 5.0
 # How long a known caller waits for a new look-up before the previous groups are used (seconds).
-REFRESH_TIMEOUT = 0.5
+GROUP_REFRESH_TIMEOUT = 0.5
 # How many look-ups may run at the same time: for unknown callers, which must wait for the result, and for known callers.
-LOOKUP_THREADS = 16
-REFRESH_THREADS = 4
+MAX_USER_LOOKUP_THREADS = 16
+MAX_GROUP_REFRESH_THREADS = 4
 # The caller if the kernel does not name the user. Nothing can be granted to it.
-ANONYMOUS = Caller("somebody on this host", frozenset())
+ANONYMOUS_CALLER = Caller("somebody on this host", frozenset())
 
 # The values that determine the name and groups of a caller: uid, gid and the process's other groups. Over loopback, only the uid.
-CacheKey = tuple[object, ...]
+CallerCacheKey = tuple[object, ...]
 
 
 class UserGroups(NamedTuple):
@@ -41,7 +41,7 @@ class UserGroups(NamedTuple):
     process_groups: dict[int, str]
 
 
-class CacheEntry(NamedTuple):
+class CachedCaller(NamedTuple):
     cached_at: float
     user: UserGroups
     caller: Caller
@@ -51,20 +51,22 @@ class CallerNotCached(Exception):
     """The caller must be looked up first: use `CallerResolver.resolve`."""
 
 
-def look_up_user(uid: int, gid: int | None, process_groups: frozenset[int], previous: Mapping[int, str]) -> UserGroups | None:
+def look_up_user_groups(
+    uid: int, gid: int | None, process_groups: frozenset[int], previous: Mapping[int, str]
+) -> UserGroups | None:
     """Return None for a uid without a name. Waits until the name service answers, and raises OSError if it fails.
 
     `gid` is the group of the process. If it is None, the user's own group is used. `previous` has the groups of the user at the
     last look-up. The user keeps one of these groups if the directory that defines it (such as LDAP) is down.
     """
-    user = get_user(uid)
+    user = get_unix_user(uid)
     if user is None:
         return None
-    members = get_group_ids(user.name, user.gid if gid is None else gid)
+    members = get_user_group_ids(user.name, user.gid if gid is None else gid)
     user_groups = UserGroups(user.name, {}, {})
     for group in {*members, *process_groups, *previous}:
         try:
-            name, is_member = get_group_name(group), group in members
+            name, is_member = get_unix_group_name(group), group in members
         except OSError:  # the directory with this group is down, so its last answer counts
             name, is_member = previous.get(group), group in previous
         if name is not None and (is_member or group in process_groups):  # nothing can be granted to a group without a name
@@ -76,16 +78,16 @@ UserLookup = Callable[[int, int | None, frozenset[int], Mapping[int, str]], User
 
 
 class CallerResolver:
-    def __init__(self, clock: Clock, refuse_revoked: Callable[[str], None], look_up: UserLookup = look_up_user) -> None:
+    def __init__(self, clock: Clock, refuse_revoked: Callable[[str], None], look_up: UserLookup = look_up_user_groups) -> None:
         """Each request with a certificate calls `refuse_revoked`, with the hash of the certificate's public key."""
         self._clock = clock
         self._refuse_revoked = refuse_revoked
         self._look_up_user = look_up
-        self._lookup_threads = ThreadPoolExecutor(LOOKUP_THREADS, "ssod-directory")
-        self._refresh_threads = ThreadPoolExecutor(REFRESH_THREADS, "ssod-directory-again")
-        self._cache: dict[CacheKey, CacheEntry] = {}
+        self._lookup_threads = ThreadPoolExecutor(MAX_USER_LOOKUP_THREADS, "ssod-directory")
+        self._refresh_threads = ThreadPoolExecutor(MAX_GROUP_REFRESH_THREADS, "ssod-directory-again")
+        self._cache: dict[CallerCacheKey, CachedCaller] = {}
         # The running look-ups, and when each one began.
-        self._pending: dict[CacheKey, tuple[asyncio.Task[None], float]] = {}
+        self._pending: dict[CallerCacheKey, tuple[asyncio.Task[None], float]] = {}
         # For each user: the present groups, and the former groups with the time when ssod noticed the change.
         self._memberships: dict[int, dict[int, str]] = {}
         self._left_groups: dict[int, dict[int, float]] = {}
@@ -104,15 +106,15 @@ class CallerResolver:
             # DNS names ignore case: a grant may have the name as in the certificate, or in lower case.
             return Caller(f"certificate:{peer.name}", frozenset({f"certificate:{peer.name}", f"certificate:{peer.name.lower()}"}))
         if peer.uid is None:
-            return ANONYMOUS
+            return ANONYMOUS_CALLER
         key = peer[:3]
         entry = self._cache.get(key)
         if entry is None:
             raise CallerNotCached
         now = self._clock.monotonic()
-        if now - entry.cached_at >= CACHE_SECONDS:
+        if now - entry.cached_at >= CALLER_CACHE_SECONDS:
             _, since = self._pending.get(key, (None, now))
-            if now - since < REFRESH_TIMEOUT:
+            if now - since < GROUP_REFRESH_TIMEOUT:
                 raise CallerNotCached
         return self._without_left_groups(peer, entry)
 
@@ -131,14 +133,14 @@ class CallerResolver:
             self._pending[key] = task, self._clock.monotonic()
         lookup, _ = self._pending[key]
         entry = self._cache.get(key)
-        await asyncio.wait({lookup}, timeout=REFRESH_TIMEOUT if entry is not None else None)
+        await asyncio.wait({lookup}, timeout=GROUP_REFRESH_TIMEOUT if entry is not None else None)
         if lookup.done():
             lookup.result()
             entry = self._cache[key]
         assert entry is not None  # noqa: S101  if it is None, the wait has no time limit
         return self._without_left_groups(peer, entry)
 
-    async def _load_user(self, key: CacheKey, uid: int, peer: UnixPeer | LoopbackPeer) -> None:
+    async def _load_user(self, key: CallerCacheKey, uid: int, peer: UnixPeer | LoopbackPeer) -> None:
         gid, process_groups = (peer.gid, peer.groups) if isinstance(peer, UnixPeer) else (None, frozenset[int]())
         loop, entry = asyncio.get_running_loop(), self._cache.get(key)
         threads = self._lookup_threads if entry is None else self._refresh_threads
@@ -161,7 +163,7 @@ class CallerResolver:
             f"user:{user_groups.name}",
             *(f"group:{name}" for name in {*user_groups.member_groups.values(), *user_groups.process_groups.values()}),
         }
-        self._cache[key] = CacheEntry(
+        self._cache[key] = CachedCaller(
             self._clock.monotonic(), user_groups, Caller(f"user:{user_groups.name}", frozenset(principals))
         )
 
@@ -176,7 +178,7 @@ class CallerResolver:
         for group in self._memberships[uid].keys() & left.keys():
             del left[group]
 
-    def _without_left_groups(self, peer: UnixPeer | LoopbackPeer, entry: CacheEntry) -> Caller:
+    def _without_left_groups(self, peer: UnixPeer | LoopbackPeer, entry: CachedCaller) -> Caller:
         """The caller, without the groups that the user has left since the process began. The kernel still reports those groups."""
         left = self._left_groups.get(peer.uid or 0)
         if not left or not isinstance(peer, UnixPeer):

@@ -17,24 +17,24 @@ from typing import Any
 from uvicorn.config import Config
 from uvicorn.server import ServerState
 
-from ssod.api.protocol import PeerProtocol, TlsPeer
+from ssod.api.protocol import HttpConnection, TlsPeer
 from ssod.api.response_stream import STALLED_READER_SECONDS, response_budget
-from ssod.core.limits import SEALED_BODY_BYTES, STALL_BYTES, STALL_SECONDS
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls import HANDSHAKE_TIMEOUT
+from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT
 
 # uvicorn closes an idle connection after 5 s by default. That is too short for probes and clients that poll.
-KEEP_ALIVE_SECONDS = 75
+HTTP_KEEP_ALIVE_SECONDS = 75
 
 
 # How long a TLS client may take to read its last answer after this server has begun to close the connection. asyncio's default of
 # 30 s would cut off large answers. A slow client has as much time to read the largest answer as to send the largest request.
-TLS_SHUTDOWN_SECONDS = SEALED_BODY_BYTES // STALL_BYTES * STALL_SECONDS
+TLS_SHUTDOWN_SECONDS = MAX_CIPHERTEXT_BODY_BYTES // MIN_BODY_BYTES_PER_TIMEOUT * REQUEST_STALL_TIMEOUT_SECONDS
 
 
 # How many connections may wait until ssod accepts them. The kernel may set a lower limit. After a restart of the master, all
 # servers connect at once. If the queue is full, a server tries again seconds later.
-BACKLOG = 4096
+LISTEN_BACKLOG = 4096
 
 
 def listen_tcp(address: str, socket_factory: Callable[[int, int], socket.socket] = socket.socket) -> socket.socket:
@@ -55,7 +55,7 @@ def listen_tcp(address: str, socket_factory: Callable[[int, int], socket.socket]
         if host == "::":
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
         listener.bind((host, int(port)))
-        listener.listen(BACKLOG)
+        listener.listen(LISTEN_BACKLOG)
         listener.setblocking(False)
     except BaseException:
         listener.close()
@@ -63,7 +63,7 @@ def listen_tcp(address: str, socket_factory: Callable[[int, int], socket.socket]
     return listener
 
 
-def is_deleted(path: str) -> bool:
+def is_socket_file_deleted(path: str) -> bool:
     """Whether the file of a socket is gone. Nobody can connect then."""
     return not os.path.exists(path)
 
@@ -76,7 +76,7 @@ def listen_unix(path: str, mode: int) -> socket.socket:
             os.unlink(path)
         listener.bind(path)
         os.chmod(path, mode)
-        listener.listen(BACKLOG)
+        listener.listen(LISTEN_BACKLOG)
         listener.setblocking(False)
     except BaseException:
         listener.close()
@@ -84,7 +84,7 @@ def listen_unix(path: str, mode: int) -> socket.socket:
     return listener
 
 
-def uvicorn_config(app: Any, protocol: type[PeerProtocol]) -> Config:
+def uvicorn_config(app: Any, protocol: type[HttpConnection]) -> Config:
     """The uvicorn configuration of a listener."""
     config = Config(
         app,
@@ -98,7 +98,7 @@ def uvicorn_config(app: Any, protocol: type[PeerProtocol]) -> Config:
         server_header=False,
         date_header=False,
         reset_contextvars=True,
-        timeout_keep_alive=KEEP_ALIVE_SECONDS,
+        timeout_keep_alive=HTTP_KEEP_ALIVE_SECONDS,
     )
     config.load()
     return config
@@ -107,14 +107,14 @@ def uvicorn_config(app: Any, protocol: type[PeerProtocol]) -> Config:
 class Listeners:
     def __init__(self, app: Any) -> None:
         self._state = ServerState()
-        self._factory = partial(PeerProtocol, config=uvicorn_config(app, PeerProtocol), server_state=self._state, app_state={})
+        self._factory = partial(HttpConnection, config=uvicorn_config(app, HttpConnection), server_state=self._state, app_state={})
         self._unix_server: asyncio.Server | None = None
         self._tls_server: asyncio.Server | None = None
         self._tcp_socket: socket.socket | None = None
         self._socket_path: str | None = None
 
     @property
-    def connections(self) -> int:
+    def connection_count(self) -> int:
         return len(self._state.connections)
 
     async def start(self, socket_path: str, address: str, context: ssl.SSLContext) -> None:
@@ -128,42 +128,44 @@ class Listeners:
                 if error.errno == errno.EADDRINUSE
                 else "name an address of this host",
             ) from None
-        await self._open_socket(socket_path)
-        await self.reload(context)
+        await self._open_unix_socket(socket_path)
+        await self.reload_tls(context)
 
-    async def _open_socket(self, path: str) -> None:
+    async def _open_unix_socket(self, path: str) -> None:
         # Everybody may connect. The kernel identifies the user, and that decides what they may do.
         listener = listen_unix(path, 0o666)
         self._socket_path = path
-        self._unix_server = await asyncio.get_running_loop().create_unix_server(self._factory, sock=listener, backlog=BACKLOG)
+        self._unix_server = await asyncio.get_running_loop().create_unix_server(
+            self._factory, sock=listener, backlog=LISTEN_BACKLOG
+        )
 
-    async def reopen_socket(self) -> bool:
+    async def reopen_socket_if_deleted(self) -> bool:
         """Open the unix socket again if somebody has deleted its file. Returns whether that was necessary. Raises OSError."""
-        if self._socket_path is None or not is_deleted(self._socket_path):
+        if self._socket_path is None or not is_socket_file_deleted(self._socket_path):
             return False
         old = self._unix_server
-        await self._open_socket(self._socket_path)
+        await self._open_unix_socket(self._socket_path)
         if old is not None:
             old.close()
         return True
 
-    async def reload(self, context: ssl.SSLContext) -> None:
+    async def reload_tls(self, context: ssl.SSLContext) -> None:
         """Use new certificates for new connections. Both listeners share the kernel's queue, so no connection is refused."""
         assert self._tcp_socket is not None  # noqa: S101
         loop, old = asyncio.get_running_loop(), self._tls_server
         self._tls_server = await loop.create_server(
             self._factory,
             sock=self._tcp_socket.dup(),
-            backlog=BACKLOG,
+            backlog=LISTEN_BACKLOG,
             ssl=context,
-            ssl_handshake_timeout=HANDSHAKE_TIMEOUT,
+            ssl_handshake_timeout=TLS_HANDSHAKE_TIMEOUT,
             ssl_shutdown_timeout=TLS_SHUTDOWN_SECONDS,
         )
         if old is not None:
             old.close()
             # Close the connections that were verified with the old CA, after their present request. The clients then reconnect.
             for connection in list(self._state.connections):
-                if isinstance(connection, PeerProtocol) and connection.scheme == "https":
+                if isinstance(connection, HttpConnection) and connection.scheme == "https":
                     connection.shutdown()
 
     def disconnect_revoked(self, keys: Container[str]) -> None:
@@ -171,7 +173,7 @@ class Listeners:
         refusal.
         """
         for connection in list(self._state.connections):
-            if isinstance(connection, PeerProtocol) and isinstance(connection.peer, TlsPeer) and connection.peer.key in keys:
+            if isinstance(connection, HttpConnection) and isinstance(connection.peer, TlsPeer) and connection.peer.key in keys:
                 connection.shutdown()
 
     async def stop(self, grace: float) -> None:

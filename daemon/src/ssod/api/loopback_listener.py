@@ -17,15 +17,15 @@ from uvicorn.server import ServerState
 
 from ssod.api.app import App, FastRoute
 from ssod.api.listeners import listen_tcp, uvicorn_config
-from ssod.api.loopback_peer import Endpoints, find_peer, get_endpoints
-from ssod.api.protocol import LoopbackPeer, Peer, PeerProtocol, Send
+from ssod.api.loopback_peer import TcpEndpoints, find_loopback_peer, get_tcp_endpoints
+from ssod.api.protocol import HttpConnection, LoopbackPeer, Peer, SendResponse
 from ssod.api.request_body import BodyReader, Headers
 from ssod.api.response import Response
-from ssod.errors import SsodError, WrongHost
+from ssod.errors import SsodError, WrongHostHeader
 
 _LOOPBACK_HOST = re.compile(rb"(localhost|127(\.[0-9]{1,3}){3}|\[::1\])(:[0-9]{1,5})?")
 # The first byte of TCP_INFO is the connection's state.
-_ESTABLISHED = b"\x01"
+_TCP_INFO_ESTABLISHED = b"\x01"
 
 
 class LoopbackApp(App):
@@ -42,7 +42,7 @@ class LoopbackApp(App):
         self.check_origin(scope["path"], scope["headers"], scope["peer"])
         return await super()._respond(scope, body_reader, tracking_id)
 
-    def handle_fast(self, fast_route: FastRoute, headers: Headers, body: bytes, peer: Peer, send: Send) -> bool:
+    def handle_fast(self, fast_route: FastRoute, headers: Headers, body: bytes, peer: Peer, send: SendResponse) -> bool:
         try:
             self.check_origin(fast_route.url_path, headers, peer)
         except SsodError:
@@ -50,13 +50,13 @@ class LoopbackApp(App):
         return super().handle_fast(fast_route, headers, body, peer, send)
 
     def check_origin(self, _path: str, headers: Headers, _peer: Peer) -> None:
-        """Raises WrongHost if the Host header is not `localhost` or a loopback address. Its port may be that of a tunnel."""
+        """Raises WrongHostHeader if the Host header is not `localhost` or a loopback address. Its port may be that of a tunnel."""
         hosts = [value for name, value in headers if name == b"host"]
         if len(hosts) != 1 or _LOOPBACK_HOST.fullmatch(hosts[0].lower()) is None:
-            raise WrongHost(self.wrong_host_message, next_step=self.wrong_host_hint)
+            raise WrongHostHeader(self.wrong_host_message, next_step=self.wrong_host_hint)
 
 
-class LoopbackProtocol(PeerProtocol):
+class LoopbackProtocol(HttpConnection):
     """`reader` is a thread that finds the user of each new connection in the kernel's table of sockets. Many connections at once
     can keep this thread busy, but not the event loop.
     """
@@ -69,13 +69,15 @@ class LoopbackProtocol(PeerProtocol):
 
     def identify_peer(self, transport: asyncio.Transport) -> LoopbackPeer:
         connection = transport.get_extra_info("socket")
-        self._peer_lookup = asyncio.ensure_future(self._look_up_peer(transport, connection, get_endpoints(connection)))
+        self._peer_lookup = asyncio.ensure_future(self._look_up_peer(transport, connection, get_tcp_endpoints(connection)))
         return LoopbackPeer(None)
 
-    async def _look_up_peer(self, transport: asyncio.Transport, connection: socket.socket, ends: Endpoints | None) -> LoopbackPeer:
-        peer = await self.loop.run_in_executor(self._reader, find_peer, ends)
+    async def _look_up_peer(
+        self, transport: asyncio.Transport, connection: socket.socket, ends: TcpEndpoints | None
+    ) -> LoopbackPeer:
+        peer = await self.loop.run_in_executor(self._reader, find_loopback_peer, ends)
         # If this connection has ended, the table may have shown a later connection with the same ports, of another user.
-        if transport.is_closing() or connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) != _ESTABLISHED:
+        if transport.is_closing() or connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) != _TCP_INFO_ESTABLISHED:
             return LoopbackPeer(None)
         self.peer = peer
         return peer

@@ -10,33 +10,33 @@ from collections.abc import Awaitable, Callable
 import httpcore
 import msgspec
 
-from ssod.api.peer_pools import CONNECT_SECONDS, PeerPools
+from ssod.api.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.common.ports import (
     CertificateRenewed,
     KeyringResponse,
     LedgerRequest,
-    NoticeResult,
+    MasterNoticeResult,
     PeerFailed,
     PeerNotMaster,
-    PeerRefused,
+    PeerRefusedAsRevoked,
     PeerTooOld,
 )
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.db.records import ServerRecord
-from ssod.errors import DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotMaster
+from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NoSuchPath, NotMaster
 from ssod.schemas.decoding import decode_answer
 from ssod.schemas.peers import PeerLook
-from ssod.system.tls import HANDSHAKE_TIMEOUT, peer_key_hash
+from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, peer_key_hash
 
 # The time limit for an answer (seconds). If a request asks the master to wait for a change, the time of that wait is added.
-RESPONSE_TIMEOUT = 5.0
+PEER_RESPONSE_TIMEOUT = 5.0
 # Ask this many servers at a time. With hundreds at once, the handshakes alone would take longer than a server has for its answer.
-MAX_CONCURRENT_REQUESTS = 100
+MAX_CONCURRENT_PEER_REQUESTS = 100
 
 # The exception for each problem that another server may answer with. All other problems are a PeerFailed.
 _EXCEPTION_BY_PROBLEM = {
-    CertificateRevoked.problem: PeerRefused,
+    CertificateRevoked.problem: PeerRefusedAsRevoked,
     NotMaster.problem: PeerNotMaster,
     NoSuchPath.problem: PeerTooOld,
 }
@@ -62,7 +62,7 @@ class _ProblemDocument(msgspec.Struct):
     detail: str = "no reason given"
 
 
-async def _no_problem() -> None:
+async def _no_certificate_problem() -> None:
     pass
 
 
@@ -77,16 +77,16 @@ class PeerClient:
         self,
         context: Callable[[], ssl.SSLContext],
         refuse_revoked: Callable[[str], None] = lambda _: None,
-        certificate_problem: Callable[[], Awaitable[str | None]] = _no_problem,
+        certificate_problem: Callable[[], Awaitable[str | None]] = _no_certificate_problem,
     ) -> None:
         self._context = context
         self._refuse_revoked = refuse_revoked
         self._certificate_problem = certificate_problem
-        self._pools = PeerPools(context())
-        self._request_slots = asyncio.Semaphore(MAX_CONCURRENT_REQUESTS)
+        self._pools = PeerConnectionPools(context())
+        self._request_slots = asyncio.Semaphore(MAX_CONCURRENT_PEER_REQUESTS)
 
     async def replace_connections(self) -> None:
-        old, self._pools = self._pools, PeerPools(self._context())
+        old, self._pools = self._pools, PeerConnectionPools(self._context())
         await old.close()
 
     async def close(self) -> None:
@@ -115,7 +115,7 @@ class PeerClient:
                 headers=headers,
                 extensions={
                     "timeout": {
-                        "connect": handshake or min(CONNECT_SECONDS, seconds),
+                        "connect": handshake or min(PEER_CONNECT_TIMEOUT, seconds),
                         "read": seconds,
                         "write": seconds,
                         "pool": seconds,
@@ -137,7 +137,7 @@ class PeerClient:
             raise PeerFailed(f"{server.name} ({server.address}) is not trusted: {error.detail}") from None
         if response.status in (200, 304):
             return response
-        problem = _decode_problem(response.content)
+        problem = _decode_problem_document(response.content)
         exception = _EXCEPTION_BY_PROBLEM.get(problem.type.rpartition(":")[2], PeerFailed)
         raise exception(f"{server.name} answered {response.status}: {problem.detail}")
 
@@ -145,8 +145,8 @@ class PeerClient:
         response = await self._request(
             master,
             f"/v1/peer/keyring?wait={wait:.0f}",
-            wait + RESPONSE_TIMEOUT,
-            handshake=HANDSHAKE_TIMEOUT,
+            wait + PEER_RESPONSE_TIMEOUT,
+            handshake=TLS_HANDSHAKE_TIMEOUT,
             etag=etag if etag else '"none"',
         )
         headers = dict(response.headers)  # ssod writes its headers in lower case
@@ -161,15 +161,15 @@ class PeerClient:
         async with self._request_slots:
             return (await self._request(server, path, seconds, body=msgspec.json.encode(body))).content
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult:
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult:
         started = time.monotonic()
         try:
             reply = decode_notice_answer(await self._post(server, "/v1/peer/notice", timeout, {"master": master, "epoch": epoch}))
-        except (PeerFailed, CertificateRenewed, *DECODE_ERRORS) as error:
-            return NoticeResult(server.name, False, False, None, None, time.monotonic() - started, str(error))
+        except (PeerFailed, CertificateRenewed, *MSGSPEC_DECODE_ERRORS) as error:
+            return MasterNoticeResult(server.name, False, False, None, None, time.monotonic() - started, str(error))
         elapsed = time.monotonic() - started
         detail = None if reply.attached else f"{server.name} was notified, but is not attached"
-        return NoticeResult(
+        return MasterNoticeResult(
             server.name, True, reply.attached, reply.key_id, reply.epoch, elapsed, detail, reply.held_key_ids, reply.sealed_key_id
         )
 
@@ -180,7 +180,7 @@ class PeerClient:
             return decode_answer(answer, PeerLook)
         except CertificateRenewed:
             raise PeerFailed(f"the certificates of this server were renewed while {server.name} was asked") from None
-        except DECODE_ERRORS as error:
+        except MSGSPEC_DECODE_ERRORS as error:
             raise PeerFailed(f"{server.name} gave an answer that cannot be read: {error}") from None
 
     async def fetch_ledger(self, server: ServerRecord, request: LedgerRequest, timeout: float) -> tuple[Ledger, Keyring | None]:
@@ -188,7 +188,7 @@ class PeerClient:
             answer = await self._post(server, "/v1/peer/ledger", timeout, request._asdict())
             reply = msgspec.json.decode(answer, type=LedgerAnswer)
             return reply.ledger, None if bytes(reply.keyring) == b"null" else Keyring.from_document(bytes(reply.keyring))
-        except (InvalidKeyring, *DECODE_ERRORS):
+        except (InvalidKeyring, *MSGSPEC_DECODE_ERRORS):
             # The decoder's message can quote secrets from the answer, so drop it.
             raise PeerFailed(f"{server.name} sent a ledger that cannot be read") from None
 
@@ -202,8 +202,8 @@ def _describe_error(error: Exception) -> str:
     return str(error) or type(error).__name__
 
 
-def _decode_problem(content: bytes) -> _ProblemDocument:
+def _decode_problem_document(content: bytes) -> _ProblemDocument:
     try:
         return msgspec.json.decode(content, type=_ProblemDocument)
-    except DECODE_ERRORS:
+    except MSGSPEC_DECODE_ERRORS:
         return _ProblemDocument()

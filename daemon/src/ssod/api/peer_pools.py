@@ -13,19 +13,19 @@ from typing import Any
 import httpcore
 
 from ssod.db.records import ServerRecord
-from ssod.system.dns_cache import shared_cache
+from ssod.system.dns_cache import shared_dns_cache
 
 # Tell httpcore that this package is not installed. Otherwise it searches for the package several times in each request, which takes
 # a fifth of the CPU time.
 sys.modules.setdefault("sniffio", None)  # type: ignore[arg-type]
 
-CONNECT_SECONDS = 2.0
+PEER_CONNECT_TIMEOUT = 2.0
 # An idle connection is closed after this time (seconds).
 IDLE_SECONDS = 5.0
 
 # A master whose host has lost power sends nothing at all. The kernel probes the connection after 4 s of silence, and gives up 4 s
 # later.
-_KEEPALIVE = [
+_KEEPALIVE_SOCKET_OPTIONS = [
     (socket.IPPROTO_TCP, socket.TCP_NODELAY, 1),
     (socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1),
     (socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 4),
@@ -35,15 +35,15 @@ _KEEPALIVE = [
 ]
 
 
-def _resolve_if_slow(host: str) -> list[str]:
+def _resolve_if_dns_slow(host: str) -> list[str]:
     """The addresses of a host whose name is slow to look up; otherwise the host itself. Blocks. Raises httpcore.ConnectError."""
     try:
-        return shared_cache.addresses_if_slow(host) or [host]
+        return shared_dns_cache.addresses_if_slow(host) or [host]
     except OSError as error:
         raise httpcore.ConnectError(str(error)) from None
 
 
-class _NetworkBackend(httpcore.AnyIOBackend):
+class _PeerNetworkBackend(httpcore.AnyIOBackend):
     """Uses a shorter time limit for connecting than for the TLS handshake; httpcore has one limit for both."""
 
     def __init__(self) -> None:
@@ -53,19 +53,23 @@ class _NetworkBackend(httpcore.AnyIOBackend):
     async def connect_tcp(
         self, host: str, port: int, timeout: float | None = None, *args: Any, **kwargs: Any
     ) -> httpcore.AsyncNetworkStream:
-        limit = min(timeout or CONNECT_SECONDS, CONNECT_SECONDS)
+        limit = min(timeout or PEER_CONNECT_TIMEOUT, PEER_CONNECT_TIMEOUT)
         # Look up the name before the time limit begins. Otherwise no server could be reached by name while a nameserver is dead.
-        addresses = await asyncio.get_running_loop().run_in_executor(self._threads, _resolve_if_slow, host)
+        addresses = await asyncio.get_running_loop().run_in_executor(self._threads, _resolve_if_dns_slow, host)
         for address in addresses[:-1]:
             with suppress(httpcore.ConnectError, httpcore.ConnectTimeout):
                 return await super().connect_tcp(address, port, limit, *args, **kwargs)
         return await super().connect_tcp(addresses[-1], port, limit, *args, **kwargs)
 
 
-class _Pool:
-    def __init__(self, context: ssl.SSLContext, network: _NetworkBackend) -> None:
+class _PeerConnectionPool:
+    def __init__(self, context: ssl.SSLContext, network: _PeerNetworkBackend) -> None:
         self._connections = httpcore.AsyncConnectionPool(
-            context, max_connections=None, keepalive_expiry=IDLE_SECONDS, socket_options=_KEEPALIVE, network_backend=network
+            context,
+            max_connections=None,
+            keepalive_expiry=IDLE_SECONDS,
+            socket_options=_KEEPALIVE_SOCKET_OPTIONS,
+            network_backend=network,
         )
         self._active_requests = 0
         self._expiry: asyncio.TimerHandle | None = None
@@ -92,18 +96,18 @@ class _Pool:
         await self._connections.aclose()
 
 
-class PeerPools:
+class PeerConnectionPools:
     """A pool for each server. One pool for all would compare every request with the connections to all servers."""
 
     def __init__(self, context: ssl.SSLContext) -> None:
         self._context = context
-        self._network = _NetworkBackend()
-        self._pools: dict[tuple[str, str], _Pool] = {}
+        self._network = _PeerNetworkBackend()
+        self._pools: dict[tuple[str, str], _PeerConnectionPool] = {}
 
     async def request(self, server: ServerRecord, *args: Any, **kwargs: Any) -> httpcore.Response:
         key = server.name, server.address
         if key not in self._pools:
-            self._pools[key] = _Pool(self._context, self._network)
+            self._pools[key] = _PeerConnectionPool(self._context, self._network)
         return await self._pools[key].request(*args, **kwargs)
 
     async def close(self) -> None:

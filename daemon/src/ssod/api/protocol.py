@@ -18,36 +18,38 @@ from typing import Any, Final, NamedTuple
 
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
-from ssod.api.response_stream import CHUNK_BYTES, response_budget
-from ssod.core.crypto.x509 import is_client_only, public_key_hash
-from ssod.core.limits import HEAD_BYTES, STALL_BYTES, STALL_SECONDS, format_size
-from ssod.errors import HeadTooLarge, Malformed, RequestStalled, SsodError
-from ssod.system.peer_process import get_peer_groups, get_start_time
+from ssod.api.response_stream import RESPONSE_CHUNK_BYTES, response_budget
+from ssod.core.crypto.x509 import is_client_only_certificate, public_key_hash
+from ssod.core.limits import MAX_REQUEST_HEAD_BYTES, MIN_BODY_BYTES_PER_TIMEOUT, REQUEST_STALL_TIMEOUT_SECONDS, format_byte_size
+from ssod.errors import MalformedRequest, RequestHeadTooLarge, RequestStalled, SsodError
+from ssod.system.peer_process import get_peer_groups, get_process_start_time
 from ssod.system.tls import peer_certificate
 
 # A request takes the fast path only if its Content-Length has at most this many digits (under 10 kB). So it blocks other requests
 # only briefly.
-FAST_PATH_LENGTH_DIGITS: Final = 4
+MAX_FAST_PATH_LENGTH_DIGITS: Final = 4
 # The Host header: a name or address, perhaps with a port. Programs that use a unix socket may leave it empty.
-_HOST: Final = re.compile(rb"[A-Za-z0-9._~!$&'()*+,;=%:\[\]-]*")
+_HOST_HEADER_PATTERN: Final = re.compile(rb"[A-Za-z0-9._~!$&'()*+,;=%:\[\]-]*")
 
 # Clients of the OpenBao API use the method LIST, which httptools refuses. Replace it with LINK, which httptools accepts and no
 # client sends.
-_LIST: Final = b"LIST "
-_LIST_SUBSTITUTE: Final = b"LINK "
+_LIST_METHOD: Final = b"LIST "
+_LIST_METHOD_SUBSTITUTE: Final = b"LINK "
 
 # Some clients, such as Java's, offer HTTP/2 in a plain request. httptools would then treat the body as HTTP/2, but ssod always
 # continues with HTTP/1.1. So rename the header `Upgrade`.
 _UPGRADE_HEADER: Final = re.compile(rb"\r\nupgrade:", re.IGNORECASE)
-_UPGRADE_SUBSTITUTE: Final = b"\r\nx-offer:"
+_UPGRADE_HEADER_SUBSTITUTE: Final = b"\r\nx-offer:"
 
 # A request with one of these headers may have more data after its head.
 _FRAMING_HEADERS: Final = frozenset({b"transfer-encoding", b"upgrade"})
 _BODY_HEADERS: Final = frozenset({b"transfer-encoding", b"content-length"})
 
-HEAD_TOO_LARGE: Final = HeadTooLarge(f"the path and the headers are larger than {format_size(HEAD_BYTES)}", next_step="send less")
+REQUEST_HEAD_TOO_LARGE: Final = RequestHeadTooLarge(
+    f"the path and the headers are larger than {format_byte_size(MAX_REQUEST_HEAD_BYTES)}", next_step="send less"
+)
 
-_PEER_CREDENTIALS = struct.Struct("3i")
+_SO_PEERCRED_STRUCT = struct.Struct("3i")
 
 
 class UnixPeer(NamedTuple):
@@ -79,10 +81,10 @@ class LoopbackPeer(NamedTuple):
 
 
 Peer = UnixPeer | TlsPeer | LoopbackPeer
-Send = Callable[[bytes], None]
+SendResponse = Callable[[bytes], None]
 
 
-class FastPathCycle:
+class FastPathRequestState:
     """The state that uvicorn needs about a request that is answered here, while the answer waits for the audit log."""
 
     more_body = False
@@ -93,21 +95,22 @@ class FastPathCycle:
     message_event = asyncio.Event()  # nobody waits for it
 
 
-def _tls_peer(tls: ssl.SSLObject) -> TlsPeer:
+def _identify_tls_peer(tls: ssl.SSLObject) -> TlsPeer:
     verified: dict[str, Any] = tls.getpeercert() or {}
     names = tuple(value for kind, value in verified.get("subjectAltName", ()) if kind == "DNS")
     certificate = peer_certificate(tls)
-    return TlsPeer(names[0] if names else None, public_key_hash(certificate), names, is_client_only(certificate))
+    return TlsPeer(names[0] if names else None, public_key_hash(certificate), names, is_client_only_certificate(certificate))
 
 
-class PeerProtocol(HttpToolsProtocol):
+class HttpConnection(HttpToolsProtocol):
     """A connection to one of the listeners of ssod."""
 
     peer: Peer
     app: Any  # ssod.api.app.App, which this file must not import
     is_receiving = False
-    # These two numbers limit the head of a request to HEAD_BYTES. `chunk_bytes` counts the bytes that are being parsed now, and
-    # `parsed_bytes` those that were parsed before. Each part of the body sets both to 0, because this limit is not for the body.
+    # These two numbers limit the head of a request to MAX_REQUEST_HEAD_BYTES. `chunk_bytes` counts the bytes that are being parsed
+    # now, and `parsed_bytes` those that were parsed before. Each part of the body sets both to 0, because this limit is not for the
+    # body.
     parsed_bytes = chunk_bytes = 0
     body_progress = 0  # bytes of the body since `deadline` was set
     previous_hosts: list[bytes] | None = None  # the Host header of the previous request
@@ -123,45 +126,45 @@ class PeerProtocol(HttpToolsProtocol):
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         self.peer = self.identify_peer(transport)
         super().connection_made(transport)
-        self._set_deadline()
+        self._start_stall_timer()
 
     def identify_peer(self, transport: asyncio.Transport) -> Peer:
         tls = transport.get_extra_info("ssl_object")
         if tls is not None:
-            return _tls_peer(tls)
+            return _identify_tls_peer(tls)
         unix = transport.get_extra_info("socket")
-        pid, uid, gid = _PEER_CREDENTIALS.unpack(unix.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _PEER_CREDENTIALS.size))
-        return UnixPeer(uid, gid, get_peer_groups(unix), get_start_time(pid) or 0.0)
+        pid, uid, gid = _SO_PEERCRED_STRUCT.unpack(unix.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _SO_PEERCRED_STRUCT.size))
+        return UnixPeer(uid, gid, get_peer_groups(unix), get_process_start_time(pid) or 0.0)
 
     def data_received(self, data: bytes) -> None:
         self.chunk_bytes = len(data)
         if not self.is_receiving:
-            if data.startswith(_LIST):
-                data, self.is_list_request = _LIST_SUBSTITUTE + data[len(_LIST) :], True
+            if data.startswith(_LIST_METHOD):
+                data, self.is_list_request = _LIST_METHOD_SUBSTITUTE + data[len(_LIST_METHOD) :], True
             if b"pgrade:" in data:
                 head, end, body = data.partition(b"\r\n\r\n")
-                data = _UPGRADE_HEADER.sub(_UPGRADE_SUBSTITUTE, head) + end + body
+                data = _UPGRADE_HEADER.sub(_UPGRADE_HEADER_SUBSTITUTE, head) + end + body
         super().data_received(data)
         if self.handled_fast:
             self.handled_fast = False
             if not self.is_receiving:
-                self._cancel_deadline()
+                self._cancel_stall_timer()
                 return
         self.parsed_bytes += self.chunk_bytes
-        if self.parsed_bytes > HEAD_BYTES:
-            self._refuse(HEAD_TOO_LARGE)
+        if self.parsed_bytes > MAX_REQUEST_HEAD_BYTES:
+            self._refuse_and_close(REQUEST_HEAD_TOO_LARGE)
         elif not self.is_receiving and self._is_answering():
-            self._cancel_deadline()  # the request is complete, and the deadline does not apply to the handler
-        elif self.deadline is None or (self.body_progress >= STALL_BYTES and not self.cycle.response_started):
+            self._cancel_stall_timer()  # the request is complete, and the deadline does not apply to the handler
+        elif self.deadline is None or (self.body_progress >= MIN_BODY_BYTES_PER_TIMEOUT and not self.cycle.response_started):
             # The data was a part of a request, or only empty lines, which httptools does not report.
-            self._set_deadline()
+            self._start_stall_timer()
 
-    def _set_deadline(self) -> None:
-        self._cancel_deadline()
+    def _start_stall_timer(self) -> None:
+        self._cancel_stall_timer()
         self.body_progress = 0
-        self.deadline = self.loop.call_later(STALL_SECONDS, self._on_deadline)
+        self.deadline = self.loop.call_later(REQUEST_STALL_TIMEOUT_SECONDS, self._on_stall_timeout)
 
-    def _cancel_deadline(self) -> None:
+    def _cancel_stall_timer(self) -> None:
         if self.deadline is not None:
             self.deadline.cancel()
             self.deadline = None
@@ -169,20 +172,20 @@ class PeerProtocol(HttpToolsProtocol):
     def _is_answering(self) -> bool:
         return self.cycle is not None and not self.cycle.response_complete
 
-    def _on_deadline(self) -> None:
+    def _on_stall_timeout(self) -> None:
         if self.flow.read_paused:
-            self._set_deadline()  # this server has stopped reading, so the client cannot send more
+            self._start_stall_timer()  # this server has stopped reading, so the client cannot send more
         elif self.is_receiving:
-            self._refuse(
+            self._refuse_and_close(
                 RequestStalled(
-                    f"the request is incomplete, and less than {format_size(STALL_BYTES)} arrived within {STALL_SECONDS} s",
+                    f"the request is incomplete, and less than {format_byte_size(MIN_BODY_BYTES_PER_TIMEOUT)} arrived within {REQUEST_STALL_TIMEOUT_SECONDS} s",
                     next_step="send it faster, or in several smaller requests",
                 )
             )
         else:
             self.transport.abort()  # no request was begun
 
-    def _refuse(self, error: SsodError) -> None:
+    def _refuse_and_close(self, error: SsodError) -> None:
         """Answer an incomplete or invalid request, and then close the connection. If an earlier request is still being answered,
         close after that answer, and send no second one.
         """
@@ -201,7 +204,7 @@ class PeerProtocol(HttpToolsProtocol):
         self.scope["abort"] = self.transport.abort  # type: ignore[typeddict-unknown-key]
 
     def on_headers_complete(self) -> None:
-        self.head_error = self._validate_head()
+        self.head_error = self._request_head_error()
         if self.head_error is not None:
             raise self.head_error  # httptools ends the request, and uvicorn calls send_400_response
         self.fast_route = self._find_fast_route()
@@ -211,22 +214,24 @@ class PeerProtocol(HttpToolsProtocol):
         self._start_asgi_cycle(b"")
         self.headers = []  # uvicorn adds trailers to this list, and they must not change the headers of the request
 
-    def _validate_head(self) -> SsodError | None:
-        if self.parsed_bytes + self.chunk_bytes > HEAD_BYTES and self._head_bytes() > HEAD_BYTES:
-            return HEAD_TOO_LARGE
+    def _request_head_error(self) -> SsodError | None:
+        if self.parsed_bytes + self.chunk_bytes > MAX_REQUEST_HEAD_BYTES and self._request_head_size() > MAX_REQUEST_HEAD_BYTES:
+            return REQUEST_HEAD_TOO_LARGE
         if self.parser.should_upgrade() and any(name in _BODY_HEADERS and value != b"0" for name, value in self.headers):
-            return Malformed("a request with a body cannot change the protocol", next_step="let the client use only HTTP/1.1")
+            return MalformedRequest(
+                "a request with a body cannot change the protocol", next_step="let the client use only HTTP/1.1"
+            )
         hosts = [value for name, value in self.headers if name == b"host"]
         if hosts == self.previous_hosts:
             return None
         if len(hosts) > 1 or (not hosts and self.parser.get_http_version() != "1.0"):
-            return Malformed(f"the request has {len(hosts) or 'no'} Host headers, and must have one")
-        if hosts and _HOST.fullmatch(hosts[0]) is None:
-            return Malformed("the Host header is not a valid host name")
+            return MalformedRequest(f"the request has {len(hosts) or 'no'} Host headers, and must have one")
+        if hosts and _HOST_HEADER_PATTERN.fullmatch(hosts[0]) is None:
+            return MalformedRequest("the Host header is not a valid host name")
         self.previous_hosts = hosts or None
         return None
 
-    def _head_bytes(self) -> int:
+    def _request_head_size(self) -> int:
         return len(self.url) + sum(len(name) + len(value) + len(": \r\n") for name, value in self.headers)
 
     def shutdown(self) -> None:
@@ -256,14 +261,14 @@ class PeerProtocol(HttpToolsProtocol):
         bodiless = method == b"GET"
         for name, value in self.headers:
             if name == b"content-length":
-                return fast_route if not bodiless and len(value) <= FAST_PATH_LENGTH_DIGITS else None
+                return fast_route if not bodiless and len(value) <= MAX_FAST_PATH_LENGTH_DIGITS else None
             if name in _FRAMING_HEADERS:
                 return None
         return fast_route if bodiless else None
 
     def send_400_response(self, _msg: str) -> None:
         """Refuse data that is not HTTP. The answer is a problem document, as for every other refusal."""
-        self._refuse(self.head_error or Malformed("this is not an HTTP/1.1 request"))
+        self._refuse_and_close(self.head_error or MalformedRequest("this is not an HTTP/1.1 request"))
 
     def on_body(self, body: bytes) -> None:
         self.parsed_bytes = self.chunk_bytes = 0
@@ -279,9 +284,9 @@ class PeerProtocol(HttpToolsProtocol):
         if fast_route is not None:
             body, self.fast_body = self.fast_body, b""
             if not self.is_last_request:
-                previous_cycle, cycle = self.cycle, FastPathCycle()
+                previous_cycle, cycle = self.cycle, FastPathRequestState()
                 self.cycle = cycle  # type: ignore[assignment]
-                if self.app.handle_fast(fast_route, self.headers, body, self.peer, partial(self._send, cycle)):
+                if self.app.handle_fast(fast_route, self.headers, body, self.peer, partial(self._send_fast_response, cycle)):
                     self.handled_fast = True
                     return
                 self.cycle = previous_cycle
@@ -289,25 +294,25 @@ class PeerProtocol(HttpToolsProtocol):
             self._start_asgi_cycle(body)
         super().on_message_complete()
 
-    def _send(self, cycle: FastPathCycle, answer: bytes) -> None:
-        if len(answer) > CHUNK_BYTES:
-            task = self.loop.create_task(self._send_large(cycle, answer))
+    def _send_fast_response(self, cycle: FastPathRequestState, answer: bytes) -> None:
+        if len(answer) > RESPONSE_CHUNK_BYTES:
+            task = self.loop.create_task(self._stream_fast_response(cycle, answer))
             self.tasks.add(task)
             task.add_done_callback(self.tasks.discard)
         else:
-            self._complete(cycle, answer)
+            self._finish_fast_response(cycle, answer)
 
-    async def _send_large(self, cycle: FastPathCycle, answer: bytes) -> None:
+    async def _stream_fast_response(self, cycle: FastPathRequestState, answer: bytes) -> None:
         async def write(part: bytes) -> None:
             if self.flow.write_paused and not cycle.disconnected:
                 await self.flow.drain()
             if not cycle.disconnected:
                 self.transport.write(part)
 
-        await response_budget.send(answer, write, self.transport.abort)
-        self._complete(cycle, b"")
+        await response_budget.send_in_chunks(answer, write, self.transport.abort)
+        self._finish_fast_response(cycle, b"")
 
-    def _complete(self, cycle: FastPathCycle, answer: bytes) -> None:
+    def _finish_fast_response(self, cycle: FastPathRequestState, answer: bytes) -> None:
         cycle.response_complete = True
         if cycle.disconnected:
             return
@@ -319,7 +324,7 @@ class PeerProtocol(HttpToolsProtocol):
     def _start_asgi_cycle(self, body: bytes) -> None:
         super().on_headers_complete()
         if self.is_list_request:
-            self.scope["method"], self.is_list_request = "LIST", False  # httptools has read LINK (see _LIST)
+            self.scope["method"], self.is_list_request = "LIST", False  # httptools has read LINK (see _LIST_METHOD)
         if self.is_last_request:
             self.cycle.keep_alive = False
         if body:
@@ -328,4 +333,4 @@ class PeerProtocol(HttpToolsProtocol):
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
         self._unset_keepalive_if_required()
-        self._cancel_deadline()
+        self._cancel_stall_timer()

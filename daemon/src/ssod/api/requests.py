@@ -13,11 +13,11 @@ from ssod.schemas.applications import ApplicationType, Field, TicketTimeout
 from ssod.schemas.base import Bytes, Name, Principal
 from ssod.schemas.secret import ValuePlace
 
-EncryptionContext = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.CONTEXT_CHARACTERS)]
-ShortText = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
+EncryptionContext = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MAX_ENCRYPTION_CONTEXT_LENGTH)]
+ShortText = Annotated[str, msgspec.Meta(max_length=limits.MAX_FREE_TEXT_LENGTH)]
 
-BATCH = limits.BATCH
-FieldValue = Annotated[str, msgspec.Meta(max_length=limits.FIELD_CHARACTERS)]
+MAX_ITEMS_PER_BATCH = limits.MAX_BATCH_ENTRIES
+FieldValue = Annotated[str, msgspec.Meta(max_length=limits.MAX_FIELD_VALUE_LENGTH)]
 
 
 class RequestBody(msgspec.Struct, forbid_unknown_fields=True):
@@ -43,13 +43,13 @@ class DecryptBody(RequestBody):
 class EncryptBatchBody(RequestBody):
     application: Name
     context: EncryptionContext
-    plaintexts: Annotated[list[Bytes], msgspec.Meta(min_length=1, max_length=BATCH)]
+    plaintexts: Annotated[list[Bytes], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)]
 
 
 class DecryptBatchBody(RequestBody):
     application: Name
     context: EncryptionContext
-    ciphertexts: Annotated[list[str], msgspec.Meta(min_length=1, max_length=BATCH)]
+    ciphertexts: Annotated[list[str], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)]
 
 
 class FlagsBody(RequestBody):
@@ -70,7 +70,7 @@ class ApplicationBody(RequestBody):
     enabled: bool | None = None
     administrators: list[Name] = []
     users: list[Name] = []
-    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.FIELDS)] = []
+    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
     type: ApplicationType | None = None
     flags: FlagsBody = msgspec.field(default_factory=FlagsBody)
     data_loss: Literal["refuse", "accept"] = "refuse"
@@ -78,7 +78,7 @@ class ApplicationBody(RequestBody):
 
 
 class RoleBody(RequestBody):
-    members: Annotated[list[Name], msgspec.Meta(max_length=limits.MEMBERS)]
+    members: Annotated[list[Name], msgspec.Meta(max_length=limits.MAX_ROLE_MEMBERS)]
 
 
 class SsoBody(RequestBody):
@@ -98,16 +98,16 @@ class UnitCredentialBody(RequestBody):
     field: Name
 
 
-Account = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.ACCOUNT_CHARACTERS)]
-Position = Annotated[int, msgspec.Meta(ge=0, le=limits.POSITION)]
+ExternalAccountId = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MAX_EXTERNAL_ID_LENGTH)]
+MappingPosition = Annotated[int, msgspec.Meta(ge=0, le=limits.MAX_MAPPING_POSITION)]
 CredentialValues = dict[str, FieldValue]
 
 
 class MappingBody(RequestBody):
     """Instead of `credentials`, the body can have `ciphertexts` from an export."""
 
-    external_id: Account
-    position: Position = 0
+    external_id: ExternalAccountId
+    position: MappingPosition = 0
     disabled_by_administrator: bool | None = None
     credentials: CredentialValues | None = None
     ciphertexts: dict[str, str] | None = None
@@ -116,17 +116,17 @@ class MappingBody(RequestBody):
 
 class LoadedMapping(RequestBody):
     principal: Principal
-    external_id: Account
-    position: Position = 0
+    external_id: ExternalAccountId
+    position: MappingPosition = 0
     credentials: CredentialValues | None = None
 
 
 class LoadBody(RequestBody):
-    mappings: Annotated[list[LoadedMapping], msgspec.Meta(min_length=1, max_length=BATCH)]
+    mappings: Annotated[list[LoadedMapping], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)]
 
 
 class OwnMappingBody(RequestBody):
-    external_id: Account | None = None
+    external_id: ExternalAccountId | None = None
     credentials: CredentialValues | None = None
     enabled: bool | None = None
 
@@ -138,7 +138,7 @@ class RedeemBody(RequestBody):
 
 class BackupBody(RequestBody):
     passphrase: str | None = None
-    recipients: Annotated[list[str], msgspec.Meta(max_length=limits.RECIPIENTS)] = []
+    recipients: Annotated[list[str], msgspec.Meta(max_length=limits.MAX_BACKUP_RECIPIENTS)] = []
     reminder: ShortText | None = None
 
 
@@ -148,7 +148,7 @@ class CompareBody(RequestBody, kw_only=True):
     backup: Bytes
     passphrase: str | None = None
     identity: str | None = None
-    shares: Annotated[list[ShortText], msgspec.Meta(max_length=limits.SHARES)] = []
+    shares: Annotated[list[ShortText], msgspec.Meta(max_length=limits.MAX_SHAMIR_SHARES)] = []
 
 
 class VerifyBody(CompareBody, kw_only=True):
@@ -162,23 +162,23 @@ class RestoreBody(CompareBody, kw_only=True):
 
 class DistributeBody(RequestBody):
     servers: list[Name] | None = None
-    timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
+    timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.MAX_PEER_TIMEOUT_SECONDS)] = 10.0
 
 
 class SwitchBody(RequestBody):
     without: list[Name] = []
-    timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.ANSWER_SECONDS)] = 10.0
+    timeout: Annotated[float, msgspec.Meta(gt=0, le=limits.MAX_PEER_TIMEOUT_SECONDS)] = 10.0
     dry_run: bool = False
 
 
 class RenewBody(RequestBody):
     after: ValuePlace | None = None
-    limit: Annotated[int, msgspec.Meta(ge=1, le=BATCH)] = BATCH
+    limit: Annotated[int, msgspec.Meta(ge=1, le=MAX_ITEMS_PER_BATCH)] = MAX_ITEMS_PER_BATCH
 
 
 class PruneBody(RequestBody):
-    days: Annotated[int, msgspec.Meta(ge=0, le=limits.PRUNE_DAYS)]
-    count: Annotated[int, msgspec.Meta(ge=0, le=limits.PRUNE_COUNT)]
+    days: Annotated[int, msgspec.Meta(ge=0, le=limits.MAX_PRUNE_DAYS)]
+    count: Annotated[int, msgspec.Meta(ge=0, le=limits.MAX_PRUNE_COUNT)]
     dry_run: bool = False
 
 
@@ -199,22 +199,22 @@ class RepairBody(RequestBody):
 class PauseBody(RequestBody):
     """Without `seconds`, the pause does not end by itself. A new pause replaces one with the same reason."""
 
-    reason: Annotated[str, msgspec.Meta(max_length=limits.REASON_CHARACTERS)] = ""
-    seconds: Annotated[float, msgspec.Meta(gt=0, le=limits.PAUSE_SECONDS)] | None = None
+    reason: Annotated[str, msgspec.Meta(max_length=limits.MAX_PAUSE_REASON_LENGTH)] = ""
+    seconds: Annotated[float, msgspec.Meta(gt=0, le=limits.MAX_TAKEOVER_PAUSE_SECONDS)] | None = None
 
 
 class ResumeBody(RequestBody):
     """Without a `reason`, all pauses end."""
 
-    reason: Annotated[str, msgspec.Meta(max_length=limits.REASON_CHARACTERS)] | None = None
+    reason: Annotated[str, msgspec.Meta(max_length=limits.MAX_PAUSE_REASON_LENGTH)] | None = None
 
 
 # This pattern means the same in Python and in JSON Schema, which treat `$` and `\s` differently.
-_ADDRESS = rf"^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):{PORT_PATTERN}$(?!\n)"
+_HOST_PORT_PATTERN = rf"^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):{PORT_PATTERN}$(?!\n)"
 
 
 class ServerBody(RequestBody):
-    address: Annotated[str, msgspec.Meta(pattern=_ADDRESS, max_length=limits.ADDRESS_CHARACTERS)]
+    address: Annotated[str, msgspec.Meta(pattern=_HOST_PORT_PATTERN, max_length=limits.MAX_SERVER_ADDRESS_LENGTH)]
     may_become_master: bool = False
 
 

@@ -11,19 +11,19 @@ from uvicorn.protocols.http.httptools_impl import STATUS_LINE
 from ssod.errors import MethodNotAllowed, SsodError
 from ssod.schemas.base import Problem
 
-PROBLEM_PREFIX = "urn:holdfast:problem:"
+PROBLEM_URN_PREFIX = "urn:holdfast:problem:"
 
-_PROBLEM = b"application/problem+json"
-JSON = b"application/json"
+_PROBLEM_CONTENT_TYPE = b"application/problem+json"
+JSON_CONTENT_TYPE = b"application/json"
 # Answers without a body: 204 and 304.
-_BODILESS = frozenset({HTTPStatus.NO_CONTENT, HTTPStatus.NOT_MODIFIED})
+_BODILESS_STATUSES = frozenset({HTTPStatus.NO_CONTENT, HTTPStatus.NOT_MODIFIED})
 encode_json = msgspec.json.Encoder().encode
 
 
 class Response(NamedTuple):
     body: bytes
     status: int = 200
-    content_type: bytes = JSON
+    content_type: bytes = JSON_CONTENT_TYPE
     headers: tuple[tuple[bytes, bytes], ...] = ()
 
 
@@ -33,7 +33,7 @@ def json_response(value: msgspec.Struct) -> Response:
 
 def problem_document(error: SsodError, tracking_id: str) -> Problem:
     return Problem(
-        PROBLEM_PREFIX + error.problem,
+        PROBLEM_URN_PREFIX + error.problem,
         error.title,
         error.status,
         error.detail,
@@ -46,19 +46,23 @@ def problem_document(error: SsodError, tracking_id: str) -> Problem:
 def problem_response(error: SsodError, tracking_id: str) -> Response:
     document = problem_document(error, tracking_id)
     headers = ((b"allow", error.allowed.encode()),) if isinstance(error, MethodNotAllowed) else ()
-    return Response(encode_json(document), error.status, _PROBLEM, headers)
+    return Response(encode_json(document), error.status, _PROBLEM_CONTENT_TYPE, headers)
 
 
 def response_headers(response: Response) -> list[tuple[bytes, bytes]]:
     """All headers. A 204 or 304 must not describe a body, because a client would wait for it."""
     content_headers = [(b"content-type", response.content_type), (b"content-length", b"%d" % len(response.body))]
-    return [*(content_headers if response.status not in _BODILESS else ()), (b"cache-control", b"no-store"), *response.headers]
+    return [
+        *(content_headers if response.status not in _BODILESS_STATUSES else ()),
+        (b"cache-control", b"no-store"),
+        *response.headers,
+    ]
 
 
 def serialize_response(response: Response) -> bytes:
     """The whole answer as it is sent. It has the headers of `response_headers`, written directly for speed."""
     content_headers = b""
-    if response.status not in _BODILESS:
+    if response.status not in _BODILESS_STATUSES:
         content_headers = b"content-type: %b\r\ncontent-length: %d\r\n" % (response.content_type, len(response.body))
     return b"%b%bcache-control: no-store\r\n%b\r\n%b" % (
         STATUS_LINE[response.status],

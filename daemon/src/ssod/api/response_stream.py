@@ -6,38 +6,38 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Final, NamedTuple
 
-from ssod.core.limits import UNREAD_BYTES
+from ssod.core.limits import MAX_UNREAD_RESPONSE_BYTES
 
 # The size of one part (bytes). Besides the answer itself, a connection needs little more memory than this.
-CHUNK_BYTES: Final = 64 << 10
+RESPONSE_CHUNK_BYTES: Final = 64 << 10
 # A client that has read nothing for this time counts as stalled (seconds).
 STALLED_READER_SECONDS: Final = 1.0
 
-Abort = Callable[[], None]
+AbortConnection = Callable[[], None]
 
 
-class _Reader(NamedTuple):
+class _ClientReadProgress(NamedTuple):
     size: int
     last_read: float
 
 
-class ResponseBudget:
+class ResponseMemoryBudget:
     """If unread answers take too much memory, the clients that have read nothing for the longest time are disconnected."""
 
-    def __init__(self, capacity: int = UNREAD_BYTES) -> None:
+    def __init__(self, capacity: int = MAX_UNREAD_RESPONSE_BYTES) -> None:
         self._free_bytes = capacity
         # The key is the function that ends the connection. The client that has read nothing for the longest time comes first.
-        self._readers: dict[Abort, _Reader] = {}
+        self._readers: dict[AbortConnection, _ClientReadProgress] = {}
 
-    async def send(self, answer: bytes, write: Callable[[bytes], Awaitable[None]], abort: Abort) -> None:
+    async def send_in_chunks(self, answer: bytes, write: Callable[[bytes], Awaitable[None]], abort: AbortConnection) -> None:
         """Send an answer in parts. `write` waits until the client has read enough for another part."""
         self._free_bytes -= len(answer)
-        self._evict_stalled()
+        self._evict_stalled_if_full()
         try:
-            for start in range(0, len(answer), CHUNK_BYTES):
+            for start in range(0, len(answer), RESPONSE_CHUNK_BYTES):
                 self._readers.pop(abort, None)
-                self._readers[abort] = _Reader(len(answer), time.monotonic())
-                await write(answer[start : start + CHUNK_BYTES])
+                self._readers[abort] = _ClientReadProgress(len(answer), time.monotonic())
+                await write(answer[start : start + RESPONSE_CHUNK_BYTES])
         finally:
             self._readers.pop(abort, None)
             self._free_bytes += len(answer)
@@ -48,7 +48,7 @@ class ResponseBudget:
             if time.monotonic() - reader.last_read >= STALLED_READER_SECONDS:
                 abort()
 
-    def _evict_stalled(self) -> None:
+    def _evict_stalled_if_full(self) -> None:
         missing = -self._free_bytes
         for abort, reader in list(self._readers.items()):
             if missing <= 0 or time.monotonic() - reader.last_read < STALLED_READER_SECONDS:
@@ -58,4 +58,4 @@ class ResponseBudget:
 
 
 # Shared by all connections of this process.
-response_budget = ResponseBudget()
+response_budget = ResponseMemoryBudget()

@@ -11,66 +11,66 @@ from typing import Annotated, Any, Final, NamedTuple, NewType
 
 import msgspec
 
-from ssod.core.access import RIGHTS
-from ssod.core.limits import BODY_BYTES
+from ssod.core.access import ROLES_BY_RIGHT
+from ssod.core.limits import MAX_REQUEST_BODY_BYTES
 from ssod.errors import (
     ApplicationDisabled,
     ApplicationNotFound,
     AuditUnavailable,
     BodyTooLarge,
-    Busy,
     CertificateRevoked,
     CiphertextRejected,
     DatabaseRolledBack,
     DatabaseUnavailable,
     Forbidden,
-    HeadTooLarge,
     InvalidValue,
-    Malformed,
+    MalformedRequest,
     MasterLost,
     MastershipUnconfirmed,
     NoKeyring,
     NotBackedUp,
     NotEnrolled,
-    NotSupported,
+    OpenBaoFeatureNotSupported,
+    RequestHeadTooLarge,
     RequestStalled,
+    ServerBusy,
     SsodError,
     SsoDisabled,
-    StaleKey,
+    StaleMasterSecret,
     UnknownCaller,
     UnknownKeyId,
     VersionConflict,
     WrongContentType,
-    WrongHost,
+    WrongHostHeader,
 )
 
 # Who may use a route if the roles of the caller do not matter.
-ANYBODY: Final = "anybody"
-ENROLLED: Final = "an enrolled server, over mutual TLS"
+OPEN_TO_ANYBODY: Final = "anybody"
+ENROLLED_SERVERS_ONLY: Final = "an enrolled server, over mutual TLS"
 
 # The type of an answer that is a page for a browser.
 Html = NewType("Html", str)
 
-Problems = tuple[type[SsodError], ...]
+ErrorClasses = tuple[type[SsodError], ...]
 
 # Problems that several routes have in common, for use in `problems`.
-APPLICATION_ERRORS: Final[Problems] = (ApplicationNotFound, ApplicationDisabled, SsoDisabled)
-DECRYPT_ERRORS: Final[Problems] = (NoKeyring, CiphertextRejected, UnknownKeyId)
-ENCRYPT_ERRORS: Final[Problems] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, DatabaseRolledBack)
-WRITE_ERRORS: Final[Problems] = (*ENCRYPT_ERRORS, *DECRYPT_ERRORS, StaleKey, VersionConflict, InvalidValue)
+APPLICATION_ERRORS: Final[ErrorClasses] = (ApplicationNotFound, ApplicationDisabled, SsoDisabled)
+DECRYPT_ERRORS: Final[ErrorClasses] = (NoKeyring, CiphertextRejected, UnknownKeyId)
+ENCRYPT_ERRORS: Final[ErrorClasses] = (MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, DatabaseRolledBack)
+WRITE_ERRORS: Final[ErrorClasses] = (*ENCRYPT_ERRORS, *DECRYPT_ERRORS, StaleMasterSecret, VersionConflict, InvalidValue)
 
-_COMMON_ERRORS: Final[Problems] = (
-    Malformed,
+_ERRORS_OF_EVERY_ROUTE: Final[ErrorClasses] = (
+    MalformedRequest,
     RequestStalled,
     BodyTooLarge,
     WrongContentType,
-    HeadTooLarge,
+    RequestHeadTooLarge,
     UnknownCaller,
     CertificateRevoked,
 )
-_AUTHORIZATION_ERRORS: Final[Problems] = (Forbidden, DatabaseUnavailable, AuditUnavailable)
-_OPENBAO_ERRORS: Final[Problems] = (NotSupported, Forbidden, WrongHost)
-_PEER_ERRORS: Final[Problems] = (NotEnrolled, DatabaseUnavailable)
+_AUTHORIZATION_ERRORS: Final[ErrorClasses] = (Forbidden, DatabaseUnavailable, AuditUnavailable)
+_OPENBAO_ERRORS: Final[ErrorClasses] = (OpenBaoFeatureNotSupported, Forbidden, WrongHostHeader)
+_PEER_ROUTE_ERRORS: Final[ErrorClasses] = (NotEnrolled, DatabaseUnavailable)
 
 
 class QueryParameter(NamedTuple):
@@ -81,8 +81,8 @@ class QueryParameter(NamedTuple):
     description: str
 
 
-DRY_RUN: Final = QueryParameter("dry_run", bool, "Say what would change; change nothing.")
-WAIT: Final = QueryParameter("wait", Annotated[float, msgspec.Meta(ge=0)], "Seconds to wait for a change.")
+DRY_RUN_PARAMETER: Final = QueryParameter("dry_run", bool, "Say what would change; change nothing.")
+WAIT_PARAMETER: Final = QueryParameter("wait", Annotated[float, msgspec.Meta(ge=0)], "Seconds to wait for a change.")
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,19 +101,19 @@ class RouteSpec:
     answer: Any
     body: type[msgspec.Struct] | None = None
     query: tuple[QueryParameter, ...] = ()
-    problems: Problems = ()
+    problems: ErrorClasses = ()
     conditional: bool = False
     other_answers: Mapping[int, Any] = field(default_factory=dict)
-    max_body_bytes: int = BODY_BYTES
+    max_body_bytes: int = MAX_REQUEST_BODY_BYTES
     openbao: bool = False
 
     def __post_init__(self) -> None:
-        if self.action not in {*RIGHTS, ANYBODY, ENROLLED}:
+        if self.action not in {*ROLES_BY_RIGHT, OPEN_TO_ANYBODY, ENROLLED_SERVERS_ONLY}:
             raise ValueError(f"{self.summary!r}: {self.action!r} is not an action in core.access.RIGHTS")
 
     @property
-    def all_problems(self) -> Problems:
-        common = {ANYBODY: (), ENROLLED: _PEER_ERRORS}.get(self.action, _AUTHORIZATION_ERRORS)
-        body_errors = (Busy,) if self.body is not None else ()
+    def all_problems(self) -> ErrorClasses:
+        common = {OPEN_TO_ANYBODY: (), ENROLLED_SERVERS_ONLY: _PEER_ROUTE_ERRORS}.get(self.action, _AUTHORIZATION_ERRORS)
+        body_errors = (ServerBusy,) if self.body is not None else ()
         openbao = _OPENBAO_ERRORS if self.openbao else ()
-        return tuple(dict.fromkeys((*_COMMON_ERRORS, *body_errors, *common, *openbao, *self.problems)))
+        return tuple(dict.fromkeys((*_ERRORS_OF_EVERY_ROUTE, *body_errors, *common, *openbao, *self.problems)))

@@ -9,12 +9,12 @@ from typing import Any, TypedDict, TypeVar, Union, Unpack, get_args, get_origin,
 
 import msgspec
 
-from ssod.api.app import Result, Route
+from ssod.api.app import HandlerResult, Route
 from ssod.api.bodies import body_decoder
-from ssod.api.route_spec import Problems, QueryParameter, RouteSpec
+from ssod.api.route_spec import ErrorClasses, QueryParameter, RouteSpec
 
-Method = TypeVar("Method", bound=Callable[..., Result | Awaitable[Result]])
-T = TypeVar("T", bound=Result)
+Method = TypeVar("Method", bound=Callable[..., HandlerResult | Awaitable[HandlerResult]])
+T = TypeVar("T", bound=HandlerResult)
 
 
 class RouteOptions(TypedDict, total=False):
@@ -23,7 +23,7 @@ class RouteOptions(TypedDict, total=False):
     answer: Any
     body: type[msgspec.Struct]
     query: tuple[QueryParameter, ...]
-    problems: Problems
+    problems: ErrorClasses
     conditional: bool
     other_answers: Mapping[int, Any]
     max_body_bytes: int
@@ -46,7 +46,7 @@ def route(method: str, path: str, summary: str, action: str, **options: Unpack[R
         _, *body = hints.values()
         spec: dict[str, Any] = {"answer": None if answer is NoneType else answer, "body": body[0] if body else None, **options}
         cancel, fast = spec.pop("cancel_on_disconnect", False), spec.pop("fast", False)
-        unbound = _with_body(handler, body[0]) if body else handler
+        unbound = _with_decoded_body(handler, body[0]) if body else handler
         # Decorators run from the bottom up, and the routes keep the order of the source.
         vars(handler).setdefault("routes", []).insert(
             0, Route(method, path, unbound, RouteSpec(summary, action, **spec), cancel, fast)
@@ -56,7 +56,7 @@ def route(method: str, path: str, summary: str, action: str, **options: Unpack[R
     return declare
 
 
-def _with_body(handler: Callable[..., Any], body_type: type[msgspec.Struct]) -> Callable[..., Any]:
+def _with_decoded_body(handler: Callable[..., Any], body_type: type[msgspec.Struct]) -> Callable[..., Any]:
     decode = body_decoder(body_type)
     return lambda group, request: handler(group, request, decode(request.body))
 
@@ -70,7 +70,7 @@ class RouteGroup:
         return [each._replace(handler=MethodType(each.handler, self)) for each in declared]
 
 
-async def retry_after(prerequisite: Callable[[], Awaitable[object]], handle: Callable[[], T | Awaitable[T]]) -> T:
+async def handle_after_prerequisite(prerequisite: Callable[[], Awaitable[object]], handle: Callable[[], T | Awaitable[T]]) -> T:
     """Wait until `prerequisite` is done, or raise its error. Then handle the request from the beginning."""
     await prerequisite()
     result = handle()

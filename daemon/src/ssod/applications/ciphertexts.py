@@ -6,10 +6,10 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from ssod.core.crypto import envelope
-from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 
-FieldPlace = Callable[[str], Place]
+PlaceOfField = Callable[[str], CiphertextPlace]
 
 
 class Changes(NamedTuple):
@@ -28,18 +28,22 @@ class Ciphertexts(NamedTuple):
 
     texts: dict[str, str]
 
-    def decrypt(self, keyring: Keyring, place: FieldPlace) -> dict[str, str]:
+    def decrypt(self, keyring: Keyring, place: PlaceOfField) -> dict[str, str]:
         """The decrypted values by field. Raises CiphertextRejected, UnknownKeyId."""
-        return {field: keyring.open(place(field), envelope.from_text(text)).decode() for field, text in self.texts.items()}
+        return {
+            field: keyring.decrypt(place(field), envelope.envelope_from_text(text)).decode() for field, text in self.texts.items()
+        }
 
 
-def encrypt_fields(keyring: Keyring, place: FieldPlace, values: Mapping[str, str], random: RandomBytes) -> dict[str, bytes]:
-    return {field: keyring.seal(place(field), value.encode(), random) for field, value in values.items()}
+def encrypt_fields(keyring: Keyring, place: PlaceOfField, values: Mapping[str, str], random: RandomBytesSource) -> dict[str, bytes]:
+    return {field: keyring.encrypt(place(field), value.encode(), random) for field, value in values.items()}
 
 
-def compare_fields(keyring: Keyring, place: FieldPlace, stored: Mapping[str, bytes], desired: Mapping[str, str]) -> Changes:
+def diff_encrypted_fields(
+    keyring: Keyring, place: PlaceOfField, stored: Mapping[str, bytes], desired: Mapping[str, str]
+) -> Changes:
     """The result shows whether a guessed value is right, so audit this like a disclosure."""
     changed = [
-        field for field in stored.keys() & desired.keys() if keyring.open(place(field), stored[field]) != desired[field].encode()
+        field for field in stored.keys() & desired.keys() if keyring.decrypt(place(field), stored[field]) != desired[field].encode()
     ]
     return Changes(sorted(desired.keys() - stored.keys()), sorted(changed), sorted(stored.keys() - desired.keys()))

@@ -8,36 +8,36 @@ from collections.abc import Awaitable
 import msgspec
 
 from ssod.api.app import Request
-from ssod.api.request_body import body_too_large
+from ssod.api.request_body import body_too_large_error
 from ssod.api.requests import ConfigBody
 from ssod.api.response import Response
 from ssod.api.route_spec import (
     APPLICATION_ERRORS,
     DECRYPT_ERRORS,
-    DRY_RUN,
-    WAIT,
+    DRY_RUN_PARAMETER,
+    WAIT_PARAMETER,
     WRITE_ERRORS,
     QueryParameter,
 )
 from ssod.api.routing import RouteGroup, route
 from ssod.applications.ciphertexts import Ciphertexts
-from ssod.applications.configs import ConfigResponse, ConfigService, Configuration
-from ssod.core.limits import BODY_BYTES, SEALED_BODY_BYTES, WAIT_SECONDS
+from ssod.applications.configs import ConfigResponse, ConfigService, DecryptedConfig
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES
 from ssod.db.records import ConfigEntry
 from ssod.errors import (
     ApplicationNotFound,
     ConfigNotFound,
     InvalidValue,
 )
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import applications as schemas
 from ssod.schemas.base import Deleted, format_timestamp
 
-REVEAL = QueryParameter("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
+REVEAL_PARAMETER = QueryParameter("reveal", bool, "Every value, also of masked fields; audited as a disclosure.")
 
 
-class ConfigRoutes(Component, RouteGroup):
-    def __init__(self, context: Context, configs: ConfigService) -> None:
+class ConfigRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, configs: ConfigService) -> None:
         super().__init__(context)
         self._configs = configs
         self._feed = context.feed
@@ -51,7 +51,7 @@ class ConfigRoutes(Component, RouteGroup):
     )
     async def list_configs(self, request: Request) -> schemas.Configs:
         entries = await self._configs.list_configs(request.call, request.path[0])
-        return schemas.Configs(configs=[_config_line(each) for each in entries])
+        return schemas.Configs(configs=[_config_summary_answer(each) for each in entries])
 
     @route(
         "GET",
@@ -59,7 +59,7 @@ class ConfigRoutes(Component, RouteGroup):
         "Read a configuration",
         "read configuration",
         answer=schemas.Config,
-        query=(REVEAL, WAIT),
+        query=(REVEAL_PARAMETER, WAIT_PARAMETER),
         problems=(*APPLICATION_ERRORS, ConfigNotFound, *DECRYPT_ERRORS),
         conditional=True,
         cancel_on_disconnect=True,
@@ -67,24 +67,28 @@ class ConfigRoutes(Component, RouteGroup):
     )
     def get_config(self, request: Request) -> Response | Awaitable[Response]:
         application, name = request.path
-        reveal, etags, wait = request.flag("reveal"), request.entity_tags(), request.seconds("wait", WAIT_SECONDS)
+        reveal, etags, wait = (
+            request.query_flag("reveal"),
+            request.if_none_match_tags(),
+            request.query_seconds("wait", MAX_LONG_POLL_SECONDS),
+        )
         config = self._configs.cached_response(request.call, application, name, etags, reveal=reveal)
         if config is None or (config.body is None and wait):
-            return self._wait_for_config(request)
+            return self._long_poll_config(request)
         return self._config_response(config)
 
-    async def _wait_for_config(self, request: Request) -> Response:
+    async def _long_poll_config(self, request: Request) -> Response:
         """If the caller already has the newest version, wait for a new one, for as long as the caller asked."""
         application, name = request.path
-        reveal, etags = request.flag("reveal"), request.entity_tags()
+        reveal, etags = request.query_flag("reveal"), request.if_none_match_tags()
         loop = asyncio.get_running_loop()
-        deadline = loop.time() + request.seconds("wait", WAIT_SECONDS)
+        deadline = loop.time() + request.query_seconds("wait", MAX_LONG_POLL_SECONDS)
         while True:
             generation = self._feed.generation
-            config = await self._configs.get_response(request.call, application, name, etags, encode_config, reveal=reveal)
+            config = await self._configs.get_response(request.call, application, name, etags, encode_config_answer, reveal=reveal)
             if config.body is not None or not await self._feed.wait(application, generation, deadline - loop.time()):
                 return self._config_response(config)
-            request = await request.reidentify()
+            request = await request.reidentify_caller()
 
     @staticmethod
     def _config_response(config: ConfigResponse) -> Response:
@@ -96,17 +100,17 @@ class ConfigRoutes(Component, RouteGroup):
         "/v1/applications/{application}/config/{config}",
         "Replace a configuration",
         "change configuration",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(*APPLICATION_ERRORS, *WRITE_ERRORS),
-        max_body_bytes=SEALED_BODY_BYTES,
+        max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
     async def put_config(self, request: Request, body: ConfigBody) -> schemas.ConfigWritten:
         application, name = request.path
-        values = get_ciphertexts(request, body.ciphertexts, "properties", body.properties) or body.properties
+        values = ciphertexts_from_body(request, body.ciphertexts, "properties", body.properties) or body.properties
         if values is None:
             raise InvalidValue("the body has neither properties nor ciphertexts", next_step="give one of them")
         version, changes = await self._configs.put(
-            request.call, application, name, values, body.if_version, dry_run=request.flag("dry_run")
+            request.call, application, name, values, body.if_version, dry_run=request.query_flag("dry_run")
         )
         field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)
         return schemas.ConfigWritten(version=version, changes=field_changes)
@@ -116,21 +120,21 @@ class ConfigRoutes(Component, RouteGroup):
         "/v1/applications/{application}/config/{config}",
         "Delete a configuration",
         "change configuration",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(ApplicationNotFound, ConfigNotFound),
     )
     async def delete_config(self, request: Request) -> Deleted:
         application, name = request.path
-        version = await self._configs.delete(request.call, application, name, dry_run=request.flag("dry_run"))
+        version = await self._configs.delete(request.call, application, name, dry_run=request.query_flag("dry_run"))
         return Deleted(version=version)
 
 
-def _config_line(entry: ConfigEntry) -> schemas.ConfigLine:
+def _config_summary_answer(entry: ConfigEntry) -> schemas.ConfigLine:
     updated_at = format_timestamp(entry.updated_at)
     return schemas.ConfigLine(name=entry.name, version=entry.version, updated_at=updated_at, fields=list(entry.fields))
 
 
-def encode_config(config: Configuration) -> bytes:
+def encode_config_answer(config: DecryptedConfig) -> bytes:
     return msgspec.json.encode(
         schemas.Config(
             application=config.record.application,
@@ -145,7 +149,7 @@ def encode_config(config: Configuration) -> bytes:
     )
 
 
-def get_ciphertexts(
+def ciphertexts_from_body(
     request: Request, ciphertexts: dict[str, str] | None, name: str, values: dict[str, str] | None
 ) -> Ciphertexts | None:
     """The ciphertexts of a body, or None if it has plain values. Refuses a body that has both. `name` is what the error message
@@ -154,8 +158,8 @@ def get_ciphertexts(
     Raises BodyTooLarge if the plain values are so long that their ciphertexts would not fit into a body.
     """
     if ciphertexts is None:
-        if len(request.body) > BODY_BYTES:
-            raise body_too_large(BODY_BYTES)
+        if len(request.body) > MAX_REQUEST_BODY_BYTES:
+            raise body_too_large_error(MAX_REQUEST_BODY_BYTES)
         return None
     if values is not None:
         raise InvalidValue(f"the body has both {name} and ciphertexts", next_step="give one of them")

@@ -12,26 +12,26 @@ from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Changes, Ciphertexts, compare_fields, encrypt_fields
+from ssod.applications.ciphertexts import Changes, Ciphertexts, diff_encrypted_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
-from ssod.applications.repository import ApplicationRepository, check_version, require_fields
+from ssod.applications.repository import ApplicationRepository, require_declared_fields, require_expected_version
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
-from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.names import check_name
+from ssod.core.names import require_valid_name
 from ssod.db.records import Application, ConfigEntry, ConfigRecord
 from ssod.errors import ConfigNotFound
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 
-CACHE_ENTRIES = 2000
-CACHE_BYTES = 32 << 20
+MAX_CONFIG_CACHE_ENTRIES = 2000
+MAX_CONFIG_CACHE_BYTES = 32 << 20
 
 # The right for a read, which is also its action in the audit log, by `reveal`.
-_READ_ACTION = {False: "read configuration", True: "reveal configuration"}
+_READ_ACTION_BY_REVEAL = {False: "read configuration", True: "reveal configuration"}
 
 
-class Configuration(NamedTuple):
+class DecryptedConfig(NamedTuple):
     """`properties` has the values that the caller asked for. `masked` has the names of the masked fields that have a value.
 
     If the database cannot be reached, `cached_at` is when the values were last known to be current.
@@ -51,7 +51,7 @@ class ConfigResponse(NamedTuple):
     body: bytes | None
 
 
-class _SealedResponse(NamedTuple):
+class _EncryptedConfigResponse(NamedTuple):
     """A complete answer, encrypted with the current secret. It may be used again while the server still has the same `application`
     and `keyring` objects.
     """
@@ -69,22 +69,22 @@ class _CachedConfig(NamedTuple):
     """
 
     record: ConfigRecord
-    responses: dict[bool, _SealedResponse]
+    responses: dict[bool, _EncryptedConfigResponse]
 
     def size(self) -> int:
         return sum(map(len, self.record.envelopes.values()))
 
 
-def config_place(application: str, name: str, field: str) -> Place:
-    return Place(application, "config", name, field)
+def config_place(application: str, name: str, field: str) -> CiphertextPlace:
+    return CiphertextPlace(application, "config", name, field)
 
 
-def _format_key_ids(envelopes: Mapping[str, bytes]) -> str:
+def _format_envelope_key_ids(envelopes: Mapping[str, bytes]) -> str:
     return ",".join(sorted({envelope[1:17].hex() for envelope in envelopes.values()}))
 
 
-def _response_place(application: str, name: str, *, reveal: bool) -> Place:
-    return Place(application, "answer", name, "revealed" if reveal else "masked")
+def _cached_response_place(application: str, name: str, *, reveal: bool) -> CiphertextPlace:
+    return CiphertextPlace(application, "answer", name, "revealed" if reveal else "masked")
 
 
 def _masked_fields(application: Application, record: ConfigRecord) -> list[str]:
@@ -92,7 +92,7 @@ def _masked_fields(application: Application, record: ConfigRecord) -> list[str]:
     return sorted(record.envelopes.keys() - {field.name for field in application.fields if not field.masked})
 
 
-def _etag(application: Application, record: ConfigRecord, *, reveal: bool) -> str:
+def _config_etag(application: Application, record: ConfigRecord, *, reveal: bool) -> str:
     """The ETag of an answer. It must not depend on the values, because a reader could use it to check a guessed value."""
     names = hashlib.sha256("\n".join(_masked_fields(application, record)).encode()).hexdigest()[:12]
     # If a configuration is deleted and created again, its version is 1 again. So the ETag also contains the time of the last
@@ -101,8 +101,8 @@ def _etag(application: Application, record: ConfigRecord, *, reveal: bool) -> st
     return f'"{record.version}-{microseconds:x}-{names}-{"revealed" if reveal else "masked"}"'
 
 
-class ConfigService(Component):
-    def __init__(self, context: Context, repository: ApplicationRepository, encryption: EncryptionService) -> None:
+class ConfigService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: ApplicationRepository, encryption: EncryptionService) -> None:
         super().__init__(context)
         self._repository = repository
         self._encryption = encryption
@@ -112,29 +112,29 @@ class ConfigService(Component):
             context.node.clock,
             lambda: context.node.state.database_error is not None,
             _CachedConfig.size,
-            CacheLimits(CACHE_ENTRIES, CACHE_BYTES),
+            CacheLimits(MAX_CONFIG_CACHE_ENTRIES, MAX_CONFIG_CACHE_BYTES),
         )
 
     async def list_configs(self, call: Call, application_name: str) -> list[ConfigEntry]:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.list_configs, application.name)
 
-    async def _read(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
+    async def _read_through_cache(self, application: Application, name: str) -> tuple[_CachedConfig, datetime | None]:
         async def load() -> _CachedConfig:
             return _CachedConfig(await self._executor(self._repository.get_config, application.name, name), {})
 
-        cached, cached_at = await self._cache.read((application.name, (name,)), load)
+        cached, cached_at = await self._cache.get_or_load((application.name, (name,)), load)
         if application.deleting:
-            record = cached.record._replace(envelopes=application.without_deleting(cached.record.envelopes))
+            record = cached.record._replace(envelopes=application.omit_deleting_fields(cached.record.envelopes))
             cached = _CachedConfig(record, {})
         return cached, cached_at
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
-        permit = self._authorizer.authorize(call, _READ_ACTION[reveal], application, audit="later")
+        permit = self._authorizer.authorize(call, _READ_ACTION_BY_REVEAL[reveal], application, audit="later")
         if reveal:
-            self._authorizer.require_enabled(application)
+            self._authorizer.require_application_enabled(application)
         self._authorizer.require_sso_enabled()
         return permit
 
@@ -155,8 +155,10 @@ class ConfigService(Component):
             return None
         if sealed.etag in client_etags:
             return ConfigResponse(sealed.etag, None)
-        permit.audit(_READ_ACTION[reveal], f"{application_name}/{name}", sealed.key_id)
-        return ConfigResponse(sealed.etag, keyring.open(_response_place(application_name, name, reveal=reveal), sealed.body))
+        permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application_name}/{name}", sealed.key_id)
+        return ConfigResponse(
+            sealed.etag, keyring.decrypt(_cached_response_place(application_name, name, reveal=reveal), sealed.body)
+        )
 
     async def get_response(
         self,
@@ -164,62 +166,62 @@ class ConfigService(Component):
         application_name: str,
         name: str,
         client_etags: Container[str],
-        serialize: Callable[[Configuration], bytes],
+        serialize: Callable[[DecryptedConfig], bytes],
         *,
         reveal: bool,
     ) -> ConfigResponse:
         """Return the result of `get` as the body of an answer. `serialize` writes the body. If the ETag is in `client_etags`, the
         caller already has this answer, and gets no body.
         """
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
         key = (application.name, (name,))
-        cached, cached_at = await self._read(application, name)
-        etag = _etag(application, cached.record, reveal=reveal)
+        cached, cached_at = await self._read_through_cache(application, name)
+        etag = _config_etag(application, cached.record, reveal=reveal)
         if etag in client_etags:
             return ConfigResponse(etag, None)
-        config = self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
+        config = self._audit_and_decrypt(permit, application, cached.record, cached_at, reveal=reveal)
         body = serialize(config)
         if cached_at is None and self._cache.get_fresh(key) is cached:
             keyring = self._node.keyring_for_decryption()
-            sealed = keyring.seal(_response_place(application.name, name, reveal=reveal), body, self._random)
+            sealed = keyring.encrypt(_cached_response_place(application.name, name, reveal=reveal), body, self._random)
             before = cached.responses.get(reveal)
-            cached.responses[reveal] = _SealedResponse(application, keyring, etag, config.key_id, sealed)
-            self._cache.grow(key, len(sealed) - (len(before.body) if before else 0))
+            cached.responses[reveal] = _EncryptedConfigResponse(application, keyring, etag, config.key_id, sealed)
+            self._cache.add_entry_bytes(key, len(sealed) - (len(before.body) if before else 0))
         return ConfigResponse(etag, body)
 
-    async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> Configuration:
+    async def get(self, call: Call, application_name: str, name: str, *, reveal: bool) -> DecryptedConfig:
         """Return a configuration. It has masked values only if `reveal` is true. The audit log then records a disclosure."""
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorize_read(call, application, reveal=reveal)
-        cached, cached_at = await self._read(application, name)
-        return self._decrypt(permit, application, cached.record, cached_at, reveal=reveal)
+        cached, cached_at = await self._read_through_cache(application, name)
+        return self._audit_and_decrypt(permit, application, cached.record, cached_at, reveal=reveal)
 
-    def _decrypt(
+    def _audit_and_decrypt(
         self, permit: Permit, application: Application, record: ConfigRecord, cached_at: datetime | None, *, reveal: bool
-    ) -> Configuration:
+    ) -> DecryptedConfig:
         keyring = self._node.keyring_for_decryption()
         masked = _masked_fields(application, record)
-        key_ids = _format_key_ids(record.envelopes)
-        permit.audit(_READ_ACTION[reveal], f"{application.name}/{record.name}", key_ids)
+        key_ids = _format_envelope_key_ids(record.envelopes)
+        permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application.name}/{record.name}", key_ids)
         properties = {
-            field: keyring.open(config_place(application.name, record.name, field), envelope).decode()
+            field: keyring.decrypt(config_place(application.name, record.name, field), envelope).decode()
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }
-        return Configuration(record, properties, masked, key_ids, cached_at)
+        return DecryptedConfig(record, properties, masked, key_ids, cached_at)
 
-    async def get_value(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
+    async def reveal_field(self, permit: Permit, action: str, application_name: str, name: str, field: str) -> bytes:
         """Return one value, and audit that as `action`. Raises ConfigNotFound."""
-        application = await self._authorizer.get_application(application_name)
-        self._authorizer.require_enabled(application)
-        cached, _ = await self._read(application, name)
+        application = await self._authorizer.load_application(application_name)
+        self._authorizer.require_application_enabled(application)
+        cached, _ = await self._read_through_cache(application, name)
         envelope = cached.record.envelopes.get(field)
         if envelope is None:
             raise ConfigNotFound(f"configuration {application.name}/{name} has no value for {field}", next_step="give it one")
         keyring = self._node.keyring_for_decryption()
         permit.audit(action, f"{application.name}/{name}/{field}", envelope[1:17].hex())
-        return keyring.open(config_place(application.name, name, field), envelope)
+        return keyring.decrypt(config_place(application.name, name, field), envelope)
 
     async def put(
         self,
@@ -234,21 +236,21 @@ class ConfigService(Component):
         """Replace all values of a configuration. If the stored values are the same, nothing is stored. Returns the version and the
         names of the changed fields.
         """
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
-        check_name("configuration", name)
+        require_valid_name("configuration", name)
         subject, place = f"{application.name}/{name}", partial(config_place, application.name, name)
         if isinstance(values, Ciphertexts):
             values = values.decrypt(self._node.keyring_for_decryption(), place)
-        require_fields(application, values)
-        before = await self._find(application.name, name)
+        require_declared_fields(application, values)
+        before = await self._find_stored(application.name, name)
         version = before.version if before else 0
-        check_version(f"configuration {subject}", version, if_version)
+        require_expected_version(f"configuration {subject}", version, if_version)
         changes = Changes(sorted(values), [], [])
         if before is not None and before.envelopes:
             keyring = self._node.keyring_for_decryption()
-            permit.audit("compare configuration", subject, _format_key_ids(before.envelopes))
-            changes = compare_fields(keyring, place, before.envelopes, values)
+            permit.audit("compare configuration", subject, _format_envelope_key_ids(before.envelopes))
+            changes = diff_encrypted_fields(keyring, place, before.envelopes, values)
         if dry_run or (before is not None and not changes):
             return version, changes
 
@@ -258,17 +260,17 @@ class ConfigService(Component):
             record = ConfigRecord(application.name, name, version, self._node.clock.now().utc, sealed)
             return await self._executor(self._repository.put_config, record, keyring.current.id, version)
 
-        return await self._encryption.with_current_keyring(write), changes
+        return await self._encryption.write_with_current_keyring(write), changes
 
     async def delete(self, call: Call, application_name: str, name: str, *, dry_run: bool) -> int:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         if dry_run:
             return (await self._executor(self._repository.get_config, application.name, name)).version
         permit.audit("delete configuration", f"{application.name}/{name}")
         return await self._executor(self._repository.delete_config, application.name, name)
 
-    async def _find(self, application: str, name: str) -> ConfigRecord | None:
+    async def _find_stored(self, application: str, name: str) -> ConfigRecord | None:
         try:
             return await self._executor(self._repository.get_config, application, name)
         except ConfigNotFound:

@@ -7,32 +7,32 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import TypeVar
 
-from ssod.access.authorizer import NO_ROLE
+from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.common.ports import Call
 from ssod.core.crypto import envelope
-from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
 from ssod.db.records import Application
-from ssod.errors import MasterLost, SsodError, StaleKey
-from ssod.node.context import Component, Context
+from ssod.errors import MasterLost, SsodError, StaleMasterSecret
+from ssod.node.context import ServiceBase, ServiceContext
 
-# If the master seems lost, a request to encrypt first tries to reach it, for up to PROBE_TIMEOUT seconds. If this fails, other
-# requests are refused at once during the next PROBE_INTERVAL seconds.
-PROBE_TIMEOUT = 1.5
-PROBE_INTERVAL = 0.25
+# If the master seems lost, a request to encrypt first tries to reach it, for up to MASTER_PROBE_TIMEOUT_SECONDS seconds. If this
+# fails, other requests are refused at once during the next MIN_MASTER_PROBE_GAP_SECONDS seconds.
+MASTER_PROBE_TIMEOUT_SECONDS = 1.5
+MIN_MASTER_PROBE_GAP_SECONDS = 0.25
 
 # If the master secret changes before a value is stored, encrypt the value again. Try this many times in total.
-MAX_ATTEMPTS = 4
+MAX_STALE_KEY_ATTEMPTS = 4
 
 T = TypeVar("T")
 
 
-def value_place(application: str, context: str) -> Place:
-    return Place(application, "value", context, "")
+def standalone_value_place(application: str, context: str) -> CiphertextPlace:
+    return CiphertextPlace(application, "value", context, "")
 
 
-class EncryptionService(Component):
-    def __init__(self, context: Context, count: Callable[[str, int], None]) -> None:
+class EncryptionService(ServiceBase):
+    def __init__(self, context: ServiceContext, count: Callable[[str, int], None]) -> None:
         super().__init__(context)
         self._fetcher = context.ha.fetcher
         self._count = count
@@ -41,23 +41,23 @@ class EncryptionService(Component):
     def encrypt(self, call: Call, application: Application, context: str, plaintexts: Sequence[bytes]) -> list[str]:
         """Return the ciphertexts as text. Raises Unavailable if this server must not encrypt now."""
         permit = self._authorizer.authorize(call, "encrypt", application, audit="later")
-        self._authorizer.require_enabled(application)
+        self._authorizer.require_application_enabled(application)
         keyring = self._node.keyring_for_encryption()
         permit.audit("encrypt", application.name, keyring.current.id.hex())
         self._count("encrypt", len(plaintexts))
-        sealed = keyring.seal_many(value_place(application.name, context), plaintexts, self._random)
-        return list(map(envelope.to_text, sealed))
+        sealed = keyring.encrypt_many(standalone_value_place(application.name, context), plaintexts, self._random)
+        return list(map(envelope.envelope_to_text, sealed))
 
     def decrypt(self, call: Call, application: Application, context: str, ciphertexts: Sequence[str]) -> list[bytes]:
         """Return all plaintexts. If one ciphertext cannot be decrypted, raise an error."""
         permit = self._authorizer.authorize(call, "decrypt", application, audit="later")
-        self._authorizer.require_enabled(application)
+        self._authorizer.require_application_enabled(application)
         keyring = self._node.keyring_for_decryption()
-        envelopes = list(map(envelope.from_text, ciphertexts))
-        permit.audit("decrypt", application.name, envelope.read_key_id(envelopes[0]).hex())
+        envelopes = list(map(envelope.envelope_from_text, ciphertexts))
+        permit.audit("decrypt", application.name, envelope.read_envelope_key_id(envelopes[0]).hex())
         self._count("decrypt", len(ciphertexts))
         try:
-            return keyring.open_many(value_place(application.name, context), envelopes)
+            return keyring.decrypt_many(standalone_value_place(application.name, context), envelopes)
         except SsodError as error:
             permit.audit("decrypt", application.name, outcome=error.problem)
             raise
@@ -70,11 +70,11 @@ class EncryptionService(Component):
         try:
             return self._node.keyring_for_encryption()
         except MasterLost:
-            if self._node.clock.monotonic() - self._probed_at < PROBE_INTERVAL:
+            if self._node.clock.monotonic() - self._probed_at < MIN_MASTER_PROBE_GAP_SECONDS:
                 raise
         # Wait until the master answers, or until another change attaches this server.
         probe = asyncio.create_task(self._fetcher.refresh(join=True))
-        attached = asyncio.create_task(self._node.wait_for_change(PROBE_TIMEOUT))
+        attached = asyncio.create_task(self._node.wait_for_change(MASTER_PROBE_TIMEOUT_SECONDS))
         try:
             await asyncio.wait({probe, attached}, return_when=asyncio.FIRST_COMPLETED)
             if probe.done():
@@ -85,12 +85,12 @@ class EncryptionService(Component):
         self._probed_at = self._node.clock.monotonic()
         return self._node.keyring_for_encryption()
 
-    async def with_current_keyring(self, write: Callable[[Keyring], Awaitable[T]]) -> T:
+    async def write_with_current_keyring(self, write: Callable[[Keyring], Awaitable[T]]) -> T:
         """Call `write` with the keyring that may encrypt now. If a rotation changes the current secret before the value is stored,
-        call `write` again with the new keyring. Raises StaleKey if this server does not get the new keyring in time.
+        call `write` again with the new keyring. Raises StaleMasterSecret if this server does not get the new keyring in time.
         """
-        for _ in range(MAX_ATTEMPTS - 1):
-            with suppress(StaleKey):
+        for _ in range(MAX_STALE_KEY_ATTEMPTS - 1):
+            with suppress(StaleMasterSecret):
                 return await write(await self.keyring_for_encryption())
             await self._fetcher.refresh()
         return await write(await self.keyring_for_encryption())
@@ -99,9 +99,9 @@ class EncryptionService(Component):
         """Encrypt a random value with the current secret, and decrypt it. Returns the key id, and how many seconds this took."""
         keyring = await self.keyring_for_encryption()
         await self._authorizer.ensure_loaded()  # until it has read the database once, this server refuses every program
-        self._authorizer.authorize(call, NO_ROLE, audit=("selftest", "", keyring.current.id.hex()))
+        self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("selftest", "", keyring.current.id.hex()))
         started = self._node.clock.monotonic()
-        place, value = Place("", "selftest", "", ""), self._random(32)
-        if keyring.open(place, keyring.seal(place, value, self._random)) != value:
+        place, value = CiphertextPlace("", "selftest", "", ""), self._random(32)
+        if keyring.decrypt(place, keyring.encrypt(place, value, self._random)) != value:
             raise AssertionError("a value does not survive encryption and decryption")
         return keyring.current.id.hex(), self._node.clock.monotonic() - started

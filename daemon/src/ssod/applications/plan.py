@@ -6,10 +6,10 @@ from typing import NamedTuple
 
 import msgspec
 
-from ssod.db.records import Application, ApplicationUsage, UsageCounts
+from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
 from ssod.schemas.applications import ApplicationType, Field, Flags, Plan
 
-_NOUNS = ("configuration", "mapping", "unit credential")
+_APPLICATION_DATA_NOUNS = ("configuration", "mapping", "unit credential")
 
 
 class ApplicationSpec(NamedTuple):
@@ -37,8 +37,8 @@ class ApplicationSpec(NamedTuple):
             self.description,
             self.contact,
             base.enabled if self.enabled is None else self.enabled,
-            _keep_order(base.administrators, self.administrators),
-            _keep_order(base.users, self.users),
+            _keep_order_if_same_members(base.administrators, self.administrators),
+            _keep_order_if_same_members(base.users, self.users),
             self.fields,
             base.version,
             base.type if self.type is None else self.type,
@@ -46,12 +46,12 @@ class ApplicationSpec(NamedTuple):
         )
 
 
-def _keep_order(before: tuple[str, ...], desired: tuple[str, ...]) -> tuple[str, ...]:
+def _keep_order_if_same_members(before: tuple[str, ...], desired: tuple[str, ...]) -> tuple[str, ...]:
     """Return the stored principals if only their order differs, because a new order does not count as a change."""
     return before if set(before) == set(desired) else tuple(dict.fromkeys(desired))
 
 
-def incomplete_reasons(application: Application) -> list[str]:
+def unusable_application_reasons(application: Application) -> list[str]:
     """Every reason why nobody could use this application, for example that it has no users."""
     if application.type is not ApplicationType.CONFIG_STORE and not application.users:
         return [f"an application of the type {application.type} is used by its users, and none is named"]
@@ -60,15 +60,15 @@ def incomplete_reasons(application: Application) -> list[str]:
     return []
 
 
-def plan_change(before: Application | None, desired: Application, usage: ApplicationUsage) -> Plan:
+def plan_application_change(before: Application | None, desired: Application, usage: ApplicationUsage) -> Plan:
     """Each item of the plan is a sentence. The data that `destroys` lists cannot be brought back."""
     if before is None:
         state = "enabled" if desired.enabled else "disabled"
         return Plan(changes=[f"application {desired.name} of the type {desired.type} is created, {state}"], destroys=[])
-    return Plan(changes=_changes(before, desired), destroys=_data_losses(before, desired, usage))
+    return Plan(changes=_describe_application_changes(before, desired), destroys=_describe_data_losses(before, desired, usage))
 
 
-def _changes(before: Application, desired: Application) -> list[str]:
+def _describe_application_changes(before: Application, desired: Application) -> list[str]:
     changes = ["the deletion that was begun is completed"] if before.deleting else []
     changes += [f"the {each} changes" for each in ("description", "contact") if getattr(before, each) != getattr(desired, each)]
     if before.type != desired.type:
@@ -81,10 +81,10 @@ def _changes(before: Application, desired: Application) -> list[str]:
     ):
         changes += [f"{principal} is added to the {role}" for principal in sorted(set(new) - set(old))]
         changes += [f"{principal} is removed from the {role}" for principal in sorted(set(old) - set(new))]
-    return changes + _field_changes(before.fields, desired.fields) + _flag_changes(before.flags, desired.flags)
+    return changes + _describe_field_changes(before.fields, desired.fields) + _describe_flag_changes(before.flags, desired.flags)
 
 
-def _field_changes(before: tuple[Field, ...], desired: tuple[Field, ...]) -> list[str]:
+def _describe_field_changes(before: tuple[Field, ...], desired: tuple[Field, ...]) -> list[str]:
     old, new = {field.name: field for field in before}, {field.name: field for field in desired}
     changes = [f"field {name} is added{', masked' if new[name].masked else ''}" for name in new if name not in old]
     changes += [f"field {name} is removed" for name in old if name not in new]
@@ -101,7 +101,7 @@ def _field_changes(before: tuple[Field, ...], desired: tuple[Field, ...]) -> lis
     return changes
 
 
-def _flag_changes(before: Flags, desired: Flags) -> list[str]:
+def _describe_flag_changes(before: Flags, desired: Flags) -> list[str]:
     def text(value: bool | int) -> str:
         return str(value).lower()
 
@@ -112,21 +112,21 @@ def _flag_changes(before: Flags, desired: Flags) -> list[str]:
     ]
 
 
-def _data_losses(before: Application, desired: Application, usage: ApplicationUsage) -> list[str]:
+def _describe_data_losses(before: Application, desired: Application, usage: ApplicationUsage) -> list[str]:
     if before.type != desired.type:
-        return describe_deletions(usage.all)
+        return describe_data_deletions(usage.all)
     return [
         f"field {name} is deleted from {_pluralize(count, noun)}"
         for name, counts in usage.by_field.items()
-        for count, noun in zip(counts, _NOUNS, strict=True)
+        for count, noun in zip(counts, _APPLICATION_DATA_NOUNS, strict=True)
         if count
     ]
 
 
-def describe_deletions(counts: UsageCounts) -> list[str]:
+def describe_data_deletions(counts: ApplicationUsageCounts) -> list[str]:
     return [
         f"{_pluralize(count, noun)} {'is' if count == 1 else 'are'} deleted"
-        for count, noun in zip(counts, _NOUNS, strict=True)
+        for count, noun in zip(counts, _APPLICATION_DATA_NOUNS, strict=True)
         if count
     ]
 

@@ -11,16 +11,16 @@ from typing import Any
 import msgspec
 from sqlalchemy import Connection, Table, delete, func, insert, select, update
 
-from ssod.applications.batch_delete import BATCH_SIZE, Cursor, delete_batch, has_more_than
+from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DeletionCursor, delete_marked_data_batch, has_more_data_rows_than
 from ssod.db import schema as t
-from ssod.db.applications import DELETING_PREFIX, application_from_row, read_applications
-from ssod.db.changes import APPLICATION_KINDS, Change, announce
+from ssod.db.applications import DELETING_FIELD_PREFIX, application_from_row, read_applications
+from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Database, Repository
 from ssod.db.environment import read_environment
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import ALL_FIELDS, Application, ApplicationUsage, ConfigEntry, ConfigRecord, UsageCounts
-from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleKey, VersionConflict
+from ssod.db.records import DELETING_ALL_FIELDS, Application, ApplicationUsage, ApplicationUsageCounts, ConfigEntry, ConfigRecord
+from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
 
 
@@ -39,34 +39,36 @@ def application_to_row(application: Application, version: int) -> dict[str, Any]
     }
 
 
-def _mark_for_deletion(connection: Connection, application: Application, deleting: Collection[str]) -> None:
+def _mark_data_for_deletion(connection: Connection, application: Application, deleting: Collection[str]) -> None:
     """Mark the data in `deleting` for deletion. From the end of this transaction on, nobody can read this data, or add to it."""
     fields = [
-        msgspec.structs.replace(field, name=DELETING_PREFIX + field.name) if field.name in deleting else field
+        msgspec.structs.replace(field, name=DELETING_FIELD_PREFIX + field.name) if field.name in deleting else field
         for field in application.fields
     ]
     grants = t.unit_credential.c.application == application.name
-    if ALL_FIELDS in deleting:
-        fields.append(Field(DELETING_PREFIX))
+    if DELETING_ALL_FIELDS in deleting:
+        fields.append(Field(DELETING_FIELD_PREFIX))
     else:
         grants &= t.unit_credential.c.field.in_(deleting)
     connection.execute(delete(t.unit_credential).where(grants))
     connection.execute(
         update(t.application).where(t.application.c.name == application.name).values(fields=msgspec.to_builtins(fields))
     )
-    announce(connection, *(Change(kind, application.name) for kind in APPLICATION_KINDS), Change("application", application.name))
+    announce_changes(
+        connection, *(Change(kind, application.name) for kind in APPLICATION_CHANGE_KINDS), Change("application", application.name)
+    )
 
 
 def read_live_application(connection: Connection, name: str) -> Application:
     """The application without the fields that are being deleted. Raises ApplicationNotFound."""
     found = next(iter(read_applications(connection, [name])), None)
-    application = found.visible if found else None
+    application = found.visible_to_callers if found else None
     if application is None:
         raise ApplicationNotFound(f"there is no application {name!r}")
     return application
 
 
-def check_version(label: str, actual: int, expected: int | None) -> None:
+def require_expected_version(label: str, actual: int, expected: int | None) -> None:
     if expected is not None and actual != expected:
         raise VersionConflict(
             f"{label} is at version {actual}, and version {expected} was expected",
@@ -74,13 +76,13 @@ def check_version(label: str, actual: int, expected: int | None) -> None:
         )
 
 
-def lock_for_write(connection: Connection, key_id: bytes | None) -> None:
-    """Lock the environment. Raises StaleKey if the values to write were encrypted with a secret that is no longer the current one.
-    `key_id` is that secret, or None if there are no values.
+def lock_and_require_current_key(connection: Connection, key_id: bytes | None) -> None:
+    """Lock the environment. Raises StaleMasterSecret if the values to write were encrypted with a secret that is no longer the
+    current one. `key_id` is that secret, or None if there are no values.
     """
     current = read_environment(connection, lock=True).current_key_id
     if key_id is not None and current != key_id:
-        raise StaleKey("the master secret was changed while these values were being encrypted", next_step="repeat it")
+        raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
 
 
 def removed_fields(before: Application, desired: Application) -> list[str]:
@@ -88,12 +90,13 @@ def removed_fields(before: Application, desired: Application) -> list[str]:
 
 
 def _fields_to_delete(before: Application, desired: Application) -> set[str]:
-    """The fields whose data this change removes, and those whose data is already being deleted. ALL_FIELDS means all data."""
-    everything = {ALL_FIELDS} if before.type != desired.type else set()
+    """The fields whose data this change removes, and those whose data is already being deleted. DELETING_ALL_FIELDS means all data.
+    """
+    everything = {DELETING_ALL_FIELDS} if before.type != desired.type else set()
     return everything | set(removed_fields(before, desired)) | set(before.deleting)
 
 
-def require_unused(name: str, counts: UsageCounts) -> None:
+def require_empty_application(name: str, counts: ApplicationUsageCounts) -> None:
     """Raises ApplicationInUse if the application has data. Grants to systemd units do not count as data."""
     if counts.configs or counts.mappings:
         raise ApplicationInUse(
@@ -102,7 +105,7 @@ def require_unused(name: str, counts: UsageCounts) -> None:
         )
 
 
-def _count_data(connection: Connection, name: str, fields: Iterable[str]) -> ApplicationUsage:
+def _count_application_data(connection: Connection, name: str, fields: Iterable[str]) -> ApplicationUsage:
     def count(table: Table, field: str | None = None) -> int:
         statement = select(func.count()).select_from(table).where(table.c.application == name)
         if field is not None:
@@ -110,21 +113,23 @@ def _count_data(connection: Connection, name: str, fields: Iterable[str]) -> App
         return connection.execute(statement).scalar_one()
 
     return ApplicationUsage(
-        UsageCounts(count(t.config), count(t.mapping), count(t.unit_credential)),
+        ApplicationUsageCounts(count(t.config), count(t.mapping), count(t.unit_credential)),
         {
-            field: UsageCounts(count(t.config_value, field), count(t.mapping_value, field), count(t.unit_credential, field))
+            field: ApplicationUsageCounts(
+                count(t.config_value, field), count(t.mapping_value, field), count(t.unit_credential, field)
+            )
             for field in fields
         },
     )
 
 
-def _delete_data(connection: Connection, name: str) -> None:
+def _delete_application_data(connection: Connection, name: str) -> None:
     for table in (t.config_value, t.config, t.mapping_value, t.mapping, t.unit_credential):
         connection.execute(delete(table).where(table.c.application == name))
-    announce(connection, *(Change(kind, name) for kind in APPLICATION_KINDS))
+    announce_changes(connection, *(Change(kind, name) for kind in APPLICATION_CHANGE_KINDS))
 
 
-def _delete_fields(connection: Connection, name: str, fields: list[str]) -> None:
+def _delete_field_values(connection: Connection, name: str, fields: list[str]) -> None:
     """Delete the values of these fields. Each configuration or mapping that loses a value gets a new version, so that servers read
     it again.
     """
@@ -139,10 +144,10 @@ def _delete_fields(connection: Connection, name: str, fields: list[str]) -> None
     connection.execute(
         delete(t.unit_credential).where(t.unit_credential.c.application == name, t.unit_credential.c.field.in_(fields))
     )
-    announce(connection, *(Change(kind, name) for kind in APPLICATION_KINDS))
+    announce_changes(connection, *(Change(kind, name) for kind in APPLICATION_CHANGE_KINDS))
 
 
-def require_fields(application: Application, fields: Iterable[str]) -> None:
+def require_declared_fields(application: Application, fields: Iterable[str]) -> None:
     name = application.name
     if unknown := sorted(set(fields) - {field.name for field in application.fields}):
         raise InvalidValue(
@@ -160,7 +165,7 @@ def require_config_store(application: Application) -> None:
         )
 
 
-def _config_not_found(application: str, name: str) -> ConfigNotFound:
+def _config_not_found_error(application: str, name: str) -> ConfigNotFound:
     return ConfigNotFound(
         f"application {application} has no configuration {name!r}",
         next_step=f"list those that exist with `ssoctl config list {application}`",
@@ -168,7 +173,7 @@ def _config_not_found(application: str, name: str) -> ConfigNotFound:
 
 
 class ApplicationRepository(Repository):
-    def __init__(self, database: Database, batch_size: int = BATCH_SIZE) -> None:
+    def __init__(self, database: Database, batch_size: int = DELETION_BATCH_ROWS) -> None:
         """One transaction deletes at most `batch_size` rows of an application."""
         super().__init__(database)
         self._batch_size = batch_size
@@ -190,7 +195,7 @@ class ApplicationRepository(Repository):
 
     def count_data(self, name: str, fields: Iterable[str] = ()) -> ApplicationUsage:
         with self._database.read_only_connection() as connection:
-            return _count_data(connection, name, fields)
+            return _count_application_data(connection, name, fields)
 
     def put(
         self, desired: Application, if_version: int | None, expected: ApplicationUsage | None = None, cleared: Collection[str] = ()
@@ -212,14 +217,14 @@ class ApplicationRepository(Repository):
                 select(t.application).where(t.application.c.name == desired.name).with_for_update()
             ).one_or_none()
             found = 0 if row is None else row.version
-            check_version(f"application {desired.name}", found, if_version)
+            require_expected_version(f"application {desired.name}", found, if_version)
             before = None if row is None else application_from_row(row)
             if before is not None and before._replace(version=0) == desired._replace(version=0):
                 return before
             deleting = _fields_to_delete(before, desired) if before else set()
             if before is not None and not deleting <= set(cleared) & set(before.deleting):
-                if has_more_than(connection, desired.name, self._batch_size):
-                    _mark_for_deletion(connection, before, deleting)
+                if has_more_data_rows_than(connection, desired.name, self._batch_size):
+                    _mark_data_for_deletion(connection, before, deleting)
                     return before._replace(deleting=tuple(sorted(deleting)))
                 self._delete_obsolete_data(connection, before, deleting, expected)
             values = application_to_row(desired, found + 1)
@@ -227,25 +232,25 @@ class ApplicationRepository(Repository):
                 connection.execute(insert(t.application).values(values))
             else:
                 connection.execute(update(t.application).where(t.application.c.name == desired.name).values(values))
-            announce(connection, Change("application", desired.name))
+            announce_changes(connection, Change("application", desired.name))
             return desired._replace(version=found + 1)
 
     @staticmethod
     def _delete_obsolete_data(
         connection: Connection, before: Application, deleting: set[str], expected: ApplicationUsage | None
     ) -> None:
-        removed = sorted(deleting - {ALL_FIELDS})
-        if expected is not None and not before.deleting and _count_data(connection, before.name, removed) != expected:
+        removed = sorted(deleting - {DELETING_ALL_FIELDS})
+        if expected is not None and not before.deleting and _count_application_data(connection, before.name, removed) != expected:
             raise VersionConflict(
                 f"the data of application {before.name} was changed meanwhile",
                 next_step="look at the plan again and repeat the change",
             )
-        if ALL_FIELDS in deleting:
-            _delete_data(connection, before.name)
+        if DELETING_ALL_FIELDS in deleting:
+            _delete_application_data(connection, before.name)
         else:
-            _delete_fields(connection, before.name, removed)
+            _delete_field_values(connection, before.name, removed)
 
-    def delete_batch(self, name: str, after: Cursor) -> Cursor | None:
+    def delete_batch(self, name: str, after: DeletionCursor) -> DeletionCursor | None:
         """Delete the next part of the data that is marked for deletion. Returns the value of `after` for the next call, or None
         when all of the data is deleted.
         """
@@ -255,7 +260,7 @@ class ApplicationRepository(Repository):
             application = None if row is None else application_from_row(row)
             if application is None or not application.deleting:
                 return None
-            return delete_batch(connection, application, after, self._batch_size)
+            return delete_marked_data_batch(connection, application, after, self._batch_size)
 
     def delete(self, name: str, *, with_data: bool, resume: bool = False) -> bool:
         """Delete an application with its data, and return True. If there is much data, only mark it, and return False. The caller
@@ -265,17 +270,17 @@ class ApplicationRepository(Repository):
         """
         with index_scan_transaction(self._database) as connection:
             read_environment(connection, lock=True)  # `put_config` locks this too, so no configuration is added meanwhile
-            if resume and not any(ALL_FIELDS in each.deleting for each in read_applications(connection, [name])):
+            if resume and not any(DELETING_ALL_FIELDS in each.deleting for each in read_applications(connection, [name])):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             application = self._get(connection, name)
             if not with_data:
-                require_unused(name, _count_data(connection, name, ()).all)
-            if has_more_than(connection, name, self._batch_size):
-                _mark_for_deletion(connection, application, {ALL_FIELDS})
+                require_empty_application(name, _count_application_data(connection, name, ()).all)
+            if has_more_data_rows_than(connection, name, self._batch_size):
+                _mark_data_for_deletion(connection, application, {DELETING_ALL_FIELDS})
                 return False
-            _delete_data(connection, name)
+            _delete_application_data(connection, name)
             connection.execute(delete(t.application).where(t.application.c.name == name))
-            announce(connection, Change("application", name))
+            announce_changes(connection, Change("application", name))
             return True
 
     def list_configs(self, application: str) -> list[ConfigEntry]:
@@ -299,7 +304,7 @@ class ApplicationRepository(Repository):
             .where(config.application == application, config.name == name)
         )
         if not rows:
-            raise _config_not_found(application, name)
+            raise _config_not_found_error(application, name)
         envelopes = {row.field: row.envelope for row in rows if row.field is not None}
         return ConfigRecord(application, name, rows[0].version, as_utc(rows[0].updated_at), envelopes)
 
@@ -308,18 +313,18 @@ class ApplicationRepository(Repository):
 
         The same transaction checks that this secret is the current one (promise 6 in docs/internals/architecture.md).
 
-        Raises StaleKey if the secret is not the current one, VersionConflict if the stored version is not `if_version`, and
-        InvalidValue if the application cannot have these values.
+        Raises StaleMasterSecret if the secret is not the current one, VersionConflict if the stored version is not `if_version`,
+        and InvalidValue if the application cannot have these values.
         """
         with self._database.transaction() as connection:
-            lock_for_write(connection, key_id)
+            lock_and_require_current_key(connection, key_id)
             application = read_live_application(connection, desired.application)
             require_config_store(application)
-            require_fields(application, desired.envelopes)
+            require_declared_fields(application, desired.envelopes)
             condition = (t.config.c.application == desired.application) & (t.config.c.name == desired.name)
             row = connection.execute(select(t.config).where(condition).with_for_update()).one_or_none()
             found = 0 if row is None else row.version
-            check_version(f"configuration {desired.application}/{desired.name}", found, if_version)
+            require_expected_version(f"configuration {desired.application}/{desired.name}", found, if_version)
             key = {"application": desired.application, "name": desired.name}
             stamp: dict[str, int | datetime] = {"version": found + 1, "updated_at": desired.updated_at}
             if row is None:
@@ -336,7 +341,7 @@ class ApplicationRepository(Repository):
                     insert(t.config_value),
                     [key | {"field": f, "key_id": key_id, "envelope": e} for f, e in desired.envelopes.items()],
                 )
-            announce(connection, Change("config", desired.application, desired.name))
+            announce_changes(connection, Change("config", desired.application, desired.name))
             return found + 1
 
     def delete_config(self, application: str, name: str) -> int:
@@ -345,10 +350,10 @@ class ApplicationRepository(Repository):
             condition = (t.config.c.application == application) & (t.config.c.name == name)
             row = connection.execute(select(t.config).where(condition).with_for_update()).one_or_none()
             if row is None:
-                raise _config_not_found(application, name)
+                raise _config_not_found_error(application, name)
             connection.execute(
                 delete(t.config_value).where(t.config_value.c.application == application, t.config_value.c.name == name)
             )
             connection.execute(delete(t.config).where(condition))
-            announce(connection, Change("config", application, name))
+            announce_changes(connection, Change("config", application, name))
             return int(row.version)

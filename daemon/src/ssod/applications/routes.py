@@ -7,8 +7,8 @@ import msgspec
 from ssod.api.app import Request
 from ssod.api.requests import ApplicationBody
 from ssod.api.route_spec import (
-    ANYBODY,
-    DRY_RUN,
+    DRY_RUN_PARAMETER,
+    OPEN_TO_ANYBODY,
     QueryParameter,
 )
 from ssod.api.routing import RouteGroup, route
@@ -20,20 +20,22 @@ from ssod.errors import (
     ApplicationInUse,
     ApplicationNotFound,
     DatabaseUnavailable,
-    DataLoss,
     InvalidValue,
     VersionConflict,
+    WouldLoseData,
 )
 from ssod.schemas import applications as schemas
 
-WITH_DATA = QueryParameter("with_data", bool, "Delete its configurations and mappings with it.")
+DELETE_WITH_DATA_PARAMETER = QueryParameter("with_data", bool, "Delete its configurations and mappings with it.")
 
 
 class ApplicationRoutes(RouteGroup):
     def __init__(self, applications: ApplicationService) -> None:
         self._applications = applications
 
-    @route("GET", "/v1/applications", "List the applications that the caller may see", ANYBODY, problems=(DatabaseUnavailable,))
+    @route(
+        "GET", "/v1/applications", "List the applications that the caller may see", OPEN_TO_ANYBODY, problems=(DatabaseUnavailable,)
+    )
     async def list_applications(self, request: Request) -> schemas.Applications:
         applications = await self._applications.list_visible(request.call.caller)
         return schemas.Applications(applications=[_application_answer(each) for each in applications])
@@ -47,8 +49,8 @@ class ApplicationRoutes(RouteGroup):
         "/v1/applications/{application}",
         "Create or change an application",
         "change application users",
-        query=(DRY_RUN,),
-        problems=(VersionConflict, DataLoss, ApplicationIncomplete, InvalidValue),
+        query=(DRY_RUN_PARAMETER,),
+        problems=(VersionConflict, WouldLoseData, ApplicationIncomplete, InvalidValue),
     )
     async def put_application(self, request: Request, body: ApplicationBody) -> schemas.ApplicationWritten:
         flags = {name: value for name, value in msgspec.structs.asdict(body.flags).items() if value is not None}
@@ -67,7 +69,7 @@ class ApplicationRoutes(RouteGroup):
             ),
             body.if_version,
             accept_loss=body.data_loss == "accept",
-            dry_run=request.flag("dry_run"),
+            dry_run=request.query_flag("dry_run"),
         )
         return schemas.ApplicationWritten(**msgspec.structs.asdict(_application_answer(application)), plan=plan)
 
@@ -76,12 +78,12 @@ class ApplicationRoutes(RouteGroup):
         "/v1/applications/{application}",
         "Delete an application",
         "change application",
-        query=(WITH_DATA, DRY_RUN),
+        query=(DELETE_WITH_DATA_PARAMETER, DRY_RUN_PARAMETER),
         problems=(ApplicationNotFound, ApplicationInUse),
     )
     async def delete_application(self, request: Request) -> schemas.ApplicationDeleted:
         destroys = await self._applications.delete(
-            request.call, request.path[0], with_data=request.flag("with_data"), dry_run=request.flag("dry_run")
+            request.call, request.path[0], with_data=request.query_flag("with_data"), dry_run=request.query_flag("dry_run")
         )
         return schemas.ApplicationDeleted(destroys=destroys)
 

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-from ssod.applications.batch_delete import START, Cursor
-from ssod.applications.plan import ApplicationSpec, describe_deletions, incomplete_reasons, plan_change
-from ssod.applications.repository import ApplicationRepository, check_version, removed_fields, require_unused
+from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
+from ssod.applications.plan import ApplicationSpec, describe_data_deletions, plan_application_change, unusable_application_reasons
+from ssod.applications.repository import ApplicationRepository, removed_fields, require_empty_application, require_expected_version
 from ssod.common.ports import Call
 from ssod.core.access import Caller, check_principal, reject_joined_principals
-from ssod.core.names import check_name
-from ssod.db.records import Application, ApplicationUsage, UsageCounts
-from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DataLoss, InvalidValue
-from ssod.node.context import Component, Context
+from ssod.core.names import require_valid_name
+from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
+from ssod.errors import ApplicationIncomplete, ApplicationNotFound, InvalidValue, WouldLoseData
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import Plan
 
 
-class ApplicationService(Component):
-    def __init__(self, context: Context, repository: ApplicationRepository) -> None:
+class ApplicationService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: ApplicationRepository) -> None:
         super().__init__(context)
         self._repository = repository
 
@@ -35,7 +35,7 @@ class ApplicationService(Component):
         """Create or replace the application. Returns it together with the plan of the change. A dry run stores nothing, and returns
         the application as it would be, but with its present version.
 
-        Raises DataLoss if the change would destroy stored data and `accept_loss` is False. Also raises InvalidValue,
+        Raises WouldLoseData if the change would destroy stored data and `accept_loss` is False. Also raises InvalidValue,
         ApplicationIncomplete and VersionConflict.
         """
         before = await self._find(spec.name)
@@ -45,14 +45,14 @@ class ApplicationService(Component):
         right = "change application users" if only_users else "change application"
         permit = self._authorizer.authorize(call, right, before, audit="later")
         version = before.version if before else 0
-        check_version(f"application {after.name}", version, if_version)
+        require_expected_version(f"application {after.name}", version, if_version)
         self._validate(after)
         current_principals = {*before.administrators, *before.users} if before else set()
         reject_joined_principals(each for each in (*after.administrators, *after.users) if each not in current_principals)
         usage = await self._count_affected_data(before, after)
-        plan = plan_change(before, after, usage)
+        plan = plan_application_change(before, after, usage)
         if plan.destroys and not accept_loss:
-            raise DataLoss(
+            raise WouldLoseData(
                 f"stored data of application {after.name} would be lost by this change",
                 next_step="keep it as it is, or say data_loss: accept",
                 conditions=plan.destroys,
@@ -72,7 +72,7 @@ class ApplicationService(Component):
         interrupted, the next request to change or delete the application continues it.
         """
         await self._authorizer.reload([name])
-        cursor: Cursor | None = START
+        cursor: DeletionCursor | None = DELETION_START_CURSOR
         while cursor is not None:
             cursor = await self._executor(self._repository.delete_batch, name, cursor)
 
@@ -84,13 +84,13 @@ class ApplicationService(Component):
 
     @staticmethod
     def _validate(application: Application) -> None:
-        check_name("application", application.name)
+        require_valid_name("application", application.name)
         for principal in (*application.administrators, *application.users):
             check_principal(principal)
-        names = [check_name("field", field.name) for field in application.fields]
+        names = [require_valid_name("field", field.name) for field in application.fields]
         if len(names) != len(set(names)):
             raise InvalidValue(f"application {application.name} declares a field twice")
-        problems = incomplete_reasons(application)
+        problems = unusable_application_reasons(application)
         if application.enabled and problems:
             raise ApplicationIncomplete(
                 f"application {application.name} cannot be enabled yet",
@@ -104,7 +104,7 @@ class ApplicationService(Component):
         """
         gone = removed_fields(before, after) if before else []
         if before is None or (before.type == after.type and not gone):
-            return ApplicationUsage(UsageCounts(0, 0, 0), {})
+            return ApplicationUsage(ApplicationUsageCounts(0, 0, 0), {})
         return await self._executor(self._repository.count_data, after.name, gone)
 
     async def delete(self, call: Call, name: str, *, with_data: bool, dry_run: bool) -> list[str]:
@@ -116,7 +116,7 @@ class ApplicationService(Component):
         )
         counts = (await self._executor(self._repository.count_data, name)).all
         if not with_data:
-            require_unused(name, counts)
+            require_empty_application(name, counts)
         if not dry_run:
             permit.audit("delete application", name)
             gone = await self._executor(self._repository.delete, name, with_data=with_data)
@@ -124,4 +124,4 @@ class ApplicationService(Component):
                 await self._delete_marked_data(name)
                 gone = await self._executor(self._repository.delete, name, with_data=True, resume=True)
             await self._authorizer.reload([name])
-        return describe_deletions(counts)
+        return describe_data_deletions(counts)

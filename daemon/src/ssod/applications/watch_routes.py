@@ -5,19 +5,19 @@ from __future__ import annotations
 import asyncio
 
 from ssod.api.app import Request
-from ssod.api.route_spec import ANYBODY, WAIT, QueryParameter
+from ssod.api.route_spec import OPEN_TO_ANYBODY, WAIT_PARAMETER, QueryParameter
 from ssod.api.routing import RouteGroup, route
 from ssod.core.access import Caller
-from ssod.core.limits import WAIT_SECONDS
+from ssod.core.limits import MAX_LONG_POLL_SECONDS
 from ssod.db.changes import Change
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import applications as schemas
 from ssod.schemas.applications import ChangeKind
 from ssod.schemas.base import Name
 
 # For each kind of data, the act that reads it. A caller that may do this act is also told about changes of this data.
-_READ_ACTIONS: dict[ChangeKind, str] = {
+_READ_RIGHT_BY_CHANGE_KIND: dict[ChangeKind, str] = {
     "application": "read application",
     "config": "list configuration",
     "mapping": "list mappings",
@@ -28,8 +28,8 @@ _READ_ACTIONS: dict[ChangeKind, str] = {
 }
 
 
-class WatchRoutes(Component, RouteGroup):
-    def __init__(self, context: Context) -> None:
+class WatchRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext) -> None:
         super().__init__(context)
         self._feed = context.feed
 
@@ -37,11 +37,11 @@ class WatchRoutes(Component, RouteGroup):
         "GET",
         "/v1/watch",
         "List what has changed since a cursor, or wait for a change",
-        ANYBODY,
+        OPEN_TO_ANYBODY,
         query=(
             QueryParameter("application", Name, "Of this application only."),
             QueryParameter("after", str, "The cursor of an earlier answer; without one, the answer is that of now."),
-            WAIT,
+            WAIT_PARAMETER,
         ),
         problems=(Forbidden, ApplicationNotFound, DatabaseUnavailable),
         cancel_on_disconnect=True,
@@ -49,9 +49,9 @@ class WatchRoutes(Component, RouteGroup):
     async def watch(self, request: Request) -> schemas.Watched:
         """Return the changes since the cursor `after`. Without it, return the present cursor."""
         application = request.query.get("application")
-        after, wait = request.query.get("after"), request.seconds("wait", WAIT_SECONDS)
+        after, wait = request.query.get("after"), request.query_seconds("wait", MAX_LONG_POLL_SECONDS)
         if application is not None:
-            watched = await self._authorizer.get_application(application)
+            watched = await self._authorizer.load_application(application)
             self._authorizer.authorize(request.call, "list configuration", watched, audit="never")
         if after is None:
             return schemas.Watched(self._feed.cursor, [], lost=False)
@@ -60,7 +60,7 @@ class WatchRoutes(Component, RouteGroup):
         while True:
             generation = self._feed.generation
             batch = self._feed.changes_since(after)
-            visible = [each for each in batch.changes if self._is_visible(request.call.caller, each, application)]
+            visible = [each for each in batch.changes if self._may_see_change(request.call.caller, each, application)]
             # While this server receives no notifications, every cursor is invalid. Then answer only when it receives them again.
             if (
                 visible
@@ -70,11 +70,11 @@ class WatchRoutes(Component, RouteGroup):
                 return schemas.Watched(
                     batch.cursor, [schemas.Change(each.kind, each.application, each.name) for each in visible], batch.lost
                 )
-            request = await request.reidentify()
+            request = await request.reidentify_caller()
 
-    def _is_visible(self, caller: Caller, change: Change, application: str | None) -> bool:
+    def _may_see_change(self, caller: Caller, change: Change, application: str | None) -> bool:
         if application is not None and change.application not in ("", application):
             return False
         cached = self._authorizer.cached_application(change.application)
         # If an application is gone, only callers that may read all applications are told.
-        return self._authorizer.has_right(caller, _READ_ACTIONS[change.kind], cached)
+        return self._authorizer.has_right(caller, _READ_RIGHT_BY_CHANGE_KIND[change.kind], cached)

@@ -13,23 +13,23 @@ from collections.abc import Callable
 from functools import partial
 from typing import TypeVar
 
-from ssod.audit.writer import AuditWriter, new_line
-from ssod.common.ports import CHECK_TIMEOUT, Call
-from ssod.core.audit import AuditLine, AuditProblem, Head
+from ssod.audit.writer import AuditWriter, new_audit_line
+from ssod.common.ports import HEALTH_CHECK_TIMEOUT, Call
+from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
 from ssod.errors import AuditUnavailable
 from ssod.system import audit_barrier
-from ssod.system.audit_barrier import Batch
+from ssod.system.audit_barrier import AuditBatch
 from ssod.system.worker_thread import WorkerThread
 
 T = TypeVar("T")
 
 # How long a request waits until its line is written (seconds). During a snapshot, a disk does not answer for about a second.
-WRITE_TIMEOUT = 3.0
-# During WRITE_TIMEOUT, check this many times whether the line is written.
-TIMEOUT_TICKS = 3
+AUDIT_WRITE_TIMEOUT = 3.0
+# During AUDIT_WRITE_TIMEOUT, check this many times whether the line is written.
+CHECKS_PER_WRITE_TIMEOUT = 3
 # If several callers check the log within this time, they share one check (seconds).
-CHECK_CACHE_SECONDS = 0.5
+AUDIT_CHECK_CACHE_SECONDS = 0.5
 
 
 class AuditLog:
@@ -42,7 +42,7 @@ class AuditLog:
         file: AuditWriter,
         on_problem: Callable[[AuditProblem | None], None],
         warn: Callable[[str], None],
-        timeout: float = WRITE_TIMEOUT,
+        timeout: float = AUDIT_WRITE_TIMEOUT,
     ) -> None:
         self.problem: AuditProblem | None = None
         self._timeout = timeout
@@ -54,9 +54,9 @@ class AuditLog:
         self._thread = WorkerThread("ssod-audit")
         # The lines for the next write, and the future for which their requests wait.
         self._lines: list[AuditLine] = []
-        self._batch: Batch | None = None
+        self._batch: AuditBatch | None = None
         # The future for the lines that the thread is writing now. `_ticks` counts the checks since this write began.
-        self._writing: Batch | None = None
+        self._writing: AuditBatch | None = None
         # When the thread has written its lines, or has failed, it sets `_error` (None: no error) and writes to this descriptor.
         # This takes less CPU time than call_soon_threadsafe, which wakes the event loop while the thread still has the GIL.
         self._done_fd: int | None = None
@@ -68,7 +68,7 @@ class AuditLog:
         self._log_warnings()
 
     @property
-    def head(self) -> Head:
+    def head(self) -> AuditLogHead:
         return self._file.head
 
     @property
@@ -76,27 +76,27 @@ class AuditLog:
         return self._file.recent_lines
 
     @property
-    def last_checkpoint(self) -> Head | None:
+    def last_checkpoint(self) -> AuditLogHead | None:
         return self._file.last_checkpoint
 
     def record(self, call: Call, act: str, subject: str, key_id: str = "", outcome: str = "allowed") -> None:
         if self._writing is not None and self._writing.done():  # the disk does not answer, so refuse this request at once
-            raise _unavailable(self._timeout_problem.message)
+            raise _audit_unavailable_error(self._timeout_problem.message)
         if self._batch is None:
             loop = asyncio.get_running_loop()
             self._batch = loop.create_future()
             if self._writing is None:
-                loop.call_soon(self._write_next)
-        self._lines.append(new_line(call, act, subject, key_id, outcome))
-        audit_barrier.track(self._batch)
+                loop.call_soon(self._write_next_batch)
+        self._lines.append(new_audit_line(call, act, subject, key_id, outcome))
+        audit_barrier.track_audit_batch(self._batch)
 
-    def _write_next(self) -> None:
+    def _write_next_batch(self) -> None:
         loop = asyncio.get_running_loop()
         lines, self._lines = self._lines, []
         self._writing, self._batch = self._batch, None
         self._ticks = 0
         if self._timer is None:  # several writes share a timer, because a timer takes as much CPU time as a line
-            self._timer = loop.call_later(self._timeout / TIMEOUT_TICKS, self._check_write_timeout)
+            self._timer = loop.call_later(self._timeout / CHECKS_PER_WRITE_TIMEOUT, self._check_write_timeout)
         if self._done_fd is None:
             self._done_fd = os.eventfd(0)
             loop.add_reader(self._done_fd, self._on_written, self._done_fd)
@@ -109,7 +109,7 @@ class AuditLog:
         except AuditUnavailable as unavailable:
             error = unavailable
         except Exception as defect:  # otherwise, the requests would wait for ever
-            error = _unavailable(f"internal error: {type(defect).__name__}: {defect}")
+            error = _audit_unavailable_error(f"internal error: {type(defect).__name__}: {defect}")
         self._error = error
         os.eventfd_write(done_fd, 1)
 
@@ -119,7 +119,7 @@ class AuditLog:
         batch, self._writing = self._writing, None
         assert batch is not None  # noqa: S101  only one batch is written at a time
         if self._batch is not None:
-            self._write_next()
+            self._write_next_batch()
         if error is not None:
             self._set_problem(AuditProblem(error.detail, blocks_requests=True))
         elif self.problem is not None and self.problem.blocks_requests:
@@ -134,17 +134,17 @@ class AuditLog:
         if self._writing is None:
             return
         self._ticks += 1
-        if self._ticks > TIMEOUT_TICKS:
+        if self._ticks > CHECKS_PER_WRITE_TIMEOUT:
             self._fail_pending()
         else:
-            self._timer = asyncio.get_running_loop().call_later(self._timeout / TIMEOUT_TICKS, self._check_write_timeout)
+            self._timer = asyncio.get_running_loop().call_later(self._timeout / CHECKS_PER_WRITE_TIMEOUT, self._check_write_timeout)
 
     def _fail_pending(self) -> None:
         """The disk does not answer: refuse all requests that wait for it. Their lines may still be written later."""
         self._set_problem(self._timeout_problem)
         for batch in (self._writing, self._batch):
             if batch is not None:
-                batch.set_result(_unavailable(self._timeout_problem.message))
+                batch.set_result(_audit_unavailable_error(self._timeout_problem.message))
         self._lines, self._batch = [], None
 
     def _log_warnings(self) -> None:
@@ -156,18 +156,20 @@ class AuditLog:
             self.problem = problem
             self._on_problem(problem)
 
-    async def check(self) -> bool:
-        """Check whether the log can be written. Returns False if the disk has not answered within CHECK_TIMEOUT."""
-        if self._check_task is None or (self._check_task.done() and time.monotonic() - self._checked_at > CHECK_CACHE_SECONDS):
-            self._check_task = asyncio.create_task(self._check())
+    async def check_writable(self) -> bool:
+        """Check whether the log can be written. Returns False if the disk has not answered within HEALTH_CHECK_TIMEOUT."""
+        if self._check_task is None or (
+            self._check_task.done() and time.monotonic() - self._checked_at > AUDIT_CHECK_CACHE_SECONDS
+        ):
+            self._check_task = asyncio.create_task(self._run_writable_check())
         if self.problem != self._timeout_problem:
-            await asyncio.wait({self._check_task}, timeout=CHECK_TIMEOUT)
+            await asyncio.wait({self._check_task}, timeout=HEALTH_CHECK_TIMEOUT)
         return self._check_task.done()
 
-    async def _check(self) -> None:
-        checking = asyncio.ensure_future(self._thread.call(self._file.check))
-        for _ in range(TIMEOUT_TICKS + 1):  # several short waits, for the reason in `_check_write_timeout`
-            await asyncio.wait({checking}, timeout=self._timeout / TIMEOUT_TICKS)
+    async def _run_writable_check(self) -> None:
+        checking = asyncio.ensure_future(self._thread.call(self._file.check_writable))
+        for _ in range(CHECKS_PER_WRITE_TIMEOUT + 1):  # several short waits, for the reason in `_check_write_timeout`
+            await asyncio.wait({checking}, timeout=self._timeout / CHECKS_PER_WRITE_TIMEOUT)
         if not checking.done():
             self._set_problem(self._timeout_problem)
         self._set_problem(await checking)
@@ -178,7 +180,7 @@ class AuditLog:
         """Call this after logrotate has moved the file. Raises OSError."""
         await self._call_in_thread(self._file.reopen)
 
-    async def verify_head(self, known: Head, source: str) -> str | None:
+    async def verify_head(self, known: AuditLogHead, source: str) -> str | None:
         """Like AuditWriter.verify_head. Raises OSError."""
         return await self._call_in_thread(partial(self._file.verify_head, known, source))
 
@@ -195,5 +197,5 @@ class AuditLog:
         self._thread.stop()
 
 
-def _unavailable(why: str) -> AuditUnavailable:
+def _audit_unavailable_error(why: str) -> AuditUnavailable:
     return AuditUnavailable(why, next_step=HINT_FIX_AUDIT_LOG)

@@ -12,15 +12,15 @@ from collections.abc import Callable
 
 from ssod.core.audit import AuditLine
 
-SOCKET = "/run/systemd/journal/socket"
-MESSAGE_ID = "5f1c1d8e3a6b4a70b4f6e7c2a9d05e13"
+JOURNAL_SOCKET_PATH = "/run/systemd/journal/socket"
+AUDIT_JOURNAL_MESSAGE_ID = "5f1c1d8e3a6b4a70b4f6e7c2a9d05e13"
 NOTICE, WARNING = "5", "4"
-AUTHPRIV = "10"
+SYSLOG_FACILITY_AUTHPRIV = "10"
 
 # Programs do these acts very often. Copy them only if they are refused.
-FREQUENT_ACTIONS = frozenset({"encrypt", "decrypt", "selftest"})
-# If the same caller reads the same value again, copy that only after REPEAT_SECONDS.
-READ_ACTIONS = frozenset(
+ACTIONS_MIRRORED_IF_REFUSED = frozenset({"encrypt", "decrypt", "selftest"})
+# If the same caller reads the same value again, copy that only after JOURNAL_DEDUP_SECONDS.
+DEDUPLICATED_READ_ACTIONS = frozenset(
     {
         "read configuration",
         "reveal configuration",
@@ -34,20 +34,20 @@ READ_ACTIONS = frozenset(
         "read mapping",
     }
 )
-REPEAT_SECONDS = 60.0
-MAX_TRACKED = 10_000
-# Copy at most this many lines at once, and then one line every RATE_INTERVAL seconds. journald would accept ten times as many
-# before it drops messages of a service.
-RATE_BURST = 1000
-RATE_INTERVAL = 1 / 32
+JOURNAL_DEDUP_SECONDS = 60.0
+MAX_JOURNAL_DEDUP_ENTRIES = 10_000
+# Copy at most this many lines at once, and then one line every JOURNAL_SECONDS_PER_LINE seconds. journald would accept ten times as
+# many before it drops messages of a service.
+MAX_JOURNAL_BURST_LINES = 1000
+JOURNAL_SECONDS_PER_LINE = 1 / 32
 
-_LENGTH = struct.Struct("<Q")
+_JOURNAL_FIELD_LENGTH_STRUCT = struct.Struct("<Q")
 
 
-class JournalMirror:
+class AuditJournalMirror:
     """Sends lines to the journal. With `everything`, copies all lines. Otherwise, leaves out lines that are very frequent."""
 
-    def __init__(self, *, everything: bool, monotonic: Callable[[], float], path: str = SOCKET) -> None:
+    def __init__(self, *, everything: bool, monotonic: Callable[[], float], path: str = JOURNAL_SOCKET_PATH) -> None:
         self._everything = everything
         self._monotonic = monotonic
         self._path = path
@@ -62,16 +62,16 @@ class JournalMirror:
                 return
             now = self._monotonic()
             self._bucket_full_at = max(self._bucket_full_at, now)
-            if self._bucket_full_at - now > (RATE_BURST - 1) * RATE_INTERVAL:
+            if self._bucket_full_at - now > (MAX_JOURNAL_BURST_LINES - 1) * JOURNAL_SECONDS_PER_LINE:
                 self._dropped += 1
                 return
-            self._bucket_full_at += RATE_INTERVAL
+            self._bucket_full_at += JOURNAL_SECONDS_PER_LINE
         fields = {
             "MESSAGE": f"{line.caller}: {line.act} {line.subject}: {line.outcome}",
-            "MESSAGE_ID": MESSAGE_ID,
+            "MESSAGE_ID": AUDIT_JOURNAL_MESSAGE_ID,
             "PRIORITY": NOTICE if line.outcome == "allowed" else WARNING,
             "SYSLOG_IDENTIFIER": "ssod",
-            "SYSLOG_FACILITY": AUTHPRIV,
+            "SYSLOG_FACILITY": SYSLOG_FACILITY_AUTHPRIV,
             "HOLDFAST_CALLER": line.caller,
             "HOLDFAST_ACT": line.act,
             "HOLDFAST_SUBJECT": line.subject,
@@ -82,7 +82,7 @@ class JournalMirror:
             "HOLDFAST_CHAIN": chain,
             "HOLDFAST_DROPPED": str(self._dropped),
         }
-        entry = b"".join(_encode_field(name, value.encode()) for name, value in fields.items())
+        entry = b"".join(_encode_journal_field(name, value.encode()) for name, value in fields.items())
         self._dropped = 0 if self._send(entry) or self._send(entry) else self._dropped + 1
 
     def _send(self, entry: bytes) -> bool:
@@ -105,25 +105,25 @@ class JournalMirror:
         return True
 
     def _should_send(self, line: AuditLine) -> bool:
-        if line.act in FREQUENT_ACTIONS:
+        if line.act in ACTIONS_MIRRORED_IF_REFUSED:
             if line.outcome == "allowed":
                 return False
-        elif line.act not in READ_ACTIONS:
+        elif line.act not in DEDUPLICATED_READ_ACTIONS:
             return True
         key, now = (line.caller, line.act, line.subject, line.outcome), self._monotonic()
-        if now - self._sent.get(key, float("-inf")) < REPEAT_SECONDS:
+        if now - self._sent.get(key, float("-inf")) < JOURNAL_DEDUP_SECONDS:
             return False
         self._sent[key] = now
         self._sent.move_to_end(key)
-        if len(self._sent) > MAX_TRACKED:
+        if len(self._sent) > MAX_JOURNAL_DEDUP_ENTRIES:
             self._sent.popitem(last=False)
         return True
 
 
-def _encode_field(name: str, value: bytes) -> bytes:
+def _encode_journal_field(name: str, value: bytes) -> bytes:
     """A field in journald's format. If the value has a line break, its length comes first, so that the rest is not read as another
     field.
     """
     if b"\n" in value:
-        return b"%b\n%b%b\n" % (name.encode(), _LENGTH.pack(len(value)), value)
+        return b"%b\n%b%b\n" % (name.encode(), _JOURNAL_FIELD_LENGTH_STRUCT.pack(len(value)), value)
     return b"%b=%b\n" % (name.encode(), value)

@@ -9,20 +9,20 @@ from contextlib import suppress
 
 # The size of the reserved space (bytes). It is enough for about 60,000 lines, so that somebody has time to notice that the disk is
 # full.
-RESERVE_BYTES = 16 * 1024 * 1024
+AUDIT_DISK_RESERVE_BYTES = 16 * 1024 * 1024
 # Release this much of the reserved space at a time (bytes). If the disk has less free space than this, it counts as full.
-RELEASE_BYTES = 65536
-_NO_SPACE = frozenset({errno.ENOSPC, errno.EDQUOT})
+RESERVE_RELEASE_STEP_BYTES = 65536
+_DISK_FULL_ERRNOS = frozenset({errno.ENOSPC, errno.EDQUOT})
 
 
-class ReservedFile:
+class LogFileWithReserve:
     """Appends lines to a file. A line is never divided between two files when logrotate moves the file.
 
     The reserved space is the file FILE.reserve. When the disk is full, this file gets smaller, and the log uses the space. So ssod
     can still log requests, and need not refuse them.
     """
 
-    def __init__(self, path: str, reserve: int = RESERVE_BYTES) -> None:
+    def __init__(self, path: str, reserve: int = AUDIT_DISK_RESERVE_BYTES) -> None:
         self._path = path
         self._descriptor = self._open()
         # Files that logrotate has moved. Their last lines may not be on the disk yet.
@@ -94,33 +94,33 @@ class ReservedFile:
             try:
                 return os.write(self._descriptor, content)
             except OSError as error:
-                if error.errno not in _NO_SPACE or not self._shrink_reserve():
+                if error.errno not in _DISK_FULL_ERRNOS or not self._shrink_reserve():
                     raise
 
-    def problem(self) -> OSError | None:
+    def find_write_error(self) -> OSError | None:
         """Why no lines can be written, now or soon. None means that there is no problem, and the reserved space is complete."""
-        if self._last_error is None or self._last_error.errno in _NO_SPACE:
+        if self._last_error is None or self._last_error.errno in _DISK_FULL_ERRNOS:
             space_error = self._refill_reserve()
-            if space_error is None or space_error.errno not in _NO_SPACE:
+            if space_error is None or space_error.errno not in _DISK_FULL_ERRNOS:
                 self._last_error = space_error
             return space_error
         return self._last_error
 
     @property
-    def may_fail(self) -> bool:
+    def may_next_write_fail(self) -> bool:
         """Whether the next line may fail, because the last one has failed, or because there is no space left."""
-        return self._last_error is not None or (self._reserved_bytes() == 0 and self._is_full())
+        return self._last_error is not None or (self._reserved_bytes() == 0 and self._is_disk_full())
 
     def _refill_reserve(self) -> OSError | None:
         """Why there is too little free space. If there is enough, refill the reserved space."""
         if self._reserve is None:
-            return OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)) if self._is_full() else None
+            return OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)) if self._is_disk_full() else None
         reserved = self._reserved_bytes()
-        if reserved == self._size and self._last_error is None and self._free_bytes() >= RELEASE_BYTES:
+        if reserved == self._size and self._last_error is None and self._free_bytes() >= RESERVE_RELEASE_STEP_BYTES:
             os.ftruncate(self._reserve, reserved)  # test the disk: this changes nothing, but blocks if the disk does not answer
             return None
         try:
-            os.posix_fallocate(self._reserve, 0, self._size + RELEASE_BYTES)
+            os.posix_fallocate(self._reserve, 0, self._size + RESERVE_RELEASE_STEP_BYTES)
             reserved = self._size
         except OSError as error:
             return error
@@ -128,7 +128,7 @@ class ReservedFile:
             os.ftruncate(self._reserve, reserved)
         return None
 
-    def _is_full(self) -> bool:
+    def _is_disk_full(self) -> bool:
         return self._free_bytes() == 0
 
     def _free_bytes(self) -> int:
@@ -142,7 +142,7 @@ class ReservedFile:
         """Release a part of the reserved space for the log. Returns False if nothing is left."""
         reserved = self._reserved_bytes()
         if self._reserve is not None and reserved > 0:
-            os.ftruncate(self._reserve, max(0, reserved - RELEASE_BYTES))
+            os.ftruncate(self._reserve, max(0, reserved - RESERVE_RELEASE_STEP_BYTES))
         return reserved > 0
 
     def close(self) -> None:

@@ -22,16 +22,16 @@ def main() -> NoReturn:
         # If the locale does not have a character, print an escape sequence. By default, Python does this only for standard error.
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
-        code = _dispatch(sys.argv[1:])
-        _flush(sys.__stdout__ or sys.stdout)
+        code = _run_command_line(sys.argv[1:])
+        _flush_ignoring_broken_pipe(sys.__stdout__ or sys.stdout)
     except OSError as error:
         if error.errno not in DISK_FULL_ERRNOS:
             raise
-        _discard(sys.__stdout__ or sys.stdout)
+        _discard_pending_output(sys.__stdout__ or sys.stdout)
         print(f"ssoctl: the output cannot be written: {error.strerror}", file=sys.stderr)
         print("  next: free some space; before you repeat a change, check whether it was made", file=sys.stderr)
         code = ExitCode.USAGE
-    _flush(sys.__stderr__ or sys.stderr)
+    _flush_ignoring_broken_pipe(sys.__stderr__ or sys.stderr)
     sys.exit(code)
 
 
@@ -42,22 +42,22 @@ def _open_missing_streams() -> None:
             setattr(sys, name, open(os.devnull, mode))  # noqa: SIM115  it stays open until the end
 
 
-def _dispatch(arguments: list[str]) -> int:
-    fast_command = fastpath.match_command(arguments)
+def _run_command_line(arguments: list[str]) -> int:
+    fast_command = fastpath.match_fast_command(arguments)
     if fast_command is not None:
-        return fastpath.run(*fast_command)
-    return nagios.run_as_plugin(_run_full_cli) if nagios.is_health_check(arguments) else _run_full_cli()
+        return fastpath.run_fast_command(*fast_command)
+    return nagios.run_as_nagios_plugin(_run_full_cli) if nagios.is_health_check_command(arguments) else _run_full_cli()
 
 
-def _flush(stream: TextIO) -> None:
+def _flush_ignoring_broken_pipe(stream: TextIO) -> None:
     """Flush the output. Ignore a reader that has ended, such as `head`. Otherwise, Python would print a traceback at exit."""
     try:
         stream.flush()
     except BrokenPipeError:
-        _discard(stream)
+        _discard_pending_output(stream)
 
 
-def _discard(stream: TextIO) -> None:
+def _discard_pending_output(stream: TextIO) -> None:
     """Send the output that Python has not written yet to /dev/null."""
     with suppress(OSError):
         os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())

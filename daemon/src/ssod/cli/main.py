@@ -14,19 +14,19 @@ from typer.core import TyperGroup
 
 from ssod import __version__
 from ssod.cli.common.errors import CliError
-from ssod.cli.common.exit_codes import DESCRIPTIONS, ExitCode
-from ssod.cli.common.output import echo, escape_line, print_error
-from ssod.cli.common.session import Session
-from ssod.cli.common.steps import StepLog
+from ssod.cli.common.exit_codes import EXIT_CODE_DESCRIPTIONS, ExitCode
+from ssod.cli.common.output import echo, escape_for_terminal, print_error
+from ssod.cli.common.session import CliSession
+from ssod.cli.common.steps import ChangeStepLog
 from ssod.cli.entsso import hints
 from ssod.cli.fast import fastpath
-from ssod.cli.fast.nagios import is_health_check, run_as_plugin
+from ssod.cli.fast.nagios import is_health_check_command, run_as_nagios_plugin
 
-EXIT_CODES_HELP = "\n".join(["Exit codes:", *(f"{code.value:>3}  {meaning}" for code, meaning in DESCRIPTIONS.items())])
+EXIT_CODES_HELP = "\n".join(["Exit codes:", *(f"{code.value:>3}  {meaning}" for code, meaning in EXIT_CODE_DESCRIPTIONS.items())])
 
 # The commands as `--help` lists them, the common ones first. Each has its module in this package, and the name of its function or
 # Typer object there. `ssoctl` loads only the command that it runs, because loading all of them takes longer than most commands.
-COMMAND_GROUPS = {
+COMMANDS_BY_HELP_PANEL = {
     "Daily use": {
         "status": ("server.status", "status"),
         "config": ("data.config", "app"),
@@ -62,14 +62,14 @@ COMMAND_GROUPS = {
         "openapi": ("server.openapi", "openapi"),
     },
 }
-COMMANDS = {name: location for group in COMMAND_GROUPS.values() for name, location in group.items()}
+COMMAND_LOCATIONS = {name: location for group in COMMANDS_BY_HELP_PANEL.values() for name, location in group.items()}
 
 
-class _OrderedGroup(TyperGroup):
+class _OrderedCommandGroup(TyperGroup):
     """Lists the commands in the order of COMMANDS. Typer would list those with subcommands last."""
 
     def list_commands(self, ctx: object) -> list[str]:
-        return [name for name in COMMANDS if name in self.commands]
+        return [name for name in COMMAND_LOCATIONS if name in self.commands]
 
 
 def _show_version(is_requested: bool) -> None:
@@ -96,15 +96,15 @@ def ssoctl(
       ssoctl exec billing prod -- ./report           run a program with its values
       ssoctl config --help                           explain a command
     """
-    steps: StepLog = context.obj
-    context.obj = Session(socket, steps)
+    steps: ChangeStepLog = context.obj
+    context.obj = CliSession(socket, steps)
 
 
 @cache
 def build_cli(*names: str) -> TyperGroup:
     app = typer.Typer(
         name="ssoctl",
-        cls=_OrderedGroup,
+        cls=_OrderedCommandGroup,
         callback=ssoctl,
         no_args_is_help=True,
         pretty_exceptions_enable=False,
@@ -112,10 +112,10 @@ def build_cli(*names: str) -> TyperGroup:
         context_settings={"help_option_names": ["-h", "--help"]},
     )
     for name in names:
-        module_name, attribute = COMMANDS[name]
+        module_name, attribute = COMMAND_LOCATIONS[name]
         module = import_module(f"ssod.cli.{module_name}")
         command = getattr(module, attribute)
-        panel = next(title for title, group in COMMAND_GROUPS.items() if name in group)
+        panel = next(title for title, group in COMMANDS_BY_HELP_PANEL.items() if name in group)
         if isinstance(command, typer.Typer):
             app.add_typer(command, name=name, rich_help_panel=panel)
         else:
@@ -125,14 +125,16 @@ def build_cli(*names: str) -> TyperGroup:
 
 def run(arguments: Sequence[str] | None = None) -> int:
     """Run one command, and return the exit code."""
-    steps = StepLog()
+    steps = ChangeStepLog()
     argv = sys.argv[1:] if arguments is None else list(arguments)
     _socket, words = fastpath.split_socket_option(argv)
-    needed = words[:1] if words and words[0] in COMMANDS else COMMANDS
-    if is_health_check(argv):
-        return run_as_plugin(lambda: build_cli(*needed).main(args=argv, prog_name="ssoctl", standalone_mode=False, obj=steps))
+    needed = words[:1] if words and words[0] in COMMAND_LOCATIONS else COMMAND_LOCATIONS
+    if is_health_check_command(argv):
+        return run_as_nagios_plugin(
+            lambda: build_cli(*needed).main(args=argv, prog_name="ssoctl", standalone_mode=False, obj=steps)
+        )
     try:
-        if hint := hints.find_hint(words, COMMANDS):
+        if hint := hints.find_entsso_command_hint(words, COMMAND_LOCATIONS):
             raise hint
         build_cli(*needed).main(args=argv, prog_name="ssoctl", obj=steps)
     except CliError as error:
@@ -151,7 +153,7 @@ def run(arguments: Sequence[str] | None = None) -> int:
     return ExitCode.OK
 
 
-def _report_interruption(steps: StepLog) -> None:
+def _report_interruption(steps: ChangeStepLog) -> None:
     print("\nssoctl: interrupted", file=sys.stderr)
-    for line in steps.summary():
-        print(f"  - {escape_line(line)}", file=sys.stderr)
+    for line in steps.interruption_report():
+        print(f"  - {escape_for_terminal(line)}", file=sys.stderr)

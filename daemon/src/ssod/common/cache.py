@@ -24,11 +24,11 @@ V = TypeVar("V")
 Key = tuple[str, tuple[str, ...]]
 
 # How much memory an entry takes besides its value, roughly: for the entry itself, and for each name in its key.
-ENTRY_BYTES = 500
-NAME_BYTES = 50
+CACHE_ENTRY_OVERHEAD_BYTES = 500
+CACHE_BYTES_PER_KEY_NAME = 50
 
 
-class _Entry(Generic[V]):
+class _CacheEntry(Generic[V]):
     """`exact`: the value is certainly current. `as_of`: if the entry is not exact, the last time at which it was."""
 
     __slots__ = ("as_of", "exact", "size", "value")
@@ -65,7 +65,7 @@ class Cache(Generic[V]):
         self._size = size
         self._limits = limits
         self._used_bytes = 0
-        self._entries: OrderedDict[Key, _Entry[V]] = OrderedDict()
+        self._entries: OrderedDict[Key, _CacheEntry[V]] = OrderedDict()
         self._keys_by_name: dict[tuple[str, str], set[Key]] = {}
         self._loads: dict[Key, asyncio.Task[V]] = {}
         feed.subscribe(self)
@@ -78,7 +78,7 @@ class Cache(Generic[V]):
         self._entries.move_to_end(key)
         return entry.value
 
-    async def read(self, key: Key, load: Callable[[], Awaitable[V]]) -> tuple[V, datetime | None]:
+    async def get_or_load(self, key: Key, load: Callable[[], Awaitable[V]]) -> tuple[V, datetime | None]:
         """Return the value. If the cache does not have it, `load` reads it from the database. If the database cannot be reached,
         also return when the cached value was last known to be current.
 
@@ -94,7 +94,7 @@ class Cache(Generic[V]):
         loading = self._loads.get(key)
         if loading is None:
             loading = self._loads[key] = asyncio.create_task(self._load(key, load))
-            loading.add_done_callback(_ignore_exception)
+            loading.add_done_callback(_ignore_task_exception)
         try:
             return await asyncio.shield(loading), None
         except DatabaseUnavailable:
@@ -122,12 +122,12 @@ class Cache(Generic[V]):
 
     def _store(self, key: Key, value: V) -> None:
         self._drop(key)
-        self._entries[key] = _Entry(value, 0, self._clock.now().utc, is_fresh=self._feed.is_connected)
+        self._entries[key] = _CacheEntry(value, 0, self._clock.now().utc, is_fresh=self._feed.is_connected)
         for name in key[1]:
             self._keys_by_name.setdefault((key[0], name), set()).add(key)
-        self.grow(key, ENTRY_BYTES + NAME_BYTES * len(key[1]) + self._size(value))
+        self.add_entry_bytes(key, CACHE_ENTRY_OVERHEAD_BYTES + CACHE_BYTES_PER_KEY_NAME * len(key[1]) + self._size(value))
 
-    def grow(self, key: Key, size: int) -> None:
+    def add_entry_bytes(self, key: Key, size: int) -> None:
         entry = self._entries[key]
         entry.size += size
         self._used_bytes += size
@@ -151,13 +151,13 @@ class Cache(Generic[V]):
         """Drop the values that this change is about, so that `ssod` never answers with them while the database is lost."""
         if change.kind != self._kind:
             return
-        for key in [key for key in self._loads if _affects(change, key)]:
+        for key in [key for key in self._loads if _change_affects_key(change, key)]:
             del self._loads[key]
         if change.name:
             applications = (change.application, "")
             affected = [key for application in applications for key in self._keys_by_name.get((application, change.name), ())]
         else:
-            affected = [key for key in self._entries if _affects(change, key)]
+            affected = [key for key in self._entries if _change_affects_key(change, key)]
         for key in affected:
             self._drop(key)
 
@@ -173,12 +173,12 @@ class Cache(Generic[V]):
                 entry.exact, entry.as_of = False, now
 
 
-def _affects(change: Change, key: Key) -> bool:
+def _change_affects_key(change: Change, key: Key) -> bool:
     application, names = key
     return (application in ("", change.application) or not change.application) and (not change.name or change.name in names)
 
 
-def _ignore_exception(task: asyncio.Task[object]) -> None:
+def _ignore_task_exception(task: asyncio.Task[object]) -> None:
     """Keep asyncio from logging the exception of a load if no reader waits for it any more."""
     if not task.cancelled():
         task.exception()

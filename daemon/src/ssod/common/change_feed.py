@@ -13,10 +13,10 @@ from typing import NamedTuple, Protocol
 from ssod.db.changes import Change
 
 # A client that has missed more changes than this must read everything again.
-MAX_HISTORY = 10_000
+MAX_CHANGES_IN_HISTORY = 10_000
 
 
-class Subscriber(Protocol):
+class ChangeSubscriber(Protocol):
     """A cache of values from the database. The feed tells it what has changed."""
 
     def invalidate(self, change: Change) -> None:
@@ -48,8 +48,8 @@ class ChangeFeed:
         """
         self._new_session_id = new_session_id
         self._session = new_session_id()
-        self._history: deque[Change] = deque(maxlen=MAX_HISTORY)
-        self._subscribers: list[Subscriber] = []
+        self._history: deque[Change] = deque(maxlen=MAX_CHANGES_IN_HISTORY)
+        self._subscribers: list[ChangeSubscriber] = []
         self._waiters: dict[str, set[asyncio.Future[None]]] = {}
         self._number = 0
         self._closed = False
@@ -57,7 +57,7 @@ class ChangeFeed:
         # This number rises with each change. Data that was read at a lower number may be outdated.
         self.generation = 0
 
-    def subscribe(self, subscriber: Subscriber) -> None:
+    def subscribe(self, subscriber: ChangeSubscriber) -> None:
         self._subscribers.append(subscriber)
 
     def mark_connected(self) -> None:

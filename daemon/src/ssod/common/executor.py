@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 # The time limit. All limits of the database driver are shorter (db/engine.py). So a call takes this long only if a host is
 # frozen, or if no thread is free.
-DEFAULT_TIMEOUT = 10.0
+BLOCKING_CALL_TIMEOUT = 10.0
 
 
 def database_timeout_error(seconds: float) -> SsodError | OSError:
@@ -39,7 +39,7 @@ class BlockingExecutor:
     def __init__(
         self,
         threads: int = 4,
-        timeout: float = DEFAULT_TIMEOUT,
+        timeout: float = BLOCKING_CALL_TIMEOUT,
         timeout_error: Callable[[float], SsodError | OSError] = database_timeout_error,
         on_slow: Callable[[], None] = lambda: None,
     ) -> None:
@@ -52,7 +52,7 @@ class BlockingExecutor:
         self._pool = ThreadPoolExecutor(threads, thread_name_prefix="ssod-blocking")
 
     async def __call__(self, function: Callable[..., T], *arguments: object, **keywords: object) -> T:
-        await audit_barrier.wait_written()
+        await audit_barrier.wait_for_audit_lines()
         loop = asyncio.get_running_loop()
         started = loop.time()
         slow_timer = loop.call_later(self._timeout / 5, self._on_slow)

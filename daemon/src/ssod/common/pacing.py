@@ -2,10 +2,12 @@
 
 import asyncio
 
-YIELD_EVERY = 50
+ITEMS_PER_EVENT_LOOP_YIELD = 50
 
 
 async def yield_periodically(index: int) -> None:
-    """Call this for each item of a loop that encrypts or decrypts. It lets other requests run after every YIELD_EVERY items."""
-    if index % YIELD_EVERY == YIELD_EVERY - 1:
+    """Call this for each item of a loop that encrypts or decrypts. It lets other requests run after every
+    ITEMS_PER_EVENT_LOOP_YIELD items.
+    """
+    if index % ITEMS_PER_EVENT_LOOP_YIELD == ITEMS_PER_EVENT_LOOP_YIELD - 1:
         await asyncio.sleep(0)

@@ -5,16 +5,16 @@ from __future__ import annotations
 from typing import NamedTuple, Protocol
 
 from ssod.core.access import Caller
-from ssod.core.audit import AuditLine, AuditProblem, Head
+from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant
 from ssod.db.records import ServerRecord
-from ssod.schemas.master import ManagedBy
+from ssod.schemas.master import MastershipManagedBy
 from ssod.schemas.peers import PeerLook
 
 # How long a health check waits for the database or for the disk (seconds).
-CHECK_TIMEOUT = 0.8
+HEALTH_CHECK_TIMEOUT = 0.8
 
 
 class Clock(Protocol):
@@ -37,18 +37,18 @@ class AuditRecorder(Protocol):
         """Write a line. It is in the file before the request continues (system/audit_barrier.py). Raises AuditUnavailable."""
 
 
-class Audit(Protocol):
+class AuditLogStatus(Protocol):
     """The state of the audit log."""
 
     @property
     def problem(self) -> AuditProblem | None:
         """What is wrong with the log, or None."""
 
-    async def check(self) -> bool:
+    async def check_writable(self) -> bool:
         """Check the log now, and update `problem`. Returns False if the disk has not answered within a second."""
 
     @property
-    def head(self) -> Head:
+    def head(self) -> AuditLogHead:
         """The number and chain of the last line."""
 
     @property
@@ -56,10 +56,10 @@ class Audit(Protocol):
         """The last lines that are kept in memory, oldest first."""
 
     @property
-    def last_checkpoint(self) -> Head | None:
+    def last_checkpoint(self) -> AuditLogHead | None:
         """The last line that is certainly on the disk. None if this has not been checked yet."""
 
-    async def verify_head(self, known: Head, source: str) -> str | None:
+    async def verify_head(self, known: AuditLogHead, source: str) -> str | None:
         """Check that the log still has the line `known`, which `source` (for example the database) has recorded. If lines are
         missing, write that to the log, and return a message. Raises OSError.
         """
@@ -71,7 +71,7 @@ class Mandate(Protocol):
     """
 
     @property
-    def managed_by(self) -> ManagedBy: ...
+    def managed_by(self) -> MastershipManagedBy: ...
 
     def is_granted(self) -> bool:
         """Whether this server has the permission now. This is called often, so it must not block."""
@@ -80,7 +80,7 @@ class Mandate(Protocol):
         """A sentence that says why there is no permission."""
 
 
-class NoticeResult(NamedTuple):
+class MasterNoticeResult(NamedTuple):
     """A server's answer to a notice. `detail` says why it is not attached. Earlier versions do not send `held_key_ids`."""
 
     name: str
@@ -117,7 +117,7 @@ class Peers(Protocol):
     async def fetch_keyring(self, master: ServerRecord, etag: str | None, wait: float) -> KeyringResponse:
         """Ask the master for the keyring. Raises PeerFailed."""
 
-    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> NoticeResult: ...
+    async def notify(self, server: ServerRecord, master: str, epoch: int, timeout: float) -> MasterNoticeResult: ...
 
     async def get_status(self, server: ServerRecord, timeout: float, *, selftest: bool) -> PeerLook:
         """Ask another server for its state. Raises PeerFailed."""
@@ -142,9 +142,9 @@ class PeerTooOld(PeerFailed):
     """The other server runs an earlier version that does not have this request."""
 
 
-class PeerRefused(PeerFailed):
+class PeerRefusedAsRevoked(PeerFailed):
     """The other server says that this server's certificate is revoked."""
 
 
-class DeliveryFailed(Exception):
+class AlertDeliveryFailed(Exception):
     """A notification about an event was not delivered. The message says why."""

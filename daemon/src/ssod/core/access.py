@@ -29,41 +29,41 @@ ENVIRONMENT_ROLES = {
     "sso_auditor": Role.SSO_AUDITOR,
 }
 
-_ADMIN = frozenset({Role.SSO_ADMINISTRATOR})
-_AFFILIATE = _ADMIN | {Role.SSO_AFFILIATE_ADMINISTRATOR}
-_APP_ADMIN = _AFFILIATE | {Role.APPLICATION_ADMINISTRATOR}
-_APP_USER = _APP_ADMIN | {Role.APPLICATION_USER}
-_APP_USER_ONLY = frozenset({Role.APPLICATION_USER})
-_AUDITOR = frozenset({Role.SSO_AUDITOR})
+_SSO_ADMIN_ROLES = frozenset({Role.SSO_ADMINISTRATOR})
+_AFFILIATE_ADMIN_OR_HIGHER = _SSO_ADMIN_ROLES | {Role.SSO_AFFILIATE_ADMINISTRATOR}
+_APP_ADMIN_OR_HIGHER = _AFFILIATE_ADMIN_OR_HIGHER | {Role.APPLICATION_ADMINISTRATOR}
+_APP_USER_OR_HIGHER = _APP_ADMIN_OR_HIGHER | {Role.APPLICATION_USER}
+_APP_USER_ROLE_ONLY = frozenset({Role.APPLICATION_USER})
+_AUDITOR_ROLES = frozenset({Role.SSO_AUDITOR})
 
 # docs/guide/access-control.md shows the same table.
-RIGHTS: dict[str, frozenset[Role]] = {
-    "encrypt": _APP_USER,
-    "decrypt": _APP_USER,
-    "list configuration": _APP_USER | _AUDITOR,
-    "read configuration": _APP_USER,
-    "reveal configuration": _APP_USER,
-    "change configuration": _APP_ADMIN,
-    "read application": _APP_USER | _AUDITOR,
-    "change application": _AFFILIATE,
-    "change application users": _APP_ADMIN,
-    "list mappings": _APP_ADMIN | _AUDITOR,
-    "read mapping": _APP_ADMIN | _AUDITOR,
-    "manage mappings": _APP_ADMIN,
-    "manage own mapping": _APP_USER_ONLY,
-    "look up own credentials": _APP_USER_ONLY,
-    "issue ticket": _APP_USER_ONLY,
-    "redeem ticket": _APP_ADMIN,
-    "manage unit credentials": _APP_ADMIN,
-    "read roles": _AFFILIATE | _AUDITOR,
-    "manage roles": _ADMIN,
-    "enable SSO": _ADMIN,
-    "read audit": _ADMIN | _AUDITOR,
-    "export store": _ADMIN,
-    "import store": _ADMIN,
-    "manage secret": _ADMIN,
-    "manage master": _ADMIN,
-    "manage servers": _ADMIN,
+ROLES_BY_RIGHT: dict[str, frozenset[Role]] = {
+    "encrypt": _APP_USER_OR_HIGHER,
+    "decrypt": _APP_USER_OR_HIGHER,
+    "list configuration": _APP_USER_OR_HIGHER | _AUDITOR_ROLES,
+    "read configuration": _APP_USER_OR_HIGHER,
+    "reveal configuration": _APP_USER_OR_HIGHER,
+    "change configuration": _APP_ADMIN_OR_HIGHER,
+    "read application": _APP_USER_OR_HIGHER | _AUDITOR_ROLES,
+    "change application": _AFFILIATE_ADMIN_OR_HIGHER,
+    "change application users": _APP_ADMIN_OR_HIGHER,
+    "list mappings": _APP_ADMIN_OR_HIGHER | _AUDITOR_ROLES,
+    "read mapping": _APP_ADMIN_OR_HIGHER | _AUDITOR_ROLES,
+    "manage mappings": _APP_ADMIN_OR_HIGHER,
+    "manage own mapping": _APP_USER_ROLE_ONLY,
+    "look up own credentials": _APP_USER_ROLE_ONLY,
+    "issue ticket": _APP_USER_ROLE_ONLY,
+    "redeem ticket": _APP_ADMIN_OR_HIGHER,
+    "manage unit credentials": _APP_ADMIN_OR_HIGHER,
+    "read roles": _AFFILIATE_ADMIN_OR_HIGHER | _AUDITOR_ROLES,
+    "manage roles": _SSO_ADMIN_ROLES,
+    "enable SSO": _SSO_ADMIN_ROLES,
+    "read audit": _SSO_ADMIN_ROLES | _AUDITOR_ROLES,
+    "export store": _SSO_ADMIN_ROLES,
+    "import store": _SSO_ADMIN_ROLES,
+    "manage secret": _SSO_ADMIN_ROLES,
+    "manage master": _SSO_ADMIN_ROLES,
+    "manage servers": _SSO_ADMIN_ROLES,
 }
 
 
@@ -78,7 +78,7 @@ class Caller:
 
 
 @dataclass(frozen=True, slots=True)
-class Grants:
+class RoleGrants:
     """The members of each environment-wide role, as principals such as `group:admins`."""
 
     sso_administrators: frozenset[str] = frozenset()
@@ -86,17 +86,17 @@ class Grants:
     sso_auditors: frozenset[str] = frozenset()
 
     @classmethod
-    def from_members(cls, members: Mapping[str, Iterable[str]]) -> Grants:
+    def from_members(cls, members: Mapping[str, Iterable[str]]) -> RoleGrants:
         """Create the grants from a mapping of role names to principals. Unknown role names are ignored."""
         return cls(*(frozenset(members.get(name, ())) for name in ENVIRONMENT_ROLES))
 
-    def members(self) -> dict[str, frozenset[str]]:
+    def members_by_role(self) -> dict[str, frozenset[str]]:
         return dict(
             zip(ENVIRONMENT_ROLES, (self.sso_administrators, self.sso_affiliate_administrators, self.sso_auditors), strict=True)
         )
 
-    def __or__(self, other: Grants) -> Grants:
-        return Grants(
+    def __or__(self, other: RoleGrants) -> RoleGrants:
+        return RoleGrants(
             self.sso_administrators | other.sso_administrators,
             self.sso_affiliate_administrators | other.sso_affiliate_administrators,
             self.sso_auditors | other.sso_auditors,
@@ -140,7 +140,7 @@ def normalize_principal(principal: str) -> str:
     return principal.lower() if principal.startswith("certificate:") else principal
 
 
-def _is_member(caller: Caller, granted: Collection[str]) -> bool:
+def _is_role_member(caller: Caller, granted: Collection[str]) -> bool:
     if not granted:
         return False
     if not caller.principals.isdisjoint(granted):
@@ -152,26 +152,26 @@ def _is_member(caller: Caller, granted: Collection[str]) -> bool:
 
 
 def effective_roles(
-    caller: Caller, grants: Grants, administrators: Collection[str] = (), users: Collection[str] = ()
+    caller: Caller, grants: RoleGrants, administrators: Collection[str] = (), users: Collection[str] = ()
 ) -> frozenset[Role]:
     """The caller's environment-wide roles, and the caller's roles in an application with these `administrators` and `users`."""
     caller_roles = set()
-    if _is_member(caller, grants.sso_administrators):
+    if _is_role_member(caller, grants.sso_administrators):
         caller_roles.add(Role.SSO_ADMINISTRATOR)
-    if _is_member(caller, grants.sso_affiliate_administrators):
+    if _is_role_member(caller, grants.sso_affiliate_administrators):
         caller_roles.add(Role.SSO_AFFILIATE_ADMINISTRATOR)
-    if _is_member(caller, grants.sso_auditors):
+    if _is_role_member(caller, grants.sso_auditors):
         caller_roles.add(Role.SSO_AUDITOR)
-    if _is_member(caller, administrators):
+    if _is_role_member(caller, administrators):
         caller_roles.add(Role.APPLICATION_ADMINISTRATOR)
-    if _is_member(caller, users):
+    if _is_role_member(caller, users):
         caller_roles.add(Role.APPLICATION_USER)
     return frozenset(caller_roles)
 
 
 def require_right(right: str, caller: Caller, caller_roles: frozenset[Role], subject: str = "") -> None:
     """Raises Forbidden unless one of the roles in `caller_roles` has the right. The message names the roles that do."""
-    allowed = RIGHTS[right]
+    allowed = ROLES_BY_RIGHT[right]
     if caller_roles & allowed:
         return
     needed = ", ".join(role for role in Role if role in allowed)

@@ -5,7 +5,7 @@ A line is one JSON object: the fields of AuditLine, followed by `chain`. `chain`
 chain and every byte of this line before `,"chain":`.
 
 An attacker could change a line, and compute all later hashes again. Only an anchor shows this: an earlier copy of the last line's
-number and hash (`Head`), stored where the attacker cannot write.
+number and hash (`AuditLogHead`), stored where the attacker cannot write.
 """
 
 from __future__ import annotations
@@ -17,32 +17,32 @@ from typing import Annotated, NamedTuple
 
 import msgspec
 
-from ssod.errors import DECODE_ERRORS
+from ssod.errors import MSGSPEC_DECODE_ERRORS
 
-Sequence = Annotated[int, msgspec.Meta(ge=0, le=2**53)]
-Chain = Annotated[str, msgspec.Meta(pattern=r"^[0-9a-f]{64}\Z")]
+AuditLineNumber = Annotated[int, msgspec.Meta(ge=0, le=2**53)]
+AuditChainHash = Annotated[str, msgspec.Meta(pattern=r"^[0-9a-f]{64}\Z")]
 
 # If a line is out of place, search this many earlier lines for its right place.
-RECENT_LINES = 10_000
+MAX_REMEMBERED_AUDIT_LINES = 10_000
 # The act of the line that ssod writes when it finds that lines of the log are missing.
-LOG_CUT_ACTION = "audit log was cut"
+AUDIT_ACTION_LOG_CUT = "audit log was cut"
 # If the end of the log is missing, the subject of a CUT line ends with the number of the last missing line.
-_LAST_MISSING_LINE = re.compile(r" knows of line ([0-9]+)\Z")
+_LAST_MISSING_LINE_PATTERN = re.compile(r" knows of line ([0-9]+)\Z")
 # The act of the line that ssod writes when it has removed an incomplete line, for example after a power cut.
-LOG_TORN_ACTION = "audit log was torn"
+AUDIT_ACTION_LOG_TORN = "audit log was torn"
 
-_TAIL = re.compile(rb',"chain":"([0-9a-f]{64})"}')
-_TAIL_BYTES = len(b',"chain":""}') + 64
+_CHAIN_FIELD_PATTERN = re.compile(rb',"chain":"([0-9a-f]{64})"}')
+_CHAIN_FIELD_BYTES = len(b',"chain":""}') + 64
 
 
-class Head(NamedTuple):
+class AuditLogHead(NamedTuple):
     """The last line of a log: its number, counted from 1, and its chain."""
 
-    sequence: Sequence
-    chain: Chain
+    sequence: AuditLineNumber
+    chain: AuditChainHash
 
 
-EMPTY_HEAD = Head(0, "0" * 64)
+EMPTY_AUDIT_LOG_HEAD = AuditLogHead(0, "0" * 64)
 
 
 class AuditProblem(NamedTuple):
@@ -61,7 +61,7 @@ class AuditLine(msgspec.Struct, omit_defaults=True, forbid_unknown_fields=True):
     if the previous file is gone.
     """
 
-    sequence: Sequence
+    sequence: AuditLineNumber
     time: int
     tracking_id: str
     caller: str
@@ -72,7 +72,7 @@ class AuditLine(msgspec.Struct, omit_defaults=True, forbid_unknown_fields=True):
     after: str = ""
 
 
-class ChainedLine(NamedTuple):
+class ChainedAuditLine(NamedTuple):
     """A line that was read. `hashed_bytes` are the bytes of the line that its chain covers."""
 
     line: AuditLine
@@ -80,64 +80,64 @@ class ChainedLine(NamedTuple):
     chain: str
 
     @property
-    def head(self) -> Head:
-        return Head(self.line.sequence, self.chain)
+    def head(self) -> AuditLogHead:
+        return AuditLogHead(self.line.sequence, self.chain)
 
-    def follows(self, chain: str) -> bool:
-        return chain_hash(chain, self.hashed_bytes) == self.chain
+    def follows_chain_hash(self, chain: str) -> bool:
+        return audit_chain_hash(chain, self.hashed_bytes) == self.chain
 
 
 _encode = msgspec.json.Encoder().encode
 _decode = msgspec.json.Decoder(AuditLine).decode
 
 
-def chain_hash(before: str, hashed_bytes: bytes) -> str:
+def audit_chain_hash(before: str, hashed_bytes: bytes) -> str:
     return hashlib.sha256(before.encode() + hashed_bytes).hexdigest()
 
 
-def encode_line(line: AuditLine, before: str) -> tuple[bytes, str]:
+def encode_audit_line(line: AuditLine, before: str) -> tuple[bytes, str]:
     hashed_bytes = _encode(line)[:-1]
-    chain = chain_hash(before, hashed_bytes)
+    chain = audit_chain_hash(before, hashed_bytes)
     return b'%b,"chain":"%b"}\n' % (hashed_bytes, chain.encode()), chain
 
 
-def parse_line(raw: bytes) -> ChainedLine | None:
+def parse_audit_line(raw: bytes) -> ChainedAuditLine | None:
     """Parse a line without its line end. None if ssod did not write it."""
-    tail = _TAIL.fullmatch(raw, max(0, len(raw) - _TAIL_BYTES))
+    tail = _CHAIN_FIELD_PATTERN.fullmatch(raw, max(0, len(raw) - _CHAIN_FIELD_BYTES))
     if tail is None:
         return None
     hashed_bytes = raw[: tail.start()]
     try:
         line = _decode(hashed_bytes + b"}")
-    except DECODE_ERRORS:
+    except MSGSPEC_DECODE_ERRORS:
         return None
-    return ChainedLine(line, hashed_bytes, tail[1].decode())
+    return ChainedAuditLine(line, hashed_bytes, tail[1].decode())
 
 
-class ChainVerifier:
-    def __init__(self, anchors: dict[str, Head]) -> None:
+class AuditChainVerifier:
+    def __init__(self, anchors: dict[str, AuditLogHead]) -> None:
         self._anchors = anchors
         self._anchors_by_sequence: dict[int, list[str]] = {}
         for name, anchor in anchors.items():
             self._anchors_by_sequence.setdefault(anchor.sequence, []).append(name)
         self._recent: OrderedDict[int, tuple[str, str]] = OrderedDict()
-        self._head: Head | None = None
+        self._head: AuditLogHead | None = None
         self._expected_chain = self._location = ""
         self.first_sequence: int | None = None
         self.line_count = 0
 
     @property
-    def head(self) -> Head:
-        return self._head or EMPTY_HEAD
+    def head(self) -> AuditLogHead:
+        return self._head or EMPTY_AUDIT_LOG_HEAD
 
     def check_line(self, location: str, raw: bytes) -> list[str]:
         """A sentence for each mistake in this line. `location` is the name of the line in these sentences."""
         self.line_count += 1
-        entry = parse_line(raw)
+        entry = parse_audit_line(raw)
         if entry is None:
             return [f"{location}: this line was not written by ssod"]
-        problems = self._check_position(location, entry)
-        if entry.line.act == LOG_CUT_ACTION and (problems or not self._is_gap_restored(entry.line)):
+        problems = self._check_line_order(location, entry)
+        if entry.line.act == AUDIT_ACTION_LOG_CUT and (problems or not self._is_gap_restored(entry.line)):
             problems.append(f"{location}: ssod found lines missing: {entry.line.subject}")
         problems += [
             f"{location}: {name} has another chain value for this line: the log was rewritten, from this line on or earlier"
@@ -146,36 +146,38 @@ class ChainVerifier:
         ]
         # Compute the chain that this line should have. If somebody has edited only the `chain` field of this line, the next line
         # still matches the computed chain.
-        self._expected_chain = chain_hash(self.head.chain, entry.hashed_bytes)
+        self._expected_chain = audit_chain_hash(self.head.chain, entry.hashed_bytes)
         self._head, self._location = entry.head, location
         self._recent[entry.line.sequence] = (entry.chain, location)
-        if len(self._recent) > RECENT_LINES:
+        if len(self._recent) > MAX_REMEMBERED_AUDIT_LINES:
             self._recent.popitem(last=False)
         return problems
 
     def _is_gap_restored(self, cut: AuditLine) -> bool:
         """Whether the missing lines that `cut` reports are in the log again, right before `cut`."""
-        match = _LAST_MISSING_LINE.search(cut.subject)
+        match = _LAST_MISSING_LINE_PATTERN.search(cut.subject)
         return self._head is not None and match is not None and int(match[1]) == self._head.sequence
 
-    def _check_position(self, location: str, entry: ChainedLine) -> list[str]:
+    def _check_line_order(self, location: str, entry: ChainedAuditLine) -> list[str]:
         sequence, before = entry.line.sequence, self._head
         if before is None:
             self.first_sequence = sequence
-            chain = EMPTY_HEAD.chain if sequence == 1 else entry.line.after
-            return [f"{location}: this line was edited"] if chain and not entry.follows(chain) else []
-        if sequence == before.sequence + 1 and (entry.follows(before.chain) or entry.follows(self._expected_chain)):
+            chain = EMPTY_AUDIT_LOG_HEAD.chain if sequence == 1 else entry.line.after
+            return [f"{location}: this line was edited"] if chain and not entry.follows_chain_hash(chain) else []
+        if sequence == before.sequence + 1 and (
+            entry.follows_chain_hash(before.chain) or entry.follows_chain_hash(self._expected_chain)
+        ):
             return []
         chain, other = self._recent.get(sequence - 1, ("", ""))
-        if other != self._location and entry.follows(chain):
+        if other != self._location and entry.follows_chain_hash(chain):
             return [f"{location}: this line belongs right after {other}: the lines in between were inserted or moved"]
         if sequence == before.sequence + 1:
             return [f"{location}: this line was edited"]
         if sequence > before.sequence:
-            return [f"{location}: before it {_format_line_range(before.sequence + 1, sequence - 1)} missing"]
+            return [f"{location}: before it {_format_missing_line_range(before.sequence + 1, sequence - 1)} missing"]
         return [f"{location}: line {sequence} comes after line {before.sequence}: it was inserted or moved"]
 
-    def check_end(self) -> list[str]:
+    def check_end_against_anchors(self) -> list[str]:
         return [
             f"the end is missing: {name} knows of line {anchor.sequence}, and the log ends with line {self.head.sequence}"
             for name, anchor in self._anchors.items()
@@ -183,5 +185,5 @@ class ChainVerifier:
         ]
 
 
-def _format_line_range(first: int, last: int) -> str:
+def _format_missing_line_range(first: int, last: int) -> str:
     return f"line {first} is" if first == last else f"lines {first} to {last} are"

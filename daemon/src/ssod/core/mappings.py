@@ -8,12 +8,12 @@ import re
 from collections.abc import Collection, Iterable
 
 from ssod.core.access import Caller, check_principal, has_control_character, normalize_principal, reject_joined_principals
-from ssod.core.limits import PRINCIPAL_CHARACTERS
+from ssod.core.limits import MAX_MAPPING_PRINCIPAL_LENGTH
 from ssod.core.text import has_curly_quotes, has_invisible_character
 from ssod.errors import InvalidValue
 
 # The kinds of principals that each type of application maps. Applications of other types have no mappings.
-PRINCIPAL_KINDS = {
+PRINCIPAL_KINDS_BY_APP_TYPE = {
     "individual": ("user", "certificate"),
     "group": ("group", "user", "certificate"),
     "host_group": ("certificate", "group", "user"),
@@ -21,29 +21,29 @@ PRINCIPAL_KINDS = {
 
 # Spaces and invisible characters at the beginning or end of a text. People copy them together with a name, from a web page or a
 # Windows dialog.
-_SURROUNDING_SPACE = re.compile(r"\A[\s{0}]+|[\s{0}]+\Z".format("\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"))
+_SURROUNDING_SPACE_PATTERN = re.compile(r"\A[\s{0}]+|[\s{0}]+\Z".format("\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"))
 
 
 def supports_mappings(kind: str) -> bool:
-    return kind in PRINCIPAL_KINDS
+    return kind in PRINCIPAL_KINDS_BY_APP_TYPE
 
 
-def has_unique_accounts(kind: str) -> bool:
+def requires_unique_external_ids(kind: str) -> bool:
     """Whether an external account may belong to only one principal."""
     return kind == "individual"
 
 
-def strip_account(external_id: str) -> str:
-    return _SURROUNDING_SPACE.sub("", external_id)
+def strip_surrounding_space(external_id: str) -> str:
+    return _SURROUNDING_SPACE_PATTERN.sub("", external_id)
 
 
-def has_paste_error(value: str) -> bool:
+def has_copy_paste_error(value: str) -> bool:
     """Whether a value has a typical copying error: a space at its beginning or end, curly quotes around it, an invisible character,
     or a line end after its only line. If a value has several lines, like a private key, it may end with a line end.
     """
     lines = value.rstrip("\r\n")
     text = lines if "\n" in lines else value
-    return strip_account(text) != text or has_invisible_character(text) or has_curly_quotes(text)
+    return strip_surrounding_space(text) != text or has_invisible_character(text) or has_curly_quotes(text)
 
 
 def mapping_problem(
@@ -54,7 +54,7 @@ def mapping_problem(
 
     A new mapping has stricter rules than a stored one.
     """
-    if kind not in PRINCIPAL_KINDS:
+    if kind not in PRINCIPAL_KINDS_BY_APP_TYPE:
         return f"an application of type {kind} keeps no mappings"
     try:
         check_principal(principal)
@@ -62,15 +62,15 @@ def mapping_problem(
             reject_joined_principals([principal])
     except InvalidValue as error:
         return f"{error.detail}: {error.next_step}"
-    if len(principal) > PRINCIPAL_CHARACTERS:
-        return f"it is longer than {PRINCIPAL_CHARACTERS} characters"
-    if principal.partition(":")[0] not in PRINCIPAL_KINDS[kind]:
-        return f"an application of type {kind} maps {' and '.join(f'{each}:NAME' for each in PRINCIPAL_KINDS[kind])}"
+    if len(principal) > MAX_MAPPING_PRINCIPAL_LENGTH:
+        return f"it is longer than {MAX_MAPPING_PRINCIPAL_LENGTH} characters"
+    if principal.partition(":")[0] not in PRINCIPAL_KINDS_BY_APP_TYPE[kind]:
+        return f"an application of type {kind} maps {' and '.join(f'{each}:NAME' for each in PRINCIPAL_KINDS_BY_APP_TYPE[kind])}"
     unknown = sorted(set(given_fields) - set(fields))
     return f"the application has no field {', '.join(unknown)}" if unknown else None
 
 
-def account_problem(external_id: str | None, stored: str | None) -> str | None:
+def external_id_problem(external_id: str | None, stored: str | None) -> str | None:
     """Why a mapping cannot have this external account, or None. The stored account is always allowed, because an earlier version
     may have accepted it.
     """
@@ -81,7 +81,7 @@ def account_problem(external_id: str | None, stored: str | None) -> str | None:
     return None
 
 
-def lookup_principals(kind: str, caller: Caller, server: str) -> frozenset[str]:
+def principals_for_mapping_lookup(kind: str, caller: Caller, server: str) -> frozenset[str]:
     """The principals whose mappings may apply to this caller. If the application has the type `host_group` and the caller is a
     Unix user, these include `server`, the host on which the caller runs.
 

@@ -9,13 +9,13 @@ from typing import Final
 import msgspec
 
 from ssod.core.access import Caller
-from ssod.core.crypto.envelope import Place
-from ssod.errors import DECODE_ERRORS, TicketRejected
+from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.errors import MSGSPEC_DECODE_ERRORS, TicketRejected
 
-TEXT_PREFIX: Final = "hft1."
-ID_BYTES: Final = 16
+TICKET_PREFIX: Final = "hft1."
+TICKET_ID_BYTES: Final = 16
 # A ticket may be from this far in the future, because the clocks of two servers can differ (seconds).
-MAX_CLOCK_SKEW: Final = 5
+MAX_TICKET_CLOCK_SKEW_SECONDS: Final = 5
 
 
 class Ticket(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -37,26 +37,26 @@ _encode = msgspec.json.Encoder().encode
 _decoder = msgspec.json.Decoder(Ticket)
 
 
-def ticket_place(application: str) -> Place:
-    return Place(application, "ticket", "", "")
+def ticket_ciphertext_place(application: str) -> CiphertextPlace:
+    return CiphertextPlace(application, "ticket", "", "")
 
 
-def encode(ticket: Ticket) -> bytes:
+def encode_ticket(ticket: Ticket) -> bytes:
     return _encode(ticket)
 
 
-def decode(plaintext: bytes) -> Ticket:
+def decode_ticket(plaintext: bytes) -> Ticket:
     """Read a decrypted ticket. Raises TicketRejected if it has another format version."""
     try:
         ticket = _decoder.decode(plaintext)
-    except DECODE_ERRORS:
+    except MSGSPEC_DECODE_ERRORS:
         raise TicketRejected("the ticket was made by another version") from None
-    if len(ticket.id) != ID_BYTES:
+    if len(ticket.id) != TICKET_ID_BYTES:
         raise TicketRejected("the ticket was made by another version")
     return ticket
 
 
-def validate(ticket: Ticket, now: float, sender: str | None, *, validated: bool) -> None:
+def validate_ticket(ticket: Ticket, now: float, sender: str | None, *, validated: bool) -> None:
     """Raises TicketRejected if the ticket is not valid `now`, or was not issued to `sender`.
 
     `validated` is the application's flag `tickets_validated`. If it is false, `sender` may be None. Then the tickets of all users
@@ -67,7 +67,7 @@ def validate(ticket: Ticket, now: float, sender: str | None, *, validated: bool)
             f"the ticket has expired, {now - ticket.expires_at:.0f} s ago",
             next_step="issue a new one; if it was new, compare the clocks of the servers",
         )
-    if ticket.issued_at > now + MAX_CLOCK_SKEW:
+    if ticket.issued_at > now + MAX_TICKET_CLOCK_SKEW_SECONDS:
         raise TicketRejected(
             f"the ticket is not yet valid: it was issued {ticket.issued_at - now:.0f} s in the future",
             next_step="compare the clocks of the servers",

@@ -11,7 +11,7 @@ from enum import EnumType
 from typing import Literal, get_args, get_origin, get_type_hints
 
 # For each type, by its name in msgspec: the word for people, and how to write such a value.
-TYPE_HINTS = {
+TYPE_WORDS_AND_ADVICE = {
     "str": ("text", 'put it in quotes, such as "5432"'),
     "int": ("a whole number", "write digits, without quotes"),
     "float": ("a number", "write digits, without quotes"),
@@ -23,7 +23,7 @@ TYPE_HINTS = {
 }
 PORT_PATTERN = "([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])"
 # For fields that must match a regular expression: how to write the value. The key is the last part of the field's name.
-PATTERN_HINTS = {
+FORMAT_ADVICE_BY_FIELD = {
     "name": "letters, digits, dots and hyphens, and no dot or hyphen at either end",
     "address": "HOST:PORT, with a port up to 65535",
     "listen": "ADDRESS:PORT, with a port up to 65535",
@@ -32,19 +32,27 @@ PATTERN_HINTS = {
     "serial": "up to 40 hexadecimal digits in lower case",
 }
 # Special spaces and quotes that editors and web pages use instead of plain ones, and invisible characters.
-_UNUSUAL_CHARACTER = re.compile("[\u00a0\u00ad\u2000-\u200b\u200e\u200f\u202f\u2060\u3000\ufeff\u2018-\u201f]")
-_PYTHON_TYPES = {"str": str, "int": int, "float": float, "bool": bool, "array": list, "object": dict, "null": type(None)}
-_PATH_SUFFIX = re.compile(r" - at `(?:key in )?(\$[^`]*)`$")
-_TYPE_ERROR = re.compile(r"Expected `([^`]+)`, got `([^`]+)`")
-_LIMIT_ERROR = re.compile(r"Expected `(\w+)`(?: of length)? ([<>]=?) (\S+)")
-_FIELD_ERROR = re.compile(r"Object (contains unknown|missing required) field `([^`]*)`")
-_UNITS = {"str": " characters", "array": " entries", "object": " entries"}
-_RELATIONS = {"<=": "at most", ">=": "at least", "<": "less than", ">": "more than"}
+_UNUSUAL_CHARACTER_PATTERN = re.compile("[\u00a0\u00ad\u2000-\u200b\u200e\u200f\u202f\u2060\u3000\ufeff\u2018-\u201f]")
+_PYTHON_TYPES_BY_MSGSPEC_NAME = {
+    "str": str,
+    "int": int,
+    "float": float,
+    "bool": bool,
+    "array": list,
+    "object": dict,
+    "null": type(None),
+}
+_ERROR_PATH_PATTERN = re.compile(r" - at `(?:key in )?(\$[^`]*)`$")
+_TYPE_ERROR_PATTERN = re.compile(r"Expected `([^`]+)`, got `([^`]+)`")
+_LIMIT_ERROR_PATTERN = re.compile(r"Expected `(\w+)`(?: of length)? ([<>]=?) (\S+)")
+_FIELD_ERROR_PATTERN = re.compile(r"Object (contains unknown|missing required) field `([^`]*)`")
+_LENGTH_UNITS_BY_TYPE = {"str": " characters", "array": " entries", "object": " entries"}
+_COMPARISON_WORDS = {"<=": "at most", ">=": "at least", "<": "less than", ">": "more than"}
 
 
 def unusual_character_hint(line: str) -> str:
     """The end of a message about an unreadable line: it names an unusual character that may be the cause. "" if there is none."""
-    match = _UNUSUAL_CHARACTER.search(line)
+    match = _UNUSUAL_CHARACTER_PATTERN.search(line)
     return f"; it has a {unicodedata.name(match[0])}: type a plain one" if match else ""
 
 
@@ -52,49 +60,49 @@ def explain_validation_error(message: str, document: object = None, struct: type
     """Put the message of a msgspec.ValidationError in plain words. `document` and `struct` supply what this message lacks: the
     key of a wrong value in a dictionary, and the allowed words of a field.
     """
-    suffix = _PATH_SUFFIX.search(message)
+    suffix = _ERROR_PATH_PATTERN.search(message)
     error, path = (message[: suffix.start()], suffix[1]) if suffix else (message, "$")
-    explanation = _explain(error, path.removeprefix("$").removeprefix("."), document, struct)
+    explanation = _explain_msgspec_error(error, path.removeprefix("$").removeprefix("."), document, struct)
     # Add the path. `ssoctl` uses it to find the line of a wrong mapping in a file.
     return f"{explanation} (at `{path}`)" if "[" in path else explanation
 
 
-def _explain(error: str, field: str, document: object, struct: type | None) -> str:
-    if match := _TYPE_ERROR.match(error):
-        return _explain_type(field, document, match[1], match[2])
-    if match := _LIMIT_ERROR.match(error):
-        return _explain_limit(field, document, match[1], match[2], match[3])
-    if match := _FIELD_ERROR.match(error):
-        return _explain_field(field, match[2], is_missing=match[1] == "missing required")
+def _explain_msgspec_error(error: str, field: str, document: object, struct: type | None) -> str:
+    if match := _TYPE_ERROR_PATTERN.match(error):
+        return _explain_type_error(field, document, match[1], match[2])
+    if match := _LIMIT_ERROR_PATTERN.match(error):
+        return _explain_limit_error(field, document, match[1], match[2], match[3])
+    if match := _FIELD_ERROR_PATTERN.match(error):
+        return _explain_missing_or_unknown_field(field, match[2], is_missing=match[1] == "missing required")
     if "Invalid enum value" in error:
-        values = _allowed_values(struct, field)
+        values = _format_allowed_values(struct, field)
         return f"{field or 'the whole'} must be one of the allowed values{f': {values}' if values else ''}"
-    if "matching regex" in error and (hint := PATTERN_HINTS.get(field.rpartition(".")[2])):
+    if "matching regex" in error and (hint := FORMAT_ADVICE_BY_FIELD.get(field.rpartition(".")[2])):
         return f"{field} must be written as {hint}"
     return f"{field}: {error}" if field else error
 
 
-def _explain_type(field: str, document: object, expected: str, actual: str) -> str:
+def _explain_type_error(field: str, document: object, expected: str, actual: str) -> str:
     kinds = [each for each in expected.split(" | ") if each != "null"] or ["null"]
-    types = tuple(_PYTHON_TYPES[each] for each in kinds if each in _PYTHON_TYPES)
-    field = _add_invalid_keys(field, document, lambda value: not isinstance(value, types))
-    hint = f": {TYPE_HINTS[kinds[0]][1]}" if kinds[0] in TYPE_HINTS else ""
-    return f"{field or 'the whole'} is {_describe_type(actual)}, and must be {' or '.join(map(_describe_type, kinds))}{hint}"
+    types = tuple(_PYTHON_TYPES_BY_MSGSPEC_NAME[each] for each in kinds if each in _PYTHON_TYPES_BY_MSGSPEC_NAME)
+    field = _add_invalid_keys_to_path(field, document, lambda value: not isinstance(value, types))
+    hint = f": {TYPE_WORDS_AND_ADVICE[kinds[0]][1]}" if kinds[0] in TYPE_WORDS_AND_ADVICE else ""
+    return f"{field or 'the whole'} is {_type_in_plain_words(actual)}, and must be {' or '.join(map(_type_in_plain_words, kinds))}{hint}"
 
 
-def _explain_limit(field: str, document: object, kind: str, relation: str, bound: str) -> str:
-    field = _add_invalid_keys(field, document, lambda value: _exceeds_limit(value, relation, bound))
-    unit = _UNITS.get(kind, "")
-    return f"{field or 'the whole'} must {'have' if unit else 'be'} {_RELATIONS[relation]} {bound}{unit}"
+def _explain_limit_error(field: str, document: object, kind: str, relation: str, bound: str) -> str:
+    field = _add_invalid_keys_to_path(field, document, lambda value: _violates_length_limit(value, relation, bound))
+    unit = _LENGTH_UNITS_BY_TYPE.get(kind, "")
+    return f"{field or 'the whole'} must {'have' if unit else 'be'} {_COMPARISON_WORDS[relation]} {bound}{unit}"
 
 
-def _explain_field(parent: str, name: str, *, is_missing: bool) -> str:
+def _explain_missing_or_unknown_field(parent: str, name: str, *, is_missing: bool) -> str:
     if is_missing:
         return f"{f'{parent} has' if parent else 'there is'} no {name}, which is required"
     return f"{name} is not known here{f' ({parent})' if parent else ''}"
 
 
-def _allowed_values(kind: object, field: str) -> str:
+def _format_allowed_values(kind: object, field: str) -> str:
     """The allowed words for a field. `field` may be a path such as `master.promotion`."""
     for name in field.split("."):
         kind = get_type_hints(kind).get(name) if isinstance(kind, type) else None
@@ -105,11 +113,11 @@ def _allowed_values(kind: object, field: str) -> str:
     return ", ".join(dict.fromkeys(words))
 
 
-def _describe_type(kind: str) -> str:
-    return TYPE_HINTS[kind][0] if kind in TYPE_HINTS else kind
+def _type_in_plain_words(kind: str) -> str:
+    return TYPE_WORDS_AND_ADVICE[kind][0] if kind in TYPE_WORDS_AND_ADVICE else kind
 
 
-def _add_invalid_keys(path: str, document: object, is_wrong: Callable[[object], bool]) -> str:
+def _add_invalid_keys_to_path(path: str, document: object, is_wrong: Callable[[object], bool]) -> str:
     """Replace `[...]` at the end of `path` with the keys whose values are wrong. msgspec does not name the keys of a dictionary."""
     outer = path.removesuffix("[...]")
     if outer == path:
@@ -124,6 +132,6 @@ def _add_invalid_keys(path: str, document: object, is_wrong: Callable[[object], 
     return f"{outer}.{names}" if names else path
 
 
-def _exceeds_limit(value: object, relation: str, bound: str) -> bool:
+def _violates_length_limit(value: object, relation: str, bound: str) -> bool:
     size = len(value) if isinstance(value, str | list | dict) else None
     return size is not None and (size > int(bound) if relation == "<=" else size < int(bound))

@@ -9,19 +9,19 @@ import asyncio
 from ssod.access.authorizer import Authorizer
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.db.change_listener import POLL_INTERVAL, ChangeListener, ListenerDisconnected, open_listener
+from ssod.db.change_listener import SQLITE_CHANGE_POLL_INTERVAL, ChangeListener, ChangesMissed, open_change_listener
 from ssod.db.changes import Change, TransactionChanges
 from ssod.db.database import Database
 from ssod.errors import DatabaseUnavailable
 from ssod.system import log
 
 # After an error of the database, wait at least this long before the next attempt (seconds).
-RETRY_DELAY = 0.5
+DATABASE_RETRY_DELAY = 0.5
 
 # After a change of one of these kinds, access rights must be read again.
-_ACCESS_KINDS = frozenset({"application", "role", "sso", "certificate"})
+_ACCESS_CHANGE_KINDS = frozenset({"application", "role", "sso", "certificate"})
 # After a change of one of these kinds, DatabasePoller must read the database.
-_ENVIRONMENT_KINDS = frozenset({"environment", "certificate"})
+_ENVIRONMENT_CHANGE_KINDS = frozenset({"environment", "certificate"})
 
 
 class ChangeDispatcher:
@@ -56,9 +56,9 @@ class ChangeDispatcher:
         the database. Call this in the event loop.
         """
         loop = asyncio.get_running_loop()
-        self._database.subscribe(lambda changes: loop.call_soon_threadsafe(self._on_local_commit, changes))
+        self._database.subscribe_to_commits(lambda changes: loop.call_soon_threadsafe(self._on_local_commit, changes))
 
-    def set_database_state(self, *, reachable: bool) -> None:
+    def set_database_reachable(self, *, reachable: bool) -> None:
         """DatabasePoller calls this after each of its reads."""
         if reachable:
             self._reachable.set()
@@ -69,12 +69,12 @@ class ChangeDispatcher:
         """Wait before the next attempt. While the database is lost, only DatabasePoller tries to connect, because each attempt
         takes CPU time from a database that is recovering.
         """
-        await asyncio.sleep(RETRY_DELAY)
+        await asyncio.sleep(DATABASE_RETRY_DELAY)
         await self._reachable.wait()
 
     async def listen(self) -> None:
         try:
-            listener = await self._executor(open_listener, self._database)
+            listener = await self._executor(open_change_listener, self._database)
         except DatabaseUnavailable:
             await self._wait_before_retry()
             return
@@ -96,7 +96,7 @@ class ChangeDispatcher:
             while True:
                 await self._executor(listener.poll)
                 self._receive(listener)
-                await asyncio.sleep(POLL_INTERVAL)
+                await asyncio.sleep(SQLITE_CHANGE_POLL_INTERVAL)
         loop.add_reader(descriptor, self._receive, listener)
         try:
             await self._disconnected.wait()
@@ -110,9 +110,9 @@ class ChangeDispatcher:
 
     def invalidate_access(self) -> None:
         """Read all access rights again, even if no change was announced."""
-        self._mark_outdated(None)
+        self._mark_access_outdated(None)
 
-    def _mark_outdated(self, names: set[str] | None) -> None:
+    def _mark_access_outdated(self, names: set[str] | None) -> None:
         self._changed_applications = (
             None if names is None or self._changed_applications is None else self._changed_applications | names
         )
@@ -127,7 +127,7 @@ class ChangeDispatcher:
             return  # the connection counts as lost, so ignore data that still arrives
         try:
             self._dispatch(listener.receive())
-        except ListenerDisconnected as error:
+        except ChangesMissed as error:
             self._on_missed_changes(listener, error)
 
     def _on_local_commit(self, announced: TransactionChanges) -> None:
@@ -139,20 +139,20 @@ class ChangeDispatcher:
             return
         try:
             self._dispatch(listener.on_local_commit(announced))
-        except ListenerDisconnected as error:
+        except ChangesMissed as error:
             self._on_missed_changes(listener, error)
 
     def _dispatch(self, changes: list[Change]) -> None:
         data_changes = [change for change in changes if change.kind != "environment"]
-        if any(change.kind in _ENVIRONMENT_KINDS for change in changes):
+        if any(change.kind in _ENVIRONMENT_CHANGE_KINDS for change in changes):
             self.environment_changed.set()
         if not data_changes:
             return
         self._feed.publish(data_changes)
-        if any(change.kind in _ACCESS_KINDS for change in data_changes):
-            self._mark_outdated({change.application for change in data_changes if change.kind == "application"})
+        if any(change.kind in _ACCESS_CHANGE_KINDS for change in data_changes):
+            self._mark_access_outdated({change.application for change in data_changes if change.kind == "application"})
 
-    def _on_missed_changes(self, listener: ChangeListener, error: ListenerDisconnected) -> None:
+    def _on_missed_changes(self, listener: ChangeListener, error: ChangesMissed) -> None:
         if listener.descriptor() is None:
             self._resynchronize()  # SQLite: there is no connection to open again, so only read everything again
             return
@@ -168,7 +168,7 @@ class ChangeDispatcher:
         try:
             await self._authorizer.reload(changed)
         except BaseException as error:
-            self._mark_outdated(changed)  # try again soon, because somebody may have lost a role
+            self._mark_access_outdated(changed)  # try again soon, because somebody may have lost a role
             if not isinstance(error, DatabaseUnavailable):
                 raise
             await self._wait_before_retry()

@@ -18,41 +18,45 @@ from ssod.daemon.routes import create_routes
 from ssod.openbao.app import ApiDispatcher, OpenBaoApp
 from ssod.openbao.local_app import LoopbackOpenBaoApp
 from ssod.system import log
-from ssod.unit_credentials.socket import CredentialsSocket
+from ssod.unit_credentials.socket import UnitCredentialSocket
 
 # At a stop, running requests have this long to finish (seconds).
-STOP_GRACE = 10.0
+SHUTDOWN_GRACE_SECONDS = 10.0
 
 
-class Endpoints:
+class ServerEndpoints:
     def __init__(self, server: LocalServer, audit: AuditRecorder) -> None:
         context, services = server.context, server.services
         routes = create_routes(context, services, lambda: server.certificate.identity)
         shared = AppContext(
-            callers=CallerResolver(context.node.clock, context.authorizer.reject_revoked),
+            callers=CallerResolver(context.node.clock, context.authorizer.reject_revoked_certificate),
             tracking_prefix=os.urandom(4).hex(),
             denials=DenialLog(audit, context.node.clock),
-            observe=services.metrics.count_request,
-            admit=context.authorizer.precheck,
+            observe=services.metrics.count_if_refused,
+            admit=context.authorizer.require_right_anywhere,
         )
         self.api = Listeners(ApiDispatcher(App(routes.api, shared), OpenBaoApp(routes.openbao, shared)))
         self._page = LoopbackListener(LoopbackApp(routes.page, shared))
         self._local_api = LoopbackListener(LoopbackOpenBaoApp(routes.openbao, shared))
-        self._credentials = CredentialsSocket(
-            services.unit_credentials.load, shared.tracking_prefix, shared.denials, log.warning, context.node.health.is_starting
+        self._credentials = UnitCredentialSocket(
+            services.unit_credentials.load_value,
+            shared.tracking_prefix,
+            shared.denials,
+            log.warning,
+            context.node.health.is_starting,
         )
         self._socket_problem = ""
 
     async def start(self, config: Config, tls_context: ssl.SSLContext) -> None:
         await self.api.start(config.server.socket, config.server.listen, tls_context)
-        await _start_loopback("the status page", self._page, config.page.listen)
-        await _start_loopback("the local API", self._local_api, config.local_api.listen)
+        await _start_loopback_listener("the status page", self._page, config.page.listen)
+        await _start_loopback_listener("the local API", self._local_api, config.local_api.listen)
         self._credentials.start(config.server.credentials_socket)
 
     async def reopen_sockets(self) -> None:
         """If somebody has deleted the file of a unix socket, programs on this host cannot connect. So open the socket again."""
         problem = ""
-        for reopen in (self.api.reopen_socket, self._credentials.reopen):
+        for reopen in (self.api.reopen_socket_if_deleted, self._credentials.reopen_if_deleted):
             try:
                 if await reopen():
                     log.warning("the file of a unix socket was deleted: the socket is open again")
@@ -67,10 +71,10 @@ class Endpoints:
         self._local_api.stop()
 
     async def stop(self) -> None:
-        await asyncio.gather(self._credentials.stop(), self.api.stop(STOP_GRACE))
+        await asyncio.gather(self._credentials.stop(), self.api.stop(SHUTDOWN_GRACE_SECONDS))
 
 
-async def _start_loopback(name: str, listener: LoopbackListener, address: str) -> None:
+async def _start_loopback_listener(name: str, listener: LoopbackListener, address: str) -> None:
     """Serve on localhost, if that is configured. If another program uses the port, ssod starts without this service."""
     try:
         if address:

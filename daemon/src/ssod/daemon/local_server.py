@@ -15,36 +15,38 @@ from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
 from ssod.config import Config, MasterConfig, ServerConfig
 from ssod.core.ha.events import LogMessage
-from ssod.core.ha.state import State
+from ssod.core.ha.state import ServerHaState
 from ssod.core.ha.takeover import PromotionPolicy
-from ssod.daemon.resources import Resources
+from ssod.daemon.resources import DaemonResources
 from ssod.daemon.wiring import Services
-from ssod.node.context import Context
-from ssod.node.ha.services import HaPorts, HaServices
+from ssod.node.context import ServiceContext
+from ssod.node.ha.services import HaDependencies, HaServices
 from ssod.node.keyring_store import KeyringStore, create_keyring_store
 from ssod.node.ledger_store import LedgerStore
-from ssod.node.mandate import FileMandate
+from ssod.node.mandate import ClusterMandateFile
 from ssod.node.own_certificate import OwnCertificate
 from ssod.node.state import Node, NodeSettings
-from ssod.rotation.worker_client import ReEncryptionWorker
+from ssod.rotation.worker_client import ReEncryptionWorkerClient
 from ssod.seal.provider import load_sealing_keys
 from ssod.system import log
 from ssod.system.clock import SystemClock
 
 
 class LocalServer:
-    def __init__(self, config: Config, resources: Resources, on_revocations_changed: Callable[[], None]) -> None:
+    def __init__(self, config: Config, resources: DaemonResources, on_revocations_changed: Callable[[], None]) -> None:
         database, audit, disk, clock = resources.database, resources.audit, resources.disk_executor, SystemClock()
         access = AccessRepository(database)
         authorizer = Authorizer(access, resources.database_executor, config.grants, audit, on_revocations_changed)
-        state = State(config.server.name, config.master.refresh_interval, since=clock.now())
+        state = ServerHaState(config.server.name, config.master.refresh_interval, since=clock.now())
         node = Node(state, create_node_settings(config.server, config.master), clock, _log_message, audit, authorizer.is_loaded)
         certificate = self.certificate = OwnCertificate(node, config.tls, CertificateRepository(database), disk)
-        self.peers = PeerClient(lambda: certificate.loaded.client, authorizer.reject_revoked, certificate.client_problem)
-        ports = HaPorts(database, resources.sync_executor, self.peers, audit, certificate.record, log.warning)
+        self.peers = PeerClient(
+            lambda: certificate.loaded.client, authorizer.reject_revoked_certificate, certificate.problem_as_tls_client
+        )
+        ports = HaDependencies(database, resources.sync_executor, self.peers, audit, certificate.record_in_database, log.warning)
         ledger = Path(config.server.state_directory) / "ledger.json"
         ledger_store = LedgerStore(node, ledger, disk, log.warning, authorizer.set_ledger_revocations)
-        self.context = Context(
+        self.context = ServiceContext(
             node=node,
             ha=HaServices(node, ports, _create_keyring_store(config, node, disk), ledger_store),
             database=database,
@@ -57,14 +59,14 @@ class LocalServer:
             info=log.info,
             warn=log.warning,
         )
-        worker = ReEncryptionWorker(config.database.url, config.database.password_file)
-        host_checks = [certificate.server_problem]
+        worker = ReEncryptionWorkerClient(config.database.url, config.database.password_file)
+        host_checks = [certificate.problem_as_tls_server]
         self.services = Services(self.context, worker, host_checks, certificate.expires_timestamp)
 
 
 def create_node_settings(server: ServerConfig, master: MasterConfig) -> NodeSettings:
     return NodeSettings(
-        FileMandate(master.mandate_file if master.managed_by == "cluster" else None),
+        ClusterMandateFile(master.mandate_file if master.managed_by == "cluster" else None),
         server.may_become_master,
         master.encrypt_while_detached == "allow",
         PromotionPolicy(master.promotion == "automatic", master.takeover_after, master.takeover_rank),

@@ -7,36 +7,36 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 
-from ssod.daemon.endpoints import Endpoints
+from ssod.daemon.endpoints import ServerEndpoints
 from ssod.daemon.local_server import LocalServer
-from ssod.daemon.pollers import POLL_INTERVAL_MASTER
-from ssod.daemon.resources import Resources
+from ssod.daemon.pollers import DB_POLL_INTERVAL_MASTER
+from ssod.daemon.resources import DaemonResources
 from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.services import HaServices
-from ssod.node.sealed_cache import WRITE_INTERVAL
+from ssod.node.sealed_cache import SEALED_CACHE_WRITE_INTERVAL
 from ssod.rotation.progress import ReEncryptionCounter
-from ssod.system.tasks import Loop, every
+from ssod.system.tasks import BackgroundLoop, repeat_every
 
 # Seconds between two checks whether this server must ask others for their ledgers.
 LEDGER_SYNC_INTERVAL = 1.0
 # Seconds between two checks whether the cluster lets this server act as the master. Without a cluster, the checks are rare.
 # They still run, because a reload of the configuration may add a cluster.
-MANDATE_INTERVAL = 0.25
-MANDATE_INTERVAL_NO_CLUSTER = 5.0
-# Every CHECKPOINT_INTERVAL seconds, ssod records which line of the audit log is the last. If somebody removes lines that are newer
-# than the recorded line, there is no warning.
-CHECKPOINT_INTERVAL = 30.0
+MANDATE_CHECK_INTERVAL = 0.25
+MANDATE_CHECK_INTERVAL_NO_CLUSTER = 5.0
+# Every AUDIT_CHECKPOINT_INTERVAL seconds, ssod records which line of the audit log is the last. If somebody removes lines that are
+# newer than the recorded line, there is no warning.
+AUDIT_CHECKPOINT_INTERVAL = 30.0
 # Seconds between two checks whether the log can be written. Each request for the status also checks this.
 AUDIT_CHECK_INTERVAL = 5.0
 # Seconds between two checks whether the unix sockets are still there.
 SOCKET_CHECK_INTERVAL = 5.0
 # Seconds between two counts of the values that a rotation must still re-encrypt.
-RECOUNT_INTERVAL = 60.0
+RE_ENCRYPTION_RECOUNT_INTERVAL = 60.0
 # Seconds between two checks of the sealed copy. Without a copy, a standby would have no keyring after a restart.
-SEAL_CHECK_INTERVAL = 15.0
+SEALED_COPY_CHECK_INTERVAL = 15.0
 
 
-def periodic_checks(resources: Resources, server: LocalServer, endpoints: Endpoints) -> Iterator[Loop]:
+def create_periodic_checks(resources: DaemonResources, server: LocalServer, endpoints: ServerEndpoints) -> Iterator[BackgroundLoop]:
     ha, auto_takeover = server.context.ha, server.services.auto_takeover
 
     async def checkpoint_audit_log() -> None:
@@ -44,18 +44,18 @@ def periodic_checks(resources: Resources, server: LocalServer, endpoints: Endpoi
         await ha.heartbeat.report_audit_head()
 
     if (cache := ha.keyring_store.cache) is not None:
-        yield every(min(WRITE_INTERVAL, cache.max_age / 10), cache.record_age)
+        yield repeat_every(min(SEALED_CACHE_WRITE_INTERVAL, cache.max_age / 10), cache.record_age)
     yield _watch_mandate(ha)
-    yield every(CHECKPOINT_INTERVAL, checkpoint_audit_log)
-    yield every(SEAL_CHECK_INTERVAL, ha.keyring_store.check_sealed_copy)
-    yield _count_outdated_values(server.services.re_encryption_counter)
-    yield every(lambda: auto_takeover.check_interval, auto_takeover.check_master)
-    yield every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
-    yield every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
-    yield every(AUDIT_CHECK_INTERVAL, resources.audit.check)
+    yield repeat_every(AUDIT_CHECKPOINT_INTERVAL, checkpoint_audit_log)
+    yield repeat_every(SEALED_COPY_CHECK_INTERVAL, ha.keyring_store.refresh_sealed_copy)
+    yield _re_encryption_count_loop(server.services.re_encryption_counter)
+    yield repeat_every(lambda: auto_takeover.check_interval, auto_takeover.check_master)
+    yield repeat_every(SOCKET_CHECK_INTERVAL, endpoints.reopen_sockets)
+    yield repeat_every(LEDGER_SYNC_INTERVAL, ha.ledger_sync.retry_if_incomplete)
+    yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
 
 
-def _watch_mandate(ha: HaServices) -> Loop:
+def _watch_mandate(ha: HaServices) -> BackgroundLoop:
     """Check whether the cluster still lets this server act as the master. The cluster creates and removes a file for that."""
     handling: asyncio.Task[None] | None = None
 
@@ -69,21 +69,23 @@ def _watch_mandate(ha: HaServices) -> Loop:
         if handling is None:
             handling = asyncio.create_task(ha.node_sync.handle_mandate_change())
 
-    return every(
-        lambda: MANDATE_INTERVAL if ha.node.settings.mandate.managed_by == "cluster" else MANDATE_INTERVAL_NO_CLUSTER, check
+    return repeat_every(
+        lambda: MANDATE_CHECK_INTERVAL if ha.node.settings.mandate.managed_by == "cluster" else MANDATE_CHECK_INTERVAL_NO_CLUSTER,
+        check,
     )
 
 
-def _count_outdated_values(counter: ReEncryptionCounter) -> Loop:
+def _re_encryption_count_loop(counter: ReEncryptionCounter) -> BackgroundLoop:
     """On the master, count the values that a rotation must still re-encrypt."""
     due = 0.0
 
     async def count() -> None:
         nonlocal due
-        if counter.needs_count or time.monotonic() >= due:
-            due = time.monotonic() + RECOUNT_INTERVAL
+        if counter.needs_recount or time.monotonic() >= due:
+            due = time.monotonic() + RE_ENCRYPTION_RECOUNT_INTERVAL
             with suppress(DatabaseUnavailable):  # DatabasePoller reports this
                 await counter.recount()
 
-    # Check more often than RECOUNT_INTERVAL, because a new master does not know the number yet, and should have it soon.
-    return every(POLL_INTERVAL_MASTER, count)
+    # Check more often than RE_ENCRYPTION_RECOUNT_INTERVAL, because a new master does not know the number yet, and should have it
+    # soon.
+    return repeat_every(DB_POLL_INTERVAL_MASTER, count)

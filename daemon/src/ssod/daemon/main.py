@@ -16,25 +16,25 @@ import uvloop
 
 from ssod import __version__
 from ssod.alerts.monitor import AlertMonitor
-from ssod.config import Config, find_warnings, load
+from ssod.config import Config, find_config_warnings, read_config_file
 from ssod.daemon.change_dispatcher import ChangeDispatcher
-from ssod.daemon.endpoints import Endpoints
+from ssod.daemon.endpoints import ServerEndpoints
 from ssod.daemon.local_server import LocalServer, create_node_settings
-from ssod.daemon.loops import periodic_checks
+from ssod.daemon.loops import create_periodic_checks
 from ssod.daemon.pollers import DatabasePoller, KeyringPoller
-from ssod.daemon.resources import Resources
-from ssod.daemon.schema_check import SchemaCheck
+from ssod.daemon.resources import DaemonResources
+from ssod.daemon.schema_check import DatabaseSchemaCheck
 from ssod.errors import SsodError
 from ssod.system import log, tls
 from ssod.system.sd_notify import SystemdNotifier
-from ssod.system.tasks import forever, spawn
+from ssod.system.tasks import repeat_forever, spawn_background_task
 
 # At its start, ssod waits at most this long (seconds) for the first answers of the database and the master. Then it reports to
 # systemd that it is ready, even without these answers.
 FIRST_SYNC_TIMEOUT = 10.0
 
 # The sections of the configuration that a reload applies. The others need a restart.
-RELOADABLE_SECTIONS = frozenset({"tls", "access", "master"})
+RELOADABLE_CONFIG_SECTIONS = frozenset({"tls", "access", "master"})
 
 
 class Daemon:
@@ -45,15 +45,15 @@ class Daemon:
         self._config_path = config_path
         self._notifier = SystemdNotifier()
         self._cleanup = AsyncExitStack()
-        resources = self._resources = Resources(config, self._cleanup)
+        resources = self._resources = DaemonResources(config, self._cleanup)
         self._server = LocalServer(config, resources, self._apply_revocations)
         context = self._context = self._server.context
-        self._endpoints = Endpoints(self._server, resources.audit)
+        self._endpoints = ServerEndpoints(self._server, resources.audit)
         self._dispatcher = ChangeDispatcher(
             context.database, context.feed, context.authorizer, resources.listener_executor, resources.environment_changed
         )
         self._keyring_poller = KeyringPoller(context.ha, lambda: random.SystemRandom().uniform(0.9, 1.1))
-        count_event = self._server.services.metrics.count_event
+        count_event = self._server.services.metrics.count_event_delivery
         self._alert_monitor = AlertMonitor(config, context.node, context.database, resources.sync_executor, count_event)
         self._tasks: set[asyncio.Task[None]] = set()
         self._stopping = asyncio.Event()
@@ -64,25 +64,25 @@ class Daemon:
         loop.add_signal_handler(signal.SIGTERM, self._stopping.set)
         loop.add_signal_handler(signal.SIGINT, self._stopping.set)
         loop.add_signal_handler(signal.SIGHUP, lambda: self._spawn(self._reload()))
-        schema = SchemaCheck(self._context.database, self._context.executor)
+        schema = DatabaseSchemaCheck(self._context.database, self._context.executor)
         async with self._cleanup:
             await self._start(schema)
             # Only after a successful start: a second ssod that was started by mistake must not overwrite the first one's state.
-            self._register_shutdown()
+            self._register_shutdown_steps()
             self._start_loops()
             self._spawn(schema.retry_until_checked(self._stopping.set))
             await self._stopping.wait()
         if schema.error is not None:
             raise schema.error
 
-    async def _start(self, schema: SchemaCheck) -> None:
+    async def _start(self, schema: DatabaseSchemaCheck) -> None:
         ha, health = self._context.ha, self._context.node.health
         self._dispatcher.subscribe_to_commits()
         ha.ledger_store.load()
         await schema.check_at_start()
         await ha.keyring_store.load()
         await self._endpoints.start(self._config, self._server.certificate.loaded.server)
-        self._spawn(self._notify_systemd())
+        self._spawn(self._run_systemd_watchdog())
         try:
             async with asyncio.timeout(FIRST_SYNC_TIMEOUT):
                 await ha.fetcher.refresh()
@@ -90,18 +90,21 @@ class Daemon:
                     await self._context.authorizer.reload()
         except TimeoutError:
             log.warning("started without having reached database and master", after_seconds=FIRST_SYNC_TIMEOUT)
-        self._notifier.ready(health.summary())
+        self._notifier.report_ready(health.summary())
         log.info("started", version=__version__, server=self._config.server.name, health=health.summary())
 
     def _start_loops(self) -> None:
         context, dispatcher = self._context, self._dispatcher
         database_poller = DatabasePoller(context.ha, context.authorizer, self._keyring_poller, context.database, dispatcher)
         for step in (database_poller.poll, self._keyring_poller.poll, dispatcher.listen, dispatcher.reload_access):
-            self._spawn(forever(step))
-        for loop in (*periodic_checks(self._resources, self._server, self._endpoints), *self._alert_monitor.loops()):
+            self._spawn(repeat_forever(step))
+        for loop in (
+            *create_periodic_checks(self._resources, self._server, self._endpoints),
+            *self._alert_monitor.background_loops(),
+        ):
             self._spawn(loop)
 
-    def _register_shutdown(self) -> None:
+    def _register_shutdown_steps(self) -> None:
         """These steps run from the last to the first. The resources are closed after them."""
         cleanup, ha = self._cleanup, self._context.ha
         cleanup.push_async_callback(self._server.peers.close)
@@ -111,12 +114,12 @@ class Daemon:
         if ha.keyring_store.cache is not None:
             cleanup.push_async_callback(ha.keyring_store.cache.record_age)
         cleanup.push_async_callback(self._endpoints.stop)
-        cleanup.push_async_callback(ha.followers.wait_informed)
+        cleanup.push_async_callback(ha.followers.wait_informed_of_stop)
         cleanup.callback(self._endpoints.stop_loopback)
         cleanup.callback(self._cancel_tasks)
         cleanup.callback(self._context.feed.close)
-        cleanup.callback(self._context.node.stop)
-        cleanup.callback(self._notifier.stopping)
+        cleanup.callback(self._context.node.mark_stopping)
+        cleanup.callback(self._notifier.report_stopping)
         cleanup.callback(log.info, "stopping")
 
     def _spawn(self, coroutine: Coroutine[None, None, None]) -> None:
@@ -136,16 +139,16 @@ class Daemon:
         self._context.node.certificate.set_revoked(own.revoked_at if own is not None else None)
         self._endpoints.api.disconnect_revoked(revoked)
         if own is not None and cache is not None:
-            spawn(cache.destroy())
+            spawn_background_task(cache.destroy())
 
-    async def _notify_systemd(self) -> None:
+    async def _run_systemd_watchdog(self) -> None:
         """Report to systemd regularly that ssod is alive. If the event loop is blocked, this stops, and systemd restarts ssod."""
         interval = (self._notifier.watchdog_seconds or 30.0) / 3
         sent = ""
         while True:
             self._notifier.ping_watchdog()
             summary = self._context.node.health.summary()
-            if summary != sent and self._notifier.status(summary):
+            if summary != sent and self._notifier.report_status(summary):
                 sent = summary
             await asyncio.sleep(interval)  # systemd expects a message at this interval
 
@@ -159,37 +162,37 @@ class Daemon:
     async def _reload(self) -> None:
         """On SIGHUP, open the audit log again, and read the configuration. If a file has a mistake, keep the old settings."""
         async with self._reloading:
-            self._notifier.reloading()
+            self._notifier.report_reloading()
             await self._reopen_audit_log()
             try:
-                config = await self._context.disk_executor(load, self._config_path)
-                material = await self._context.disk_executor(tls.read_material, config.tls)
+                config = await self._context.disk_executor(read_config_file, self._config_path)
+                material = await self._context.disk_executor(tls.read_tls_material, config.tls)
             except (SsodError, OSError, ValueError) as error:
                 reasons = getattr(error, "conditions", ()) or (str(error),)
                 log.error("the reload is refused and nothing was changed", reasons=list(reasons))
             else:
                 await self._apply_config(config, material)
                 log.info("reloaded")
-            self._notifier.ready(self._context.node.health.summary())
+            self._notifier.report_ready(self._context.node.health.summary())
 
     async def _apply_config(self, config: Config, material: tls.TlsMaterial) -> None:
         changed = [section for section in Config.__struct_fields__ if getattr(config, section) != getattr(self._config, section)]
-        if need_restart := [section for section in changed if section not in RELOADABLE_SECTIONS]:
+        if need_restart := [section for section in changed if section not in RELOADABLE_CONFIG_SECTIONS]:
             log.warning("these parts of the configuration need a restart", parts=need_restart)
         _log_config_warnings(config)
-        self._server.certificate.use(config.tls, material)
+        self._server.certificate.replace(config.tls, material)
         self._apply_revocations()
-        self._context.authorizer.configure(config.grants)
+        self._context.authorizer.set_configured_grants(config.grants)
         self._dispatcher.invalidate_access()
         self._context.node.configure(create_node_settings(self._config.server, config.master))
         await self._server.peers.replace_connections()
-        await self._endpoints.api.reload(material.server)
+        await self._endpoints.api.reload_tls(material.server)
         await self._context.ha.heartbeat.force_report()
         await self._keyring_poller.set_refresh_interval(config.master.refresh_interval)
 
 
 def _log_config_warnings(config: Config) -> None:
-    if warnings := find_warnings(config):
+    if warnings := find_config_warnings(config):
         log.warning("the configuration has mistakes", reasons=warnings)
 
 
@@ -198,10 +201,10 @@ def main() -> None:
     parser.add_argument("--config", default="/etc/ssod/ssod.toml")
     parser.add_argument("--version", action="version", version=__version__)
     arguments = parser.parse_args()
-    log.quiet_libraries()
+    log.quiet_library_logs()
     os.umask(0o077)
     try:
-        config = load(arguments.config)
+        config = read_config_file(arguments.config)
         _log_config_warnings(config)
 
         async def serve() -> None:

@@ -11,25 +11,25 @@ from typing import Any
 import msgspec
 
 from ssod.api.app import Route
-from ssod.api.response import PROBLEM_PREFIX
+from ssod.api.response import PROBLEM_URN_PREFIX
 from ssod.api.route_spec import Html
-from ssod.core.access import RIGHTS, Role
+from ssod.core.access import ROLES_BY_RIGHT, Role
 from ssod.errors import NotFound, PreconditionNotSupported, SsodError
-from ssod.openbao.app import AbsentRefusal, Refusal, openbao_status
-from ssod.schemas.base import Answer, Problem
+from ssod.openbao.app import AbsentRefusal, Refusal, openbao_http_status
+from ssod.schemas.base import ApiAnswer, Problem
 
-_REFERENCE = "#/components/schemas/{name}"
-_PATH_PARAMETER = re.compile(r"\{([a-z_]+)\}")
-_ETAG = {"ETag": {"description": "Names what was answered; for If-None-Match.", "schema": {"type": "string"}}}
+_SCHEMA_REF_TEMPLATE = "#/components/schemas/{name}"
+_PATH_PARAMETER_PATTERN = re.compile(r"\{([a-z_]+)\}")
+_OPENAPI_ETAG_HEADER = {"ETag": {"description": "Names what was answered; for If-None-Match.", "schema": {"type": "string"}}}
 
 
 def build_openapi(routes: Iterable[Route], version: str) -> dict[str, Any]:
     """Return the whole document, ready for JSON."""
     routes = list(routes)
-    kinds = _Schemas(routes)
+    kinds = _OpenApiSchemas(routes)
     paths: dict[str, dict[str, Any]] = {}
     for route in routes:
-        paths.setdefault(route.path, {})[route.method.lower()] = _operation(route, kinds)
+        paths.setdefault(route.path, {})[route.method.lower()] = _build_openapi_operation(route, kinds)
     return {
         "openapi": "3.1.0",
         "info": {
@@ -44,7 +44,7 @@ def build_openapi(routes: Iterable[Route], version: str) -> dict[str, Any]:
     }
 
 
-class _Schemas:
+class _OpenApiSchemas:
     """The JSON Schema of each type in the routes, and the components that these schemas refer to."""
 
     def __init__(self, routes: list[Route]) -> None:
@@ -53,39 +53,41 @@ class _Schemas:
             spec = route.description
             kinds += [*spec.other_answers.values(), *(query.kind for query in spec.query)]
             kinds += [kind for kind in (spec.answer, spec.body) if kind is not None]
-        schemas, components = msgspec.json.schema_components(kinds, ref_template=_REFERENCE)
-        answers = _subclass_names(Answer)
-        self.components = {name: _require_all_fields(schema) if name in answers else schema for name, schema in components.items()}
+        schemas, components = msgspec.json.schema_components(kinds, ref_template=_SCHEMA_REF_TEMPLATE)
+        answers = _subclass_names(ApiAnswer)
+        self.components = {
+            name: _mark_all_fields_required(schema) if name in answers else schema for name, schema in components.items()
+        }
         self._schemas = list(zip(kinds, schemas, strict=True))
 
-    def schema(self, kind: Any) -> dict[str, Any]:
+    def schema_for_type(self, kind: Any) -> dict[str, Any]:
         return next(schema for known, schema in self._schemas if known is kind)
 
-    def content(self, kind: Any) -> dict[str, Any]:
+    def content_for_type(self, kind: Any) -> dict[str, Any]:
         media = {str: "text/plain", Html: "text/html"}.get(kind, "application/json")
-        return {media: {"schema": self.schema(kind)}}
+        return {media: {"schema": self.schema_for_type(kind)}}
 
 
-def _subclass_names(kind: type[Answer]) -> set[str]:
+def _subclass_names(kind: type[ApiAnswer]) -> set[str]:
     return {kind.__name__}.union(*map(_subclass_names, kind.__subclasses__()))
 
 
-def _require_all_fields(schema: dict[str, Any]) -> dict[str, Any]:
+def _mark_all_fields_required(schema: dict[str, Any]) -> dict[str, Any]:
     """The schema of an answer: ssod sends all of its fields, and no others. So none has a default."""
     properties = {name: {key: it for key, it in field.items() if key != "default"} for name, field in schema["properties"].items()}
     return {**schema, "properties": properties, "required": list(properties), "additionalProperties": False}
 
 
-def _operation(route: Route, kinds: _Schemas) -> dict[str, Any]:
+def _build_openapi_operation(route: Route, kinds: _OpenApiSchemas) -> dict[str, Any]:
     spec = route.description
     # For a client of the OpenBao API, an escaped slash is a slash.
     pattern = r"^[^\u0000/]+$" if spec.openbao else r"^[^\u0000]+$"
     parameters: list[dict[str, Any]] = [
         {"name": name, "in": "path", "required": True, "schema": {"type": "string", "pattern": pattern}}
-        for name in _PATH_PARAMETER.findall(route.path)
+        for name in _PATH_PARAMETER_PATTERN.findall(route.path)
     ]
     parameters += [
-        {"name": query.name, "in": "query", "description": query.description, "schema": kinds.schema(query.kind)}
+        {"name": query.name, "in": "query", "description": query.description, "schema": kinds.schema_for_type(query.kind)}
         for query in spec.query
     ]
     if spec.conditional:
@@ -93,47 +95,47 @@ def _operation(route: Route, kinds: _Schemas) -> dict[str, Any]:
     operation = {
         "operationId": "-".join([route.method.lower(), *re.findall(r"\w+", route.path.removeprefix("/v1"))]),
         "summary": spec.summary,
-        "description": f"For {_allowed_roles(spec.action)}.",
+        "description": f"For {_describe_allowed_roles(spec.action)}.",
         "parameters": parameters,
-        "responses": _responses(route, kinds),
+        "responses": _build_openapi_responses(route, kinds),
     }
     if spec.body:
-        operation["requestBody"] = {"required": True, "content": kinds.content(spec.body)}
+        operation["requestBody"] = {"required": True, "content": kinds.content_for_type(spec.body)}
     return operation
 
 
-def _allowed_roles(action: str) -> str:
+def _describe_allowed_roles(action: str) -> str:
     """The roles that may do an act, as text. The values ANYBODY and ENROLLED are returned unchanged."""
-    allowed = RIGHTS.get(action)
+    allowed = ROLES_BY_RIGHT.get(action)
     return action if allowed is None else ", ".join(role for role in Role if role in allowed)
 
 
-def _responses(route: Route, kinds: _Schemas) -> dict[str, Any]:
+def _build_openapi_responses(route: Route, kinds: _OpenApiSchemas) -> dict[str, Any]:
     spec = route.description
     responses: dict[str, Any] = {"204": {"description": "Done."}}
     if spec.answer is not None:
-        responses = {"200": {"description": "Done.", "content": kinds.content(spec.answer)}}
+        responses = {"200": {"description": "Done.", "content": kinds.content_for_type(spec.answer)}}
     if spec.conditional:
-        responses["200"]["headers"] = _ETAG
-        responses["304"] = {"description": "As named in If-None-Match.", "headers": _ETAG}
+        responses["200"]["headers"] = _OPENAPI_ETAG_HEADER
+        responses["304"] = {"description": "As named in If-None-Match.", "headers": _OPENAPI_ETAG_HEADER}
     for status, kind in spec.other_answers.items():
-        responses[str(status)] = {"description": HTTPStatus(status).phrase, "content": kinds.content(kind)}
+        responses[str(status)] = {"description": HTTPStatus(status).phrase, "content": kinds.content_for_type(kind)}
     problems: list[type[SsodError]] = [*spec.all_problems, *([PreconditionNotSupported] if route.is_mutating else [])]
-    get_status = openbao_status if spec.openbao else attrgetter("status")
+    get_status = openbao_http_status if spec.openbao else attrgetter("status")
     for status in sorted(set(map(get_status, problems)) - spec.other_answers.keys()):
         errors = [error for error in problems if get_status(error) == status]
-        responses[str(status)] = _error_response(status, errors, openbao=spec.openbao)
+        responses[str(status)] = _build_openapi_error_response(status, errors, openbao=spec.openbao)
     return responses
 
 
-def _error_response(status: int, errors: list[type[SsodError]], *, openbao: bool) -> dict[str, Any]:
-    types = sorted({PROBLEM_PREFIX + error.problem for error in errors})
+def _build_openapi_error_response(status: int, errors: list[type[SsodError]], *, openbao: bool) -> dict[str, Any]:
+    types = sorted({PROBLEM_URN_PREFIX + error.problem for error in errors})
     schema = {
-        "allOf": [{"$ref": _REFERENCE.format(name="Refusal" if openbao else "Problem")}],
+        "allOf": [{"$ref": _SCHEMA_REF_TEMPLATE.format(name="Refusal" if openbao else "Problem")}],
         "properties": {"type": {"enum": types}, "status": {"const": status}},
     }
     if openbao and status == NotFound.status:
-        schema = {"$ref": _REFERENCE.format(name="AbsentRefusal")}
+        schema = {"$ref": _SCHEMA_REF_TEMPLATE.format(name="AbsentRefusal")}
     return {
         "description": "; ".join(dict.fromkeys(error.title for error in errors)),
         "content": {"application/json" if openbao else "application/problem+json": {"schema": schema}},

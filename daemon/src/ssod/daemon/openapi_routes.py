@@ -10,7 +10,7 @@ import msgspec
 from ssod import __version__
 from ssod.api.app import Request, Route
 from ssod.api.response import Response
-from ssod.api.route_spec import ANYBODY
+from ssod.api.route_spec import OPEN_TO_ANYBODY
 from ssod.api.routing import RouteGroup, route
 from ssod.daemon.openapi import build_openapi
 
@@ -23,6 +23,6 @@ class OpenApiRoutes(RouteGroup):
     def _document(self) -> bytes:
         return msgspec.json.encode(build_openapi([*self._described, *self.routes()], __version__))
 
-    @route("GET", "/v1/openapi.json", "This description of the API", ANYBODY, answer=dict[str, Any])
+    @route("GET", "/v1/openapi.json", "This description of the API", OPEN_TO_ANYBODY, answer=dict[str, Any])
     def openapi(self, _request: Request) -> Response:
         return Response(self._document)

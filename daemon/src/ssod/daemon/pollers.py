@@ -17,23 +17,23 @@ from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.services import HaServices
 
 # Seconds between two reads of the database. A master reads often, because it also confirms its mastership. If all servers
-# read so often, they would overload the database. POLL_INTERVAL_LISTENING is for a server that is connected to the master and
+# read so often, they would overload the database. DB_POLL_INTERVAL_LISTENING is for a server that is connected to the master and
 # gets notifications of changes from the database. Such a server reads only in case it has missed a notification.
-POLL_INTERVAL_MASTER = 2.0
-POLL_INTERVAL_ATTACHED = 5.0
-POLL_INTERVAL_LISTENING = 20.0
+DB_POLL_INTERVAL_MASTER = 2.0
+DB_POLL_INTERVAL_ATTACHED = 5.0
+DB_POLL_INTERVAL_LISTENING = 20.0
 POLL_INTERVAL_DETACHED = 1.0
 # Seconds between two attempts to read the database while it is lost. Servers that can become the master try more often than
 # others. If all servers tried so often, they would overload a database that is starting.
-RECONNECT_INTERVAL_STANDBY = 0.25
-RECONNECT_INTERVAL = 0.75
+DB_RECONNECT_INTERVAL_STANDBY = 0.25
+DB_RECONNECT_INTERVAL = 0.75
 # If a read of the database takes longer than this (seconds), its connection may be dead. Then begin another read on a new
 # connection, and use the answer that comes first.
-READ_TIMEOUT = 1.5
-READ_TIMEOUT_RECONNECTING = 0.5
-MAX_CONCURRENT_READS = 4
+DB_READ_TIMEOUT = 1.5
+DB_READ_TIMEOUT_RECONNECTING = 0.5
+MAX_CONCURRENT_DB_POLLS = 4
 # While DatabasePoller waits, it checks this often whether the state of this server has changed (seconds).
-STATE_CHECK_INTERVAL = 0.5
+NODE_STATE_CHECK_INTERVAL = 0.5
 
 
 class DatabasePoller:
@@ -57,27 +57,27 @@ class DatabasePoller:
     async def poll(self) -> None:
         self._dispatcher.environment_changed.clear()
         reachable = await self._read_database()
-        self._dispatcher.set_database_state(reachable=reachable)
+        self._dispatcher.set_database_reachable(reachable=reachable)
         if reachable and not self._dispatcher.is_listening:
             with suppress(DatabaseUnavailable):  # the next read reports it
                 await self._authorizer.reload()
         # Other tasks change the state too. If one makes this server the master, the next read must come in time to confirm that.
         started = time.monotonic()
-        self._keyring_poller.retarget()
+        self._keyring_poller.switch_if_master_changed()
         while (left := started + self._interval() - time.monotonic()) > 0 and not self._dispatcher.environment_changed.is_set():
             with suppress(TimeoutError):
-                async with asyncio.timeout(min(left, STATE_CHECK_INTERVAL)):
+                async with asyncio.timeout(min(left, NODE_STATE_CHECK_INTERVAL)):
                     await self._dispatcher.environment_changed.wait()
-            self._keyring_poller.retarget()
+            self._keyring_poller.switch_if_master_changed()
 
     def _interval(self) -> float:
         node, interval = self._ha.node, POLL_INTERVAL_DETACHED
         if node.is_attached:
-            interval = POLL_INTERVAL_LISTENING if self._dispatcher.is_listening else POLL_INTERVAL_ATTACHED
+            interval = DB_POLL_INTERVAL_LISTENING if self._dispatcher.is_listening else DB_POLL_INTERVAL_ATTACHED
         if node.mastership is Mastership.ACTIVE:
-            interval = POLL_INTERVAL_MASTER
+            interval = DB_POLL_INTERVAL_MASTER
         if node.state.database_error is not None:
-            interval = RECONNECT_INTERVAL_STANDBY if node.settings.may_become_master else RECONNECT_INTERVAL
+            interval = DB_RECONNECT_INTERVAL_STANDBY if node.settings.may_become_master else DB_RECONNECT_INTERVAL
         return min(interval, node.state.refresh_interval)
 
     async def _read_database(self) -> bool:
@@ -88,9 +88,9 @@ class DatabasePoller:
             del self._reads[read]
             read.result()  # if the read failed with an unexpected exception, raise it here
         while True:
-            if len(self._reads) < MAX_CONCURRENT_READS:
+            if len(self._reads) < MAX_CONCURRENT_DB_POLLS:
                 self._reads[asyncio.create_task(self._ha.node_sync.sync())] = time.monotonic()
-            timeout = READ_TIMEOUT_RECONNECTING if lost else READ_TIMEOUT
+            timeout = DB_READ_TIMEOUT_RECONNECTING if lost else DB_READ_TIMEOUT
             done, _ = await asyncio.wait(self._reads, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
             ended = {read: self._reads.pop(read) for read in done}
             answered = [started for read, started in ended.items() if read.result() is not None]
@@ -113,9 +113,9 @@ class KeyringPoller:
         self._target: ServerRecord | None = None
         self._target_changed = asyncio.Event()
 
-    def retarget(self) -> None:
+    def switch_if_master_changed(self) -> None:
         """If there is a new master, stop waiting for an answer of the earlier one."""
-        if self._identity(self._ha.fetcher.master_to_follow()) != self._identity(self._target):
+        if self._name_and_address(self._ha.fetcher.master_to_follow()) != self._name_and_address(self._target):
             self._target_changed.set()
 
     async def set_refresh_interval(self, seconds: float) -> None:
@@ -123,11 +123,11 @@ class KeyringPoller:
             # First get a new answer from the master. If `seconds` is less than before, the last answer may be too old, and this
             # server would count as detached.
             await self._ha.fetcher.refresh()
-            self._ha.node.apply(RefreshIntervalChanged(seconds))
+            self._ha.node.apply_event(RefreshIntervalChanged(seconds))
             self._target_changed.set()
 
     @staticmethod
-    def _identity(server: ServerRecord | None) -> tuple[str, str] | None:
+    def _name_and_address(server: ServerRecord | None) -> tuple[str, str] | None:
         return (server.name, server.address) if server else None
 
     async def poll(self) -> None:

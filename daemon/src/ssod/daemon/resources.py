@@ -8,31 +8,33 @@ from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
 from ssod.audit.async_log import AuditLog
-from ssod.audit.journald import JournalMirror
-from ssod.audit.writer import AuditWriter, Mirror, no_mirror
+from ssod.audit.journald import AuditJournalMirror
+from ssod.audit.writer import AuditMirror, AuditWriter, no_audit_mirror
 from ssod.common.executor import BlockingExecutor, database_timeout_error, disk_timeout_error
 from ssod.config import Config
 from ssod.core.audit import AuditProblem
 from ssod.core.ha.health_messages import HINT_FIX_AUDIT_LOG
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.errors import SsodError
-from ssod.node.instance import register_instance
+from ssod.node.instance import register_daemon_instance
 from ssod.system import log
 from ssod.system.clock import SystemClock
 
 # Warn if it takes longer than this (seconds) to sync the audit log to the disk. No request waits for the sync.
-CHECKPOINT_TIMEOUT = 5.0
+AUDIT_CHECKPOINT_TIMEOUT = 5.0
 
 
-class Resources:
+class DaemonResources:
     """`cleanup` closes them."""
 
     def __init__(self, config: Config, cleanup: AsyncExitStack) -> None:
         directory = Path(config.server.state_directory)
-        instance = register_instance(directory / "instance", os.urandom(16).hex())
-        self.database = Database(connect(config.database.url, config.database.password_file), instance)
-        self._audit_writer = AuditWriter(config.audit.file, directory / "audit.anchor", _create_mirror(config.audit.journal))
+        instance = register_daemon_instance(directory / "instance", os.urandom(16).hex())
+        self.database = Database(create_database_engine(config.database.url, config.database.password_file), instance)
+        self._audit_writer = AuditWriter(
+            config.audit.file, directory / "audit.anchor", _create_journal_mirror(config.audit.journal)
+        )
         self.audit = AuditLog(self._audit_writer, _log_audit_problem, log.warning)
         cleanup.callback(self.audit.close)
         cleanup.callback(self.database.dispose)
@@ -40,10 +42,10 @@ class Resources:
         self.environment_changed = asyncio.Event()
         # A sync to a busy disk may take long. It has its own thread and time limit. Otherwise, a slow sync would look like a disk
         # that does not answer.
-        self._fsync_executor = cleanup.enter_context(closing(BlockingExecutor(1, CHECKPOINT_TIMEOUT, disk_timeout_error)))
+        self._fsync_executor = cleanup.enter_context(closing(BlockingExecutor(1, AUDIT_CHECKPOINT_TIMEOUT, disk_timeout_error)))
         self.disk_executor = cleanup.enter_context(closing(BlockingExecutor(1, timeout_error=disk_timeout_error)))
         self.listener_executor = cleanup.enter_context(closing(BlockingExecutor(1)))
-        # NodeSync has its own threads, because all other database threads may be waiting for a lost database.
+        # DatabaseSync has its own threads, because all other database threads may be waiting for a lost database.
         self.sync_executor = cleanup.enter_context(closing(BlockingExecutor(6, timeout_error=self._on_database_timeout)))
         # If a call is slow, the database may have moved to another host. DatabasePoller checks this and closes the old connections.
         executor = BlockingExecutor(timeout_error=self._on_database_timeout, on_slow=self.environment_changed.set)
@@ -57,15 +59,15 @@ class Resources:
     async def checkpoint_audit_log(self) -> None:
         """Record on this host which line of the audit log is the last."""
         try:
-            await self._fsync_executor(self._audit_writer.checkpoint)
+            await self._fsync_executor(self._audit_writer.write_checkpoint)
         except (SsodError, OSError) as error:
             log.warning(f"the end of the audit log cannot be recorded: {getattr(error, 'strerror', None) or error}")
 
 
-def _create_mirror(journal: str) -> Mirror:
+def _create_journal_mirror(journal: str) -> AuditMirror:
     if journal == "nothing":
-        return no_mirror
-    return JournalMirror(everything=journal == "everything", monotonic=SystemClock().monotonic)
+        return no_audit_mirror
+    return AuditJournalMirror(everything=journal == "everything", monotonic=SystemClock().monotonic)
 
 
 def _log_audit_problem(problem: AuditProblem | None) -> None:

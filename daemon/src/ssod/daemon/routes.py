@@ -15,12 +15,12 @@ from ssod.daemon.openapi_routes import OpenApiRoutes
 from ssod.daemon.wiring import Services
 from ssod.db.environment import ServerRepository
 from ssod.export.routes import ExportRoutes
-from ssod.failover.keyring_routes import KeyringRoutes
+from ssod.failover.keyring_routes import PeerKeyringRoutes
 from ssod.failover.rollback_routes import RollbackRoutes
 from ssod.failover.routes import MasterRoutes
 from ssod.failover.takeover_routes import TakeoverRoutes
 from ssod.mappings.routes import MappingRoutes
-from ssod.node.context import Context
+from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
 from ssod.openbao.system import OpenBaoSystemRoutes
 from ssod.openbao.transit import OpenBaoTransitRoutes
@@ -30,11 +30,11 @@ from ssod.servers.revocation_routes import RevocationRoutes
 from ssod.servers.routes import ServerRoutes
 from ssod.status.audit_routes import AuditRoutes
 from ssod.status.page import StatusPage
-from ssod.status.page_routes import PageRoutes
+from ssod.status.page_routes import StatusPageRoutes
 from ssod.status.peer_routes import PeerStatusRoutes
 from ssod.status.reporter import StatusReporter
 from ssod.status.routes import StatusRoutes
-from ssod.system.tls import Identity
+from ssod.system.tls import TlsIdentity
 from ssod.unit_credentials.routes import UnitCredentialRoutes
 
 
@@ -46,10 +46,10 @@ class RouteTables(NamedTuple):
     openbao: list[Route]
 
 
-def create_routes(context: Context, services: Services, identity: Callable[[], Identity]) -> RouteTables:
+def create_routes(context: ServiceContext, services: Services, identity: Callable[[], TlsIdentity]) -> RouteTables:
     """`identity` returns this server's present certificate."""
     reporter = StatusReporter(context, services.eligibility, services.pauses, identity, services.auto_takeover.refresh_state)
-    page = PageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
+    page = StatusPageRoutes(context, StatusPage(context), reporter, services.pauses).routes()
     api = [
         *StatusRoutes(context, reporter, services.encryption, services.eligibility, services.metrics).routes(),
         *page,
@@ -67,7 +67,7 @@ def create_routes(context: Context, services: Services, identity: Callable[[], I
         *RevocationRoutes(services.revocations).routes(),
         *MasterRoutes(context, services.mastership, services.repair).routes(),
         *ServerRoutes(context, ServerRepository(context.database)).routes(),
-        *KeyringRoutes(context, services.mastership).routes(),
+        *PeerKeyringRoutes(context, services.mastership).routes(),
         *RollbackRoutes(context, services.repair).routes(),
         *PeerStatusRoutes(context, services.peer_status).routes(),
         *TakeoverRoutes(services.pauses).routes(),

@@ -9,27 +9,27 @@ from collections.abc import Callable
 
 from ssod.common.executor import BlockingExecutor
 from ssod.db.database import Database
-from ssod.db.schema_version import find_incompatibility
-from ssod.errors import SchemaRefused, SsodError
+from ssod.db.schema_version import find_schema_incompatibility
+from ssod.errors import DatabaseSchemaRefused, SsodError
 from ssod.system import log
 
-RETRY_INTERVAL = 1.0
+SCHEMA_CHECK_RETRY_INTERVAL = 1.0
 
 
-class SchemaCheck:
+class DatabaseSchemaCheck:
     def __init__(self, database: Database, executor: BlockingExecutor) -> None:
         self._database = database
         self._executor = executor
         self._is_checked = False
-        self.error: SchemaRefused | None = None
+        self.error: DatabaseSchemaRefused | None = None
 
     async def check_at_start(self) -> None:
         """Check the schema at the start. If the database cannot be reached, ssod starts all the same, because a standby can decrypt
-        without it. Raises SchemaRefused.
+        without it. Raises DatabaseSchemaRefused.
         """
         try:
             await self._check()
-        except SchemaRefused:
+        except DatabaseSchemaRefused:
             raise
         except SsodError as error:
             log.warning(error.detail)
@@ -37,10 +37,10 @@ class SchemaCheck:
     async def retry_until_checked(self, stop: Callable[[], None]) -> None:
         """Repeat the check until the database has answered. If its schema does not fit, remember the error, and stop ssod."""
         while not self._is_checked:
-            await asyncio.sleep(RETRY_INTERVAL)
+            await asyncio.sleep(SCHEMA_CHECK_RETRY_INTERVAL)
             try:
                 await self._check()
-            except SchemaRefused as error:
+            except DatabaseSchemaRefused as error:
                 self.error = error
                 stop()
                 return
@@ -48,7 +48,7 @@ class SchemaCheck:
                 continue
 
     async def _check(self) -> None:
-        refused = find_incompatibility(await self._executor(self._database.read_schema_version))
+        refused = find_schema_incompatibility(await self._executor(self._database.read_schema_version))
         if refused is not None:
             raise refused
         self._is_checked = True

@@ -14,23 +14,23 @@ from ssod.applications.repository import ApplicationRepository
 from ssod.applications.service import ApplicationService
 from ssod.db.environment import EnvironmentRepository
 from ssod.export.export_repository import ExportRepository
-from ssod.export.exporter import Exporter
+from ssod.export.exporter import StoreExporter
 from ssod.export.import_repository import ImportRepository
-from ssod.export.importer import Importer
+from ssod.export.importer import StoreImporter
 from ssod.failover.auto_takeover import AutoTakeover
-from ssod.failover.eligibility import EligibilityChecker
+from ssod.failover.eligibility import MasterEligibilityChecker
 from ssod.failover.master_check import MasterSelfCheck
 from ssod.failover.mastership import MastershipService
-from ssod.failover.pauses import PauseService
+from ssod.failover.pauses import TakeoverService
 from ssod.failover.repository import TakeoverRepository
-from ssod.failover.rollback_repair import RepairService
-from ssod.failover.rollback_repository import RepairRepository
+from ssod.failover.rollback_repair import RollbackRepairService
+from ssod.failover.rollback_repository import RollbackRepairRepository
 from ssod.mappings.credentials import CredentialService
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingService
 from ssod.mappings.ticket_repository import TicketRepository
 from ssod.mappings.tickets import TicketService
-from ssod.node.context import Context
+from ssod.node.context import ServiceContext
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository
 from ssod.rotation.service import ReEncryptor, RotationService
@@ -47,7 +47,7 @@ class Services:
 
     def __init__(
         self,
-        context: Context,
+        context: ServiceContext,
         re_encryptor: ReEncryptor,
         host_checks: Sequence[Callable[[], str | None]],
         certificate_expires: Callable[[], float],
@@ -63,23 +63,23 @@ class Services:
         self.sso = SsoSwitch(access, context.authorizer, context.executor, context.node.clock)
         self.revocations = RevocationService(context, CertificateRepository(database))
 
-        self.encryption = EncryptionService(context, self.metrics.count_values)
+        self.encryption = EncryptionService(context, self.metrics.count_crypto_operations)
         self.applications = ApplicationService(context, applications)
         self.configs = ConfigService(context, applications, self.encryption)
         self.unit_credentials = UnitCredentialService(context, UnitCredentialRepository(database), self.configs)
         self.mappings = MappingService(context, mappings, self.encryption)
         self.credentials = CredentialService(context, mappings)
         self.tickets = TicketService(context, TicketRepository(database), self.credentials)
-        self.exporter = Exporter(context, ExportRepository(database), environment)
-        self.importer = Importer(context, ImportRepository(database), self.encryption)
+        self.exporter = StoreExporter(context, ExportRepository(database), environment)
+        self.importer = StoreImporter(context, ImportRepository(database), self.encryption)
 
         self.secret = SecretService(context, environment)
         self.rotation = RotationService(context, environment, rotation, self.re_encryption_counter, re_encryptor)
 
-        self.eligibility = EligibilityChecker(context, host_checks)
+        self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, environment, self.eligibility)
-        self.repair = RepairService(context, self.mastership, RepairRepository(database))
+        self.repair = RollbackRepairService(context, self.mastership, RollbackRepairRepository(database))
         self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)
-        self.pauses = PauseService(context, takeovers)
+        self.pauses = TakeoverService(context, takeovers)
         self.peer_status = PeerStatusCollector(context, self.encryption)

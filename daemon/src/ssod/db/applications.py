@@ -7,18 +7,20 @@ import msgspec
 from sqlalchemy import Connection, select
 
 from ssod.db import schema as t
-from ssod.db.records import ALL_FIELDS, Application
+from ssod.db.records import DELETING_ALL_FIELDS, Application
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
 # there is also a field whose name is only the prefix. People cannot choose such names.
-DELETING_PREFIX = "-"
+DELETING_FIELD_PREFIX = "-"
 
 
 def application_from_row(row: Any) -> Application:
     fields = msgspec.convert(row.fields, tuple[Field, ...])
-    deleting = tuple(field.name.removeprefix(DELETING_PREFIX) for field in fields if field.name.startswith(DELETING_PREFIX))
-    fields = tuple(msgspec.structs.replace(each, name=each.name.removeprefix(DELETING_PREFIX)) for each in fields)
+    deleting = tuple(
+        field.name.removeprefix(DELETING_FIELD_PREFIX) for field in fields if field.name.startswith(DELETING_FIELD_PREFIX)
+    )
+    fields = tuple(msgspec.structs.replace(each, name=each.name.removeprefix(DELETING_FIELD_PREFIX)) for each in fields)
     return Application(
         row.name,
         row.description,
@@ -26,7 +28,7 @@ def application_from_row(row: Any) -> Application:
         row.enabled,
         tuple(row.administrators),
         tuple(row.users),
-        tuple(field for field in fields if field.name != ALL_FIELDS),
+        tuple(field for field in fields if field.name != DELETING_ALL_FIELDS),
         row.version,
         ApplicationType(row.type),
         msgspec.convert(row.flags, Flags),

@@ -1,6 +1,6 @@
 """Receives the changes that other servers announce. PostgreSQL sends notifications. A SQLite file must be checked regularly.
 
-`open_listener` and `poll` block, so call them in a thread. Call everything else in the event loop.
+`open_change_listener` and `poll` block, so call them in a thread. Call everything else in the event loop.
 """
 
 from __future__ import annotations
@@ -14,18 +14,25 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 
 from sqlalchemy.exc import SQLAlchemyError
 
-from ssod.db.changes import CHANNEL, ORIGIN_CHANNEL, Change, TransactionChanges, decode_changes, encode_origin
-from ssod.db.database import Database, describe_error
-from ssod.db.search_path import SCHEMA_KEY
-from ssod.errors import DECODE_ERRORS, DatabaseUnavailable
+from ssod.db.changes import (
+    CHANGE_NOTIFY_CHANNEL,
+    ORIGIN_NOTIFY_CHANNEL,
+    Change,
+    TransactionChanges,
+    decode_changes,
+    encode_change_origin,
+)
+from ssod.db.database import Database, describe_database_error
+from ssod.db.search_path import PG_SCHEMA_INFO_KEY
+from ssod.errors import MSGSPEC_DECODE_ERRORS, DatabaseUnavailable
 
 if TYPE_CHECKING:  # do not load PostgreSQL's driver if SQLite is used
     import psycopg
 
-POLL_INTERVAL = 0.25
+SQLITE_CHANGE_POLL_INTERVAL = 0.25
 
 
-class ListenerDisconnected(Exception):
+class ChangesMissed(Exception):
     """Some changes may have been missed. The message says why."""
 
 
@@ -39,45 +46,45 @@ class ChangeListener(Protocol):
         """Check whether there are new changes. `receive` then returns them."""
 
     def receive(self) -> list[Change]:
-        """Return the changes. Raises ListenerDisconnected."""
+        """Return the changes. Raises ChangesMissed."""
 
     def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
         """Call this after a transaction of this process. Returns the changes that `receive` will not return. Raises
-        ListenerDisconnected.
+        ChangesMissed.
         """
 
     def close(self) -> None: ...
 
 
-def open_listener(database: Database) -> ChangeListener:
+def open_change_listener(database: Database) -> ChangeListener:
     """Begin to receive changes. After this function has returned, no change is missed. Raises DatabaseUnavailable."""
     try:
-        return PostgresListener(database) if database.kind == "postgresql" else SqliteListener(database)
-    except (SQLAlchemyError, _driver_error(database), sqlite3.Error) as error:
-        raise DatabaseUnavailable(f"cannot listen for changes in the SSO database: {describe_error(error)}") from None
+        return PostgresChangeListener(database) if database.dialect_name == "postgresql" else SqliteChangeListener(database)
+    except (SQLAlchemyError, _driver_error_class(database), sqlite3.Error) as error:
+        raise DatabaseUnavailable(f"cannot listen for changes in the SSO database: {describe_database_error(error)}") from None
 
 
-def _driver_error(database: Database) -> type[Exception]:
+def _driver_error_class(database: Database) -> type[Exception]:
     return cast("type[Exception]", database.engine.dialect.loaded_dbapi.Error)
 
 
-class PostgresListener:
+class PostgresChangeListener:
     """Listens for PostgreSQL's notifications, on a connection that is used for nothing else."""
 
     def __init__(self, database: Database) -> None:
         pooled = database.engine.raw_connection()
         connection: psycopg.Connection[Any] = cast("psycopg.Connection[Any]", pooled.dbapi_connection)
-        self._schema: str = pooled.info[SCHEMA_KEY]
+        self._schema: str = pooled.info[PG_SCHEMA_INFO_KEY]
         self._origin: str | None = None
         pooled.detach()
         try:
             connection.autocommit = True
-            connection.execute(f"LISTEN {CHANNEL}; LISTEN {ORIGIN_CHANNEL}")
+            connection.execute(f"LISTEN {CHANGE_NOTIFY_CHANNEL}; LISTEN {ORIGIN_NOTIFY_CHANNEL}")
         except BaseException:
             connection.close()
             raise
         self._connection = connection
-        self._error = _driver_error(database)
+        self._error = _driver_error_class(database)
         # Use a copy of the descriptor. When the connection is lost, the driver closes the original, and another file could get its
         # number.
         self._descriptor = os.dup(connection.fileno())
@@ -100,20 +107,20 @@ class PostgresListener:
                 pgconn.consume_input()
             while (notify := pgconn.notifies()) is not None:
                 sent = notify.extra.decode()
-                if notify.relname.decode() == ORIGIN_CHANNEL:
+                if notify.relname.decode() == ORIGIN_NOTIFY_CHANNEL:
                     self._origin = sent
                     continue
                 # Version 0.1.0 sends no origin, so its changes may be those of this environment.
-                if self._origin in (None, encode_origin(self._schema, sent)):
+                if self._origin in (None, encode_change_origin(self._schema, sent)):
                     payloads.append(sent)
                 self._origin = None
             changes = decode_changes(payloads)
         except self._error as error:
-            raise ListenerDisconnected(str(error).strip().partition("\n")[0]) from None
-        except DECODE_ERRORS:
-            raise ListenerDisconnected("the notification is unknown to this version") from None
+            raise ChangesMissed(str(error).strip().partition("\n")[0]) from None
+        except MSGSPEC_DECODE_ERRORS:
+            raise ChangesMissed("the notification is unknown to this version") from None
         if self._connection.info.parameter_status("default_transaction_read_only") == "on":
-            raise ListenerDisconnected("it is not the primary any more")  # another host is the primary now
+            raise ChangesMissed("it is not the primary any more")  # another host is the primary now
         return changes
 
     def on_local_commit(self, _: TransactionChanges) -> list[Change]:
@@ -124,7 +131,7 @@ class PostgresListener:
         self._connection.close()
 
 
-class SqliteListener:
+class SqliteChangeListener:
     """Checks the counter of announcements in a SQLite file. If the counter has changed without an announcement by this process,
     another process has changed the data.
     """
@@ -153,7 +160,7 @@ class SqliteListener:
         # If this process has written during the check, `_counter` is different. Then wait for the next check.
         if known == self._counter != number:
             self._counter = number
-            raise ListenerDisconnected("another process has changed it")
+            raise ChangesMissed("another process has changed it")
         return []
 
     def on_local_commit(self, announced: TransactionChanges) -> list[Change]:
@@ -161,7 +168,7 @@ class SqliteListener:
             before, after = announced.counters
             known, self._counter = self._counter, after
             if known not in (before, after):
-                raise ListenerDisconnected("another process has changed it")
+                raise ChangesMissed("another process has changed it")
         return announced.changes
 
     def close(self) -> None:

@@ -1,7 +1,7 @@
 """Announces to all servers what a transaction has changed, so that they do not use outdated copies. An announcement has names,
 never values.
 
-Servers keep copies of most data. If a transaction changes such data, it must call `announce`:
+Servers keep copies of most data. If a transaction changes such data, it must call `announce_changes`:
 
     announce(connection, Change("config", application, name))
 """
@@ -14,28 +14,28 @@ from typing import NamedTuple
 import msgspec
 from sqlalchemy import ARRAY, Connection, Text, bindparam, text
 
-from ssod.db.search_path import SCHEMA_KEY
+from ssod.db.search_path import PG_SCHEMA_INFO_KEY
 from ssod.schemas.applications import ChangeKind
 
-CHANNEL = "ssod"
+CHANGE_NOTIFY_CHANNEL = "ssod"
 # All environments in a database share its channels. Version 0.1.0 must still understand CHANNEL, so the schema cannot be in its
 # name or its payload. Instead, a notification on this channel names the schema of the notification that follows it. PostgreSQL
 # delivers the notifications of a transaction together and in order.
-ORIGIN_CHANNEL = "ssod_origin"
+ORIGIN_NOTIFY_CHANNEL = "ssod_origin"
 # If a transaction has more changes than this, for example a bulk import, announce only which kinds of data have changed in each
 # application, because many announcements could fill PostgreSQL's queue.
-MAX_CHANGES = 100
+MAX_ANNOUNCED_CHANGES = 100
 
 # A counter in the SQLite file counts the announcements. When it reaches this number, it starts again at 0.
-COUNTER_MODULUS = 1 << 31
+SQLITE_CHANGE_COUNTER_MODULUS = 1 << 31
 
-_PENDING = "ssod changes"
-_NOTIFY = text("SELECT pg_notify(channel, payload) FROM unnest(:channels, :payloads) AS sent (channel, payload)").bindparams(
-    bindparam("channels", type_=ARRAY(Text)), bindparam("payloads", type_=ARRAY(Text))
-)
+_PENDING_CHANGES_INFO_KEY = "ssod changes"
+_PG_NOTIFY_STATEMENT = text(
+    "SELECT pg_notify(channel, payload) FROM unnest(:channels, :payloads) AS sent (channel, payload)"
+).bindparams(bindparam("channels", type_=ARRAY(Text)), bindparam("payloads", type_=ARRAY(Text)))
 
 # The kinds of data that belong to an application.
-APPLICATION_KINDS: tuple[ChangeKind, ...] = ("config", "mapping", "unit-credential")
+APPLICATION_CHANGE_KINDS: tuple[ChangeKind, ...] = ("config", "mapping", "unit-credential")
 
 
 class Change(NamedTuple):
@@ -50,7 +50,7 @@ class Change(NamedTuple):
 
 class TransactionChanges:
     """What a transaction has announced. `counters` has the counter in the SQLite file before and after the transaction (see
-    `announce`).
+    `announce_changes`).
     """
 
     def __init__(self) -> None:
@@ -58,31 +58,35 @@ class TransactionChanges:
         self.counters: tuple[int, int] | None = None
 
 
-def announce(connection: Connection, *changes: Change) -> None:
+def announce_changes(connection: Connection, *changes: Change) -> None:
     """Call this in the transaction that makes the changes. If the transaction fails, nothing is announced.
 
     SQLite cannot notify other processes. So this increases a counter in the file, which each process checks.
     """
     distinct = list(dict.fromkeys(changes))
-    if len(distinct) > MAX_CHANGES:
+    if len(distinct) > MAX_ANNOUNCED_CHANGES:
         distinct = list(dict.fromkeys(change._replace(name="") for change in distinct))
-    announced: TransactionChanges = connection.info.setdefault(_PENDING, TransactionChanges())
+    announced: TransactionChanges = connection.info.setdefault(_PENDING_CHANGES_INFO_KEY, TransactionChanges())
     announced.changes += distinct
     if connection.dialect.name == "postgresql":
         payloads = [
-            each for sent in map(encode_change, distinct) for each in (encode_origin(connection.info[SCHEMA_KEY], sent), sent)
+            each
+            for sent in map(encode_change, distinct)
+            for each in (encode_change_origin(connection.info[PG_SCHEMA_INFO_KEY], sent), sent)
         ]
-        connection.execute(_NOTIFY, {"channels": [ORIGIN_CHANNEL, CHANNEL] * len(distinct), "payloads": payloads})
+        connection.execute(
+            _PG_NOTIFY_STATEMENT, {"channels": [ORIGIN_NOTIFY_CHANNEL, CHANGE_NOTIFY_CHANNEL] * len(distinct), "payloads": payloads}
+        )
         return
     before = int(connection.exec_driver_sql("PRAGMA user_version").scalar_one())
-    after = (before + 1) % COUNTER_MODULUS
+    after = (before + 1) % SQLITE_CHANGE_COUNTER_MODULUS
     connection.exec_driver_sql(f"PRAGMA user_version = {after}")
     announced.counters = (announced.counters or (before, after))[0], after
 
 
-def collect(connection: Connection) -> TransactionChanges:
+def collect_announced_changes(connection: Connection) -> TransactionChanges:
     """Return an object that collects everything that is announced on this connection from now on."""
-    announced = connection.info[_PENDING] = TransactionChanges()
+    announced = connection.info[_PENDING_CHANGES_INFO_KEY] = TransactionChanges()
     return announced
 
 
@@ -90,13 +94,14 @@ def encode_change(change: Change) -> str:
     return msgspec.json.encode(change).decode()
 
 
-def encode_origin(schema: str, sent: str) -> str:
-    """The payload for ORIGIN_CHANNEL. It repeats the change, because PostgreSQL drops equal notifications of a transaction."""
+def encode_change_origin(schema: str, sent: str) -> str:
+    """The payload for ORIGIN_NOTIFY_CHANNEL. It repeats the change, because PostgreSQL drops equal notifications of a transaction.
+    """
     return f"{schema}\n{sent}"
 
 
 def decode_changes(payloads: Iterable[str]) -> list[Change]:
     """Read the changes from the notifications of PostgreSQL. If this version of ssod cannot read a notification, raises one
-    of the exceptions in DECODE_ERRORS.
+    of the exceptions in MSGSPEC_DECODE_ERRORS.
     """
     return [msgspec.json.decode(each, type=Change) for each in payloads]

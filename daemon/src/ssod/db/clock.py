@@ -8,27 +8,27 @@ from typing import Any
 from sqlalchemy import ColumnElement, Connection, Double, literal_column, select
 
 # The present time in seconds since 1970, for each kind of database.
-NOW_SECONDS = {
+SQL_NOW_SECONDS = {
     "postgresql": literal_column("extract(epoch FROM clock_timestamp())::double precision", Double),
     "sqlite": literal_column("(julianday('now') - 2440587.5) * 86400.0", Double),
 }
 
 # The present time as a timestamp. For SQLite, pad the seconds to six decimal places, as SQLAlchemy does.
-NOW_TIMESTAMP: dict[str, ColumnElement[Any]] = {
+SQL_NOW_TIMESTAMP: dict[str, ColumnElement[Any]] = {
     "postgresql": literal_column("clock_timestamp()"),
     "sqlite": literal_column("strftime('%Y-%m-%d %H:%M:%f000', 'now')"),
 }
 
 
-def read_clock(connection: Connection) -> float:
-    return float(connection.execute(select(NOW_SECONDS[connection.dialect.name])).scalar_one())
+def read_database_clock(connection: Connection) -> float:
+    return float(connection.execute(select(SQL_NOW_SECONDS[connection.dialect.name])).scalar_one())
 
 
 def cap_at_database_time(connection: Connection, now: datetime) -> datetime:
     """Return `now`, or the database's time if that is earlier. A server whose clock is ahead must not delete rows that other
     servers still need.
     """
-    return min(now, datetime.fromtimestamp(read_clock(connection), UTC))
+    return min(now, datetime.fromtimestamp(read_database_clock(connection), UTC))
 
 
 def as_utc(moment: datetime) -> datetime:

@@ -12,7 +12,7 @@ import weakref
 from typing import Any
 
 
-class ConnectionRegistry:
+class DbConnectionRegistry:
     """The connections of this process. Several threads use this object at the same time."""
 
     def __init__(self) -> None:

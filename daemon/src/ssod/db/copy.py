@@ -10,48 +10,48 @@ from sqlalchemy import Engine, Row, Table, delete, insert, select
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
 from ssod.db.migrations import upgrade_in_transaction
-from ssod.db.schema_version import read_version
-from ssod.errors import RestoreRefused, SchemaRefused
+from ssod.db.schema_version import read_stored_schema_version
+from ssod.errors import DatabaseSchemaRefused, RestoreRefused
 
-BATCH_ROWS = 100
+COPY_BATCH_ROWS = 100
 
 # First copy the tables to which others refer. `environment` is last, because a trigger changes it when servers are inserted. Leave
 # out `tolerance`, because the migrations fill it.
-TABLES = [table for table in t.metadata.sorted_tables if table not in (t.environment, t.tolerance)] + [t.environment]
+TABLES_IN_COPY_ORDER = [table for table in t.metadata.sorted_tables if table not in (t.environment, t.tolerance)] + [t.environment]
 
 
 def copy_database(source: Engine, target: Engine) -> None:
     """Create the tables in `target`, and copy all rows, in one transaction. Call this only if no ssod uses `source`, because this
     also updates the schema of `source`.
 
-    Raises SchemaRefused if `source` is not an SSO database, or if its schema is newer than that of this ssod. Raises RestoreRefused
-    if `target` has an SSO database already, or cannot store an entry.
+    Raises DatabaseSchemaRefused if `source` is not an SSO database, or if its schema is newer than that of this ssod. Raises
+    RestoreRefused if `target` has an SSO database already, or cannot store an entry.
     """
-    _migrate_source(source)
+    _migrate_source_database(source)
     with source.connect() as old, target.begin() as new:
-        if read_version(new).revision is not None:
+        if read_stored_schema_version(new).revision is not None:
             raise RestoreRefused("there is an SSO database at this URL already", next_step="name a new, empty database")
         upgrade_in_transaction(new)
         new.execute(delete(t.environment))  # the first migration has created this row
-        for table in TABLES:
-            for rows in old.execute(select(table), execution_options={"yield_per": BATCH_ROWS}).partitions():
-                new.execute(insert(table), [_row_values(table, row) for row in rows])
+        for table in TABLES_IN_COPY_ORDER:
+            for rows in old.execute(select(table), execution_options={"yield_per": COPY_BATCH_ROWS}).partitions():
+                new.execute(insert(table), [_row_values_for_copy(table, row) for row in rows])
 
 
-def _migrate_source(source: Engine) -> None:
+def _migrate_source_database(source: Engine) -> None:
     with source.begin() as old:
-        if read_version(old).revision is None:
-            raise SchemaRefused("the file is not an SSO database", next_step="name a file of `ssoctl database dump`")
+        if read_stored_schema_version(old).revision is None:
+            raise DatabaseSchemaRefused("the file is not an SSO database", next_step="name a file of `ssoctl database dump`")
         upgrade_in_transaction(old, stopped=True)
-        version = read_version(old)
+        version = read_stored_schema_version(old)
         if version.revision != t.REVISION:  # this version of ssod can use the newer database, but does not know all columns
-            raise SchemaRefused(
+            raise DatabaseSchemaRefused(
                 f"the file has schema {version.revision}, and this ssod can copy only {t.REVISION}",
                 next_step=f"use the ssoctl of ssod {version.version}",
             )
 
 
-def _row_values(table: Table, row: Row[Any]) -> dict[str, Any]:
+def _row_values_for_copy(table: Table, row: Row[Any]) -> dict[str, Any]:
     if any(isinstance(value, str) and "\0" in value for value in row):
         key = "/".join(str(row._mapping[column.name]) for column in table.primary_key)
         raise RestoreRefused(

@@ -12,15 +12,15 @@ from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalErr
 from sqlalchemy.pool import ConnectionPoolEntry
 
 from ssod.core.ha.hints import HINT_FIX_DATABASE
-from ssod.core.ha.lease import Instance
-from ssod.db.changes import TransactionChanges, collect
-from ssod.db.connections import ConnectionRegistry
-from ssod.db.engine import SERVER_KEY, skip_ping
-from ssod.db.schema_version import SchemaVersion, read_version
+from ssod.core.ha.lease import DaemonInstance
+from ssod.db.changes import TransactionChanges, collect_announced_changes
+from ssod.db.connections import DbConnectionRegistry
+from ssod.db.engine import DB_START_TIME_INFO_KEY, skip_connection_ping
+from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.errors import DatabaseUnavailable, InvalidValue, VersionConflict
 
 
-def describe_error(error: Exception) -> str:
+def describe_database_error(error: Exception) -> str:
     """The first line of the driver's message, without the SQL statement. If the driver has tried several hosts, return one line for
     each host, but leave out standbys.
     """
@@ -33,7 +33,7 @@ def describe_error(error: Exception) -> str:
 
 # What an administrator must do about an error of PostgreSQL or PgBouncer. The key is the SQLSTATE, or a part of the message. If no
 # connection could be made, there is no SQLSTATE.
-_ADVICE = {
+_DATABASE_ERROR_ADVICE = {
     "42501": "make the role that the URL names the owner of the database, or grant it the missing rights",
     "3F000": "create a schema for the tables, and name it in the search_path of the role or of the database",
     "search_path": "create the schema, or correct the search_path (docs/reference/configuration.md)",
@@ -62,29 +62,40 @@ _ADVICE = {
     "readonly database": "let the user of ssod write to the SQLite file and its directory",
 }
 # The same for errors that can last until ssod is restarted, because it reads the password and opens a SQLite file only once.
-_WRONG_PASSWORD = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
-_ADVICE_WITH_RESTART = {
-    "password authentication failed": _WRONG_PASSWORD,
-    "SASL authentication failed": _WRONG_PASSWORD,
-    "no password supplied": _WRONG_PASSWORD,
+_WRONG_DB_PASSWORD_ADVICE = "write the role's password into the file that database.password_file names"  # noqa: S105  a message
+_DB_ERROR_ADVICE_WITH_RESTART = {
+    "password authentication failed": _WRONG_DB_PASSWORD_ADVICE,
+    "SASL authentication failed": _WRONG_DB_PASSWORD_ADVICE,
+    "no password supplied": _WRONG_DB_PASSWORD_ADVICE,
     "deleted or replaced while in use": "put the right SQLite file in its place",
     "file is not a database": "restore the SQLite file (docs/operations/recovery.md)",
     "disk image is malformed": "restore the SQLite file (docs/operations/recovery.md)",
 }
 
 
-def find_advice(error: SQLAlchemyError) -> str | None:
+def find_database_error_advice(error: SQLAlchemyError) -> str | None:
     """What an administrator of the database must do about this error. None if that is not known."""
     code = getattr(error.orig, "sqlstate", None) if isinstance(error, DBAPIError) else None
-    message = describe_error(error)
-    return next((step for cause, step in (_ADVICE_WITH_RESTART | _ADVICE).items() if cause == code or cause in message), None)
+    message = describe_database_error(error)
+    return next(
+        (
+            step
+            for cause, step in (_DB_ERROR_ADVICE_WITH_RESTART | _DATABASE_ERROR_ADVICE).items()
+            if cause == code or cause in message
+        ),
+        None,
+    )
 
 
-def _next_step(error: SQLAlchemyError) -> str:
-    step = find_advice(error)
+def _database_error_next_step(error: SQLAlchemyError) -> str:
+    step = find_database_error_advice(error)
     if step is None:
         return HINT_FIX_DATABASE
-    return f"{step}, then restart ssod" if step in _ADVICE_WITH_RESTART.values() else f"{step}; this server then recovers by itself"
+    return (
+        f"{step}, then restart ssod"
+        if step in _DB_ERROR_ADVICE_WITH_RESTART.values()
+        else f"{step}; this server then recovers by itself"
+    )
 
 
 class TableLocked(DatabaseUnavailable):
@@ -96,7 +107,7 @@ class ConnectionLost(DatabaseUnavailable):
 
 
 class Database:
-    def __init__(self, engine: Engine, instance: Instance | None = None) -> None:
+    def __init__(self, engine: Engine, instance: DaemonInstance | None = None) -> None:
         """`instance` identifies this running ssod, so that another one with the same server name cannot act as the master. If
         `instance` is None, this is not checked.
         """
@@ -107,59 +118,59 @@ class Database:
         )
         self.read_only = False
         self._subscribers: list[Callable[[TransactionChanges], object]] = []
-        self._connections = ConnectionRegistry()
+        self._connections = DbConnectionRegistry()
         self._lost_at: float | None = None
-        if self.kind == "postgresql":
+        if self.dialect_name == "postgresql":
             event.listen(engine, "connect", self._on_connect)
             event.listen(engine, "invalidate", self._on_connection_lost)
 
-    def subscribe(self, subscriber: Callable[[TransactionChanges], object]) -> None:
+    def subscribe_to_commits(self, subscriber: Callable[[TransactionChanges], object]) -> None:
         """Call `subscriber` after each transaction of this process that has announced changes, in the same thread."""
         self._subscribers.append(subscriber)
 
     def _on_connect(self, connection: Any, record: ConnectionPoolEntry) -> None:
-        self._connections.register(connection, record.info[SERVER_KEY])
+        self._connections.register(connection, record.info[DB_START_TIME_INFO_KEY])
 
     def _on_connection_lost(self, *_: object) -> None:
         if self._lost_at is None:
             self._lost_at = time.monotonic()
 
     @property
-    def kind(self) -> str:
+    def dialect_name(self) -> str:
         return self.engine.dialect.name
 
     def transaction(self) -> AbstractContextManager[Connection]:
-        return self.use(self.engine)
+        return self.transaction_on(self.engine)
 
     def read_only_connection(self) -> AbstractContextManager[Connection]:
         """Like `transaction`, but only for reading. This sends no BEGIN and COMMIT to PostgreSQL, which halves the number of
         requests. The result is the same, because each statement sees all data that was committed before it.
         """
-        return self.use(self._read_engine)
+        return self.transaction_on(self._read_engine)
 
     def fetch_all(self, statement: Select[Any]) -> Sequence[Row[Any]]:
         """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
         connection is lost, the statement is repeated on another connection.
         """
         try:
-            with skip_ping(), self.read_only_connection() as connection:
+            with skip_connection_ping(), self.read_only_connection() as connection:
                 return connection.execute(statement).all()
         except ConnectionLost:
             with self.read_only_connection() as connection:
                 return connection.execute(statement).all()
 
     @contextmanager
-    def use(self, engine: Engine) -> Iterator[Connection]:
+    def transaction_on(self, engine: Engine) -> Iterator[Connection]:
         """Run a transaction in this context. Errors of the database become errors of `ssod.errors`."""
         try:
             announced = TransactionChanges()
             try:
                 with engine.begin() as connection:
-                    pending = collect(connection)
+                    pending = collect_announced_changes(connection)
                     yield connection
                     announced = pending  # the commit can succeed even if its answer is lost, so pass on the changes
-                    if self.kind == "postgresql":
-                        self._on_success(connection.connection.dbapi_connection)
+                    if self.dialect_name == "postgresql":
+                        self._on_transaction_success(connection.connection.dbapi_connection)
             finally:
                 if announced.changes:
                     for subscriber in self._subscribers:
@@ -173,23 +184,23 @@ class Database:
         except SQLAlchemyError as error:
             if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None:
                 self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
-            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY:
+            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _READ_ONLY_SQLSTATE:
                 # The database may have moved to another host, and the old host is now a standby. So make new connections from now
                 # on.
                 self.read_only = True
                 self.replace_connections()
-            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCKED:
+            if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) in _LOCK_FAILURE_SQLSTATES:
                 raise TableLocked(
-                    f"the SSO database is locked: {describe_error(error)}",
+                    f"the SSO database is locked: {describe_database_error(error)}",
                     next_step="see in pg_stat_activity who holds the lock (a VACUUM FULL, an ALTER TABLE), then repeat this",
                 ) from None
             lost = isinstance(error, DBAPIError) and error.connection_invalidated
             raise (ConnectionLost if lost else DatabaseUnavailable)(
-                f"the SSO database cannot be used: {describe_error(error)}",
-                next_step=_next_step(error),
+                f"the SSO database cannot be used: {describe_database_error(error)}",
+                next_step=_database_error_next_step(error),
             ) from None
 
-    def _on_success(self, connection: Any) -> None:
+    def _on_transaction_success(self, connection: Any) -> None:
         # This needs no request to the database, because PostgreSQL 14 and later report each change of this parameter.
         self.read_only = connection.info.parameter_status("default_transaction_read_only") == "on"
         lost = self._lost_at
@@ -208,7 +219,7 @@ class Database:
 
     def read_schema_version(self) -> SchemaVersion:
         with self.read_only_connection() as connection:
-            return read_version(connection)
+            return read_stored_schema_version(connection)
 
     def dispose(self) -> None:
         self.engine.dispose()
@@ -222,7 +233,7 @@ class Repository:
 
 
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction
-_READ_ONLY = "25006"
+_READ_ONLY_SQLSTATE = "25006"
 # The SQLSTATEs of a failed wait for a lock: lock_not_available, query_canceled (by lock_timeout and statement_timeout),
 # deadlock_detected, serialization_failure. After such an error, nothing was changed.
-_LOCKED = frozenset({"55P03", "57014", "40P01", "40001"})
+_LOCK_FAILURE_SQLSTATES = frozenset({"55P03", "57014", "40P01", "40001"})

@@ -30,32 +30,32 @@ from sqlalchemy import (
     update,
 )
 
-from ssod.core.ha.lease import Instance, LeaseHolder, Rival
+from ssod.core.ha.lease import DaemonInstance, MasterLeaseHolder, RivalMasterInstance
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce
-from ssod.db.clock import NOW_SECONDS, NOW_TIMESTAMP, as_utc, read_clock
+from ssod.db.changes import Change, announce_changes
+from ssod.db.clock import SQL_NOW_SECONDS, SQL_NOW_TIMESTAMP, as_utc, read_database_clock
 from ssod.db.database import Database, Repository, TableLocked
-from ssod.db.ledger import put_records, read_ledger
+from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import (
     RIVAL_TIMEOUT,
     BackupRecord,
     Environment,
     EnvironmentSnapshot,
-    KeyRecord,
+    MasterKeyRecord,
     NextKey,
     ServerRecord,
     ServerReport,
 )
 from ssod.db.revocations import revoke_certificates
-from ssod.errors import NotMaster, SecretExists, ServerIsMaster, ServerNotFound, StaleEpoch
+from ssod.errors import MasterSecretExists, NotMaster, ServerIsMaster, ServerNotFound, StaleEpoch
 
 # Announce this after a change of the master, the secrets, the backups or the list of enrolled servers. Do not announce the servers'
 # reports about themselves.
 ENVIRONMENT_CHANGE = Change("environment")
 
 # The address from which this server connects to the database. NULL for a unix socket or a SQLite file.
-_CLIENT_ADDRESS: dict[str, ColumnElement[Any]] = {
+_SQL_CLIENT_ADDRESS: dict[str, ColumnElement[Any]] = {
     "postgresql": literal_column("host(inet_client_addr())", String),
     "sqlite": null(),
 }
@@ -72,7 +72,7 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
     """
     # Read the next secret of a rotation in the same statement, to save a request. Usually there is none, so use an outer join.
     join_condition = t.next_key.c.one == t.environment.c.one
-    clock_column = NOW_SECONDS[connection.dialect.name].label("clock")
+    clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
     statement = select(t.environment, clock_column, *_NEXT_KEY_COLUMNS).join_from(
         t.environment, t.next_key, join_condition, isouter=True
     )
@@ -94,7 +94,7 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
         row.epoch,
         row.current_key_id,
         tuple(
-            KeyRecord(key.key_id, key.canary, as_utc(key.created_at), as_utc(key.retired_at) if key.retired_at else None)
+            MasterKeyRecord(key.key_id, key.canary, as_utc(key.created_at), as_utc(key.retired_at) if key.retired_at else None)
             for key in keys
         ),
         _backup_from_row(newest) if newest else None,
@@ -104,18 +104,20 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
         _next_key_from_row(row),
         row.roster or "",
         as_utc(row.epoch_since) if row.epoch_since else None,
-        _holder_from_row(row),
-        Rival(row.rival, row.rival_from) if row.rival_at is not None and row.clock - row.rival_at < RIVAL_TIMEOUT else None,
+        _lease_holder_from_row(row),
+        RivalMasterInstance(row.rival, row.rival_from)
+        if row.rival_at is not None and row.clock - row.rival_at < RIVAL_TIMEOUT
+        else None,
     )
 
 
-def _holder_from_row(row: Any) -> LeaseHolder:
+def _lease_holder_from_row(row: Any) -> MasterLeaseHolder:
     if row.holder_epoch != row.epoch:  # an older ssod is the master, and has recorded only its confirmation
         at = row.confirmed_at if row.confirmed_epoch == row.epoch else None
-        return LeaseHolder(None, at, row.clock - at if at is not None else 0.0)
+        return MasterLeaseHolder(None, at, row.clock - at if at is not None else 0.0)
     # If the master has not confirmed its mastership yet, use the time of its activation.
     at = row.confirmed_at if row.confirmed_epoch == row.epoch else row.held_at
-    return LeaseHolder(row.holder, at, row.clock - at if at is not None else 0.0, row.held_from)
+    return MasterLeaseHolder(row.holder, at, row.clock - at if at is not None else 0.0, row.held_from)
 
 
 def _backup_from_row(row: Any) -> BackupRecord:
@@ -140,15 +142,15 @@ def master_transaction(database: Database, server: str, epoch: int) -> Iterator[
     """Run a transaction as the master of `epoch`. No other server can become the master before it ends. Raises StaleEpoch."""
     with database.transaction() as connection:
         environment = read_environment(connection, lock=True)
-        check_epoch(environment, server, epoch)
+        require_master_of_epoch(environment, server, epoch)
         holder = environment.holder.id
-        if database.instance is not None and holder is not None and holder not in database.instance.ids:
+        if database.instance is not None and holder is not None and holder not in database.instance.current_and_previous_ids:
             raise NotMaster(f"another running ssod is the master as {server}", next_step="see `ssoctl status` there")
         yield connection, environment
-        announce(connection, ENVIRONMENT_CHANGE)
+        announce_changes(connection, ENVIRONMENT_CHANGE)
 
 
-def check_epoch(environment: Environment, server: str, epoch: int) -> None:
+def require_master_of_epoch(environment: Environment, server: str, epoch: int) -> None:
     if environment.epoch != epoch or environment.master != server:
         raise StaleEpoch(epoch, environment.epoch, environment.master)
 
@@ -174,27 +176,27 @@ def read_servers(connection: Connection) -> tuple[ServerRecord, ...]:
     return tuple(_server_from_row(row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
 
 
-def _holder_values(connection: Connection, instance: Instance, epoch: int, at: float | None) -> dict[str, Any]:
-    return {"holder": instance.id, "holder_epoch": epoch, "held_at": at, "held_from": _CLIENT_ADDRESS[connection.dialect.name]}
+def _lease_holder_columns(connection: Connection, instance: DaemonInstance, epoch: int, at: float | None) -> dict[str, Any]:
+    return {"holder": instance.id, "holder_epoch": epoch, "held_at": at, "held_from": _SQL_CLIENT_ADDRESS[connection.dialect.name]}
 
 
-def _last_confirmed_at(epoch: int) -> ColumnElement[float | None]:
+def _sql_master_confirmed_at(epoch: int) -> ColumnElement[float | None]:
     """When the master of this epoch last confirmed its mastership, or became the master if it has not confirmed yet."""
     e = t.environment.c
     return case((e.confirmed_epoch == epoch, e.confirmed_at), (e.holder_epoch == epoch, e.held_at), else_=None)
 
 
-def make_master(connection: Connection, instance: Instance | None, server: str, epoch: int) -> int:
+def make_master(connection: Connection, instance: DaemonInstance | None, server: str, epoch: int) -> int:
     """Make `server` the master, and return the epoch. Before this call, lock and check the environment in the same transaction."""
-    held = _holder_values(connection, instance or Instance(server), epoch, read_clock(connection))
+    held = _lease_holder_columns(connection, instance or DaemonInstance(server), epoch, read_database_clock(connection))
     connection.execute(update(t.environment).values(master=server, epoch=epoch, **held))
-    announce(connection, ENVIRONMENT_CHANGE)
+    announce_changes(connection, ENVIRONMENT_CHANGE)
     return epoch
 
 
 class EnvironmentRepository(Repository):
     @property
-    def instance(self) -> Instance | None:
+    def running_instance(self) -> DaemonInstance | None:
         return self._database.instance
 
     def read(self) -> Environment:
@@ -217,18 +219,18 @@ class EnvironmentRepository(Repository):
             return EnvironmentSnapshot(environment, stored, None)
         try:
             with self._database.read_only_connection() as connection:
-                clock_column = NOW_SECONDS[connection.dialect.name].label("clock")
+                clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
                 rows = connection.execute(select(t.server, clock_column).order_by(t.server.c.name)).all()
                 return EnvironmentSnapshot(environment, stored, tuple(map(_server_from_row, rows)), rows[0].clock if rows else None)
         except TableLocked:
             return EnvironmentSnapshot(environment, stored, None)
 
-    def add_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
+    def add_ledger_records(self, tags: Mapping[LedgerRecord, bytes]) -> None:
         with self._database.transaction() as connection:
-            put_records(connection, tags)
-            announce(connection, ENVIRONMENT_CHANGE)
+            put_ledger_records(connection, tags)
+            announce_changes(connection, ENVIRONMENT_CHANGE)
 
-    def confirm(self, server: str, epoch: int, over: LeaseHolder | None = None) -> float | None:
+    def confirm_mastership(self, server: str, epoch: int, over: MasterLeaseHolder | None = None) -> float | None:
         """Confirm that this running ssod is the master of `epoch`. Returns the time of the confirmation, by the database's clock.
         Returns None if it is not the master.
 
@@ -237,29 +239,33 @@ class EnvironmentRepository(Repository):
         confirmation.
         """
         e = t.environment.c
-        instance = self._database.instance or Instance(server)
-        is_ours = and_(e.holder_epoch == epoch, e.holder.in_(sorted(instance.ids)))
+        instance = self._database.instance or DaemonInstance(server)
+        is_ours = and_(e.holder_epoch == epoch, e.holder.in_(sorted(instance.current_and_previous_ids)))
         if self._database.instance is None:
             is_free: ColumnElement[bool] = true()
         else:
-            is_free = _last_confirmed_at(epoch).is_not_distinct_from(over.confirmed_at) if over is not None else false()
+            is_free = _sql_master_confirmed_at(epoch).is_not_distinct_from(over.confirmed_at) if over is not None else false()
         with self._database.transaction() as connection:
-            now = read_clock(connection)
+            now = read_database_clock(connection)
             confirmed = {"confirmed_at": now, "confirmed_epoch": epoch, "held_at": None}
             update_own = update(t.environment).where(e.epoch == epoch, e.master == server)
             if connection.execute(update_own.where(is_ours, e.holder == instance.id).values(confirmed)).rowcount:
                 return now
-            taken = confirmed | _holder_values(connection, instance, epoch, None)
+            taken = confirmed | _lease_holder_columns(connection, instance, epoch, None)
             return now if connection.execute(update_own.where(or_(is_ours, is_free)).values(taken)).rowcount else None
 
-    def record_rival(self, server: str, epoch: int) -> None:
+    def record_rival_master(self, server: str, epoch: int) -> None:
         """Record that this running ssod has the same server name as the master. The master then warns people."""
-        instance = self._database.instance or Instance(server)
+        instance = self._database.instance or DaemonInstance(server)
         with self._database.transaction() as connection:
             connection.execute(
                 update(t.environment)
                 .where(t.environment.c.epoch == epoch, t.environment.c.master == server)
-                .values(rival=instance.id, rival_at=read_clock(connection), rival_from=_CLIENT_ADDRESS[connection.dialect.name])
+                .values(
+                    rival=instance.id,
+                    rival_at=read_database_clock(connection),
+                    rival_from=_SQL_CLIENT_ADDRESS[connection.dialect.name],
+                )
             )
 
     def record_step_down(self, epoch: int, confirmation: float | None) -> None:
@@ -280,11 +286,11 @@ class EnvironmentRepository(Repository):
         be written, raises an error.
         """
         with self._database.transaction() as connection:
-            if self._database.kind != "postgresql":
+            if self._database.dialect_name != "postgresql":
                 return True  # SQLite: the transaction has begun with the write lock
             return str(connection.execute(text("SHOW transaction_read_only")).scalar_one()) == "off"
 
-    def activate(self, server: str, expected_epoch: int, expected_key_id: bytes | None, newest_epoch: int = 0) -> int:
+    def activate_master(self, server: str, expected_epoch: int, expected_key_id: bytes | None, newest_epoch: int = 0) -> int:
         """Make `server` the master of a new epoch, and return that epoch. Raises StaleEpoch if another server was faster.
 
         The epoch and the current secret must still be the expected ones. The new epoch is also higher than `newest_epoch`, the
@@ -297,7 +303,7 @@ class EnvironmentRepository(Repository):
                 raise StaleEpoch(expected_epoch, environment.epoch, environment.master)
             return make_master(connection, self._database.instance, server, max(environment.epoch, newest_epoch) + 1)
 
-    def deactivate(self, server: str, epoch: int, *, acts: bool) -> int:
+    def deactivate_master(self, server: str, epoch: int, *, acts: bool) -> int:
         """End the mastership of `server`, so that there is no master. Returns the new epoch.
 
         The next master must wait while the database has a recent confirmation of this mastership. If the server has already stopped
@@ -319,14 +325,14 @@ class EnvironmentRepository(Repository):
                     .where(t.environment.c.confirmed_epoch == epoch)
                     .values(confirmed_at=None, confirmed_epoch=None)
                 )
-            announce(connection, ENVIRONMENT_CHANGE)
+            announce_changes(connection, ENVIRONMENT_CHANGE)
             return epoch + 1
 
-    def add_first_secret(self, server: str, epoch: int, key: KeyRecord) -> None:
-        """Make `key` the current secret of an environment that has none yet. Raises SecretExists, StaleEpoch."""
+    def add_first_secret(self, server: str, epoch: int, key: MasterKeyRecord) -> None:
+        """Make `key` the current secret of an environment that has none yet. Raises MasterSecretExists, StaleEpoch."""
         with master_transaction(self._database, server, epoch) as (connection, environment):
             if environment.current_key_id is not None:
-                raise SecretExists(f"the environment has the master secret {environment.current_key_id.hex()}")
+                raise MasterSecretExists(f"the environment has the master secret {environment.current_key_id.hex()}")
             connection.execute(insert(t.master_key).values(key._asdict()))
             connection.execute(update(t.environment).values(current_key_id=key.key_id))
 
@@ -337,13 +343,13 @@ class EnvironmentRepository(Repository):
         Raises StaleEpoch.
         """
         with master_transaction(self._database, server, epoch) as (connection, environment):
-            save_backup(connection, record)
+            save_backup_record(connection, record)
             if environment.next_key is not None and environment.next_key.key_id in held:
                 values = record._asdict() | {"key_id": environment.next_key.key_id}
                 connection.execute(update(t.next_key).values(values))
 
 
-def save_backup(connection: Connection, record: BackupRecord) -> None:
+def save_backup_record(connection: Connection, record: BackupRecord) -> None:
     connection.execute(delete(t.backup).where(t.backup.c.sha256 == record.sha256))
     connection.execute(insert(t.backup).values(record._asdict()))
 
@@ -363,7 +369,7 @@ class ServerRepository(Repository):
             changed = connection.execute(update(t.server).where(t.server.c.name == name).values(values)).rowcount
             if changed == 0:
                 connection.execute(insert(t.server).values(name=name, enrolled_at=now, **values))
-            announce(connection, ENVIRONMENT_CHANGE)
+            announce_changes(connection, ENVIRONMENT_CHANGE)
             return _server_from_row(connection.execute(select(t.server).where(t.server.c.name == name)).one())
 
     def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
@@ -374,15 +380,15 @@ class ServerRepository(Repository):
             if connection.execute(delete(t.server).where(t.server.c.name == name)).rowcount == 0:
                 raise ServerNotFound(f"server {name} is not enrolled")
             revoke_certificates(connection, name, now)
-            put_records(connection, records or {})
-            announce(connection, ENVIRONMENT_CHANGE)
+            put_ledger_records(connection, records or {})
+            announce_changes(connection, ENVIRONMENT_CHANGE)
 
-    def report(self, name: str, report: ServerReport, now: datetime | None = None) -> None:
+    def store_report(self, name: str, report: ServerReport, now: datetime | None = None) -> None:
         """Store what an enrolled server reports about itself. If the server is not enrolled, ignore the report.
 
         `now` is by the database's clock.
         """
         values = {key: value for key, value in report._asdict().items() if value is not None or not key.startswith("audit_")}
         with self._database.transaction() as connection:
-            seen = now if now is not None else NOW_TIMESTAMP[connection.dialect.name]
+            seen = now if now is not None else SQL_NOW_TIMESTAMP[connection.dialect.name]
             connection.execute(update(t.server).where(t.server.c.name == name).values(last_seen=seen, **values))

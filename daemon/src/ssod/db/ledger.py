@@ -13,7 +13,7 @@ from ssod.db.clock import as_utc
 from ssod.db.records import Environment, StoredLedger
 
 # One statement reads both tables, because one transaction ends a revocation and records that.
-_NO_TIME = cast(null(), DateTime(timezone=True))
+_SQL_NULL_TIMESTAMP = cast(null(), DateTime(timezone=True))
 _SELECT_LEDGER = union_all(
     select(
         t.certificate.c.name,
@@ -23,7 +23,14 @@ _SELECT_LEDGER = union_all(
         t.certificate.c.revoked_at,
         cast(null(), LargeBinary),
     ).where(t.certificate.c.revoked_at.is_not(None)),
-    select(t.signed_record.c.kind, t.signed_record.c.subject, t.signed_record.c.at, _NO_TIME, _NO_TIME, t.signed_record.c.tag),
+    select(
+        t.signed_record.c.kind,
+        t.signed_record.c.subject,
+        t.signed_record.c.at,
+        _SQL_NULL_TIMESTAMP,
+        _SQL_NULL_TIMESTAMP,
+        t.signed_record.c.tag,
+    ),
 )
 
 
@@ -49,7 +56,7 @@ def _ledger_secrets(environment: Environment) -> tuple[LedgerSecret, ...]:
     return tuple(secrets)
 
 
-def put_records(connection: Connection, tags: Mapping[LedgerRecord, bytes]) -> None:
+def put_ledger_records(connection: Connection, tags: Mapping[LedgerRecord, bytes]) -> None:
     """Store records with their tags. If a record exists, replace its tag."""
     for record, tag in tags.items():
         key = msgspec.structs.asdict(record)

@@ -16,12 +16,12 @@ Key = tuple[str, ...]
 KeyedRow = tuple[Key, Any]
 
 # Read this many rows of values at a time, because a value may be large.
-VALUES_BATCH_SIZE = 50
+VALUE_ROWS_PER_FETCH = 50
 
 # Make PostgreSQL use the index. Until it has analysed a table, it only guesses the number of rows, and could read and sort all data
 # of an application to return a few rows. JIT is also switched off: with these settings, PostgreSQL would compile each statement,
 # which takes longer.
-_BY_INDEX = text(
+_FORCE_INDEX_SCAN_SQL = text(
     "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
     " set_config('enable_sort', 'off', true), set_config('enable_hashjoin', 'off', true),"
     " set_config('enable_mergejoin', 'off', true), set_config('jit', 'off', true)"
@@ -33,37 +33,39 @@ def index_scan_transaction(database: Database) -> Iterator[Connection]:
     """A transaction in which PostgreSQL uses an index to find and sort rows."""
     with database.transaction() as connection:
         if connection.dialect.name == "postgresql":
-            connection.execute(_BY_INDEX)
+            connection.execute(_FORCE_INDEX_SCAN_SQL)
         yield connection
 
 
-def _columns(table: Table, names: Sequence[str]) -> list[ColumnElement[Any]]:
+def _columns_by_name(table: Table, names: Sequence[str]) -> list[ColumnElement[Any]]:
     return [table.c[name] for name in names]
 
 
-def rows_after(connection: Connection, table: Table, names: Sequence[str], after: Key | None, limit: int) -> list[KeyedRow]:
+def read_rows_after_key(
+    connection: Connection, table: Table, names: Sequence[str], after: Key | None, limit: int
+) -> list[KeyedRow]:
     """Up to `limit` rows after the key `after`, with their keys. `names` are the columns of the primary key."""
-    columns = _columns(table, names)
+    columns = _columns_by_name(table, names)
     statement = select(table).order_by(*columns).limit(limit)
     if after is not None:
         statement = statement.where(tuple_(*columns) > tuple_(*after))
     return [(tuple(getattr(row, name) for name in names), row) for row in connection.execute(statement)]
 
 
-def with_values(
+def attach_field_values(
     connection: Connection, rows: Sequence[KeyedRow], values: Table, names: Sequence[str]
 ) -> Iterator[tuple[Key, Any, dict[str, Any]]]:
     """Yield each of these rows with its values, by field. Values are read only when the caller needs them."""
     if not rows:
         return
-    columns = _columns(values, names)
+    columns = _columns_by_name(values, names)
     row_key = tuple_(*columns)
     statement = (
         select(values).where(row_key >= tuple_(*rows[0][0]), row_key <= tuple_(*rows[-1][0])).order_by(*columns, values.c.field)
     )
     numbers = {key: number for number, (key, _) in enumerate(rows)}
     yielded = 0
-    with connection.execute(statement, execution_options={"yield_per": VALUES_BATCH_SIZE}) as result:
+    with connection.execute(statement, execution_options={"yield_per": VALUE_ROWS_PER_FETCH}) as result:
         for key, group in groupby(result, lambda value: tuple(getattr(value, name) for name in names)):
             number = numbers.get(key)
             if number is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple, TypeVar
 
-from ssod.core.ha.lease import LeaseHolder, Rival
+from ssod.core.ha.lease import MasterLeaseHolder, RivalMasterInstance
 from ssod.core.ha.ledger import Ledger, LedgerRecord
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
@@ -17,7 +17,7 @@ RIVAL_REPORT_INTERVAL = 10.0
 RIVAL_TIMEOUT = 30.0
 
 
-class KeyRecord(NamedTuple):
+class MasterKeyRecord(NamedTuple):
     """A master secret in the database. `retired_at` is None for the current one."""
 
     key_id: bytes
@@ -63,7 +63,7 @@ class Environment(NamedTuple):
     master: str | None
     epoch: int
     current_key_id: bytes | None
-    keys: tuple[KeyRecord, ...]
+    keys: tuple[MasterKeyRecord, ...]
     backup: BackupRecord | None
     earlier_master_confirmed: float | None = None
     confirmation: float | None = None
@@ -71,8 +71,8 @@ class Environment(NamedTuple):
     next_key: NextKey | None = None
     roster: str = ""
     epoch_since: datetime | None = None
-    holder: LeaseHolder = LeaseHolder(None, None, 0.0)
-    rival: Rival | None = None
+    holder: MasterLeaseHolder = MasterLeaseHolder(None, None, 0.0)
+    rival: RivalMasterInstance | None = None
 
     @property
     def canaries(self) -> dict[bytes, bytes]:
@@ -147,11 +147,13 @@ class EnvironmentSnapshot(NamedTuple):
 
 
 # If `Application.deleting` contains this, all data of the application is being deleted.
-ALL_FIELDS = ""
+DELETING_ALL_FIELDS = ""
 
 
 class Application(NamedTuple):
-    """`deleting` has the names of fields whose values are being deleted, or ALL_FIELDS. Nobody can read these values any more."""
+    """`deleting` has the names of fields whose values are being deleted, or DELETING_ALL_FIELDS. Nobody can read these values any
+    more.
+    """
 
     name: str
     description: str
@@ -166,19 +168,19 @@ class Application(NamedTuple):
     deleting: tuple[str, ...] = ()
 
     @property
-    def visible(self) -> Application | None:
+    def visible_to_callers(self) -> Application | None:
         """The application as callers see it, without fields that are being deleted. None if all its data is being deleted."""
         if not self.deleting:
             return self
-        if ALL_FIELDS in self.deleting:
+        if DELETING_ALL_FIELDS in self.deleting:
             return None
         return self._replace(fields=tuple(field for field in self.fields if field.name not in self.deleting))
 
-    def without_deleting(self, by_field: dict[str, T]) -> dict[str, T]:
+    def omit_deleting_fields(self, by_field: dict[str, T]) -> dict[str, T]:
         return {field: value for field, value in by_field.items() if field not in self.deleting}
 
 
-class UsageCounts(NamedTuple):
+class ApplicationUsageCounts(NamedTuple):
     """How many configurations, mappings, and grants to systemd units an application has."""
 
     configs: int
@@ -189,8 +191,8 @@ class UsageCounts(NamedTuple):
 class ApplicationUsage(NamedTuple):
     """How much data an application has: in total, and for each requested field."""
 
-    all: UsageCounts
-    by_field: dict[str, UsageCounts]
+    all: ApplicationUsageCounts
+    by_field: dict[str, ApplicationUsageCounts]
 
 
 class AccessPolicy(NamedTuple):
@@ -254,7 +256,7 @@ class Mapping(NamedTuple):
         return not (self.disabled_by_user or self.disabled_by_administrator)
 
 
-class SealedMapping(NamedTuple):
+class EncryptedMapping(NamedTuple):
     mapping: Mapping
     envelopes: dict[str, bytes]
 

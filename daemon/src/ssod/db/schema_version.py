@@ -10,7 +10,7 @@ from sqlalchemy import Connection, inspect, select, text
 
 from ssod import __version__
 from ssod.db.schema import REVISION, tolerance
-from ssod.errors import SchemaRefused
+from ssod.errors import DatabaseSchemaRefused
 
 
 class SchemaVersion(NamedTuple):
@@ -31,7 +31,7 @@ class SchemaVersion(NamedTuple):
         return self.revision is None or self.revision < REVISION
 
 
-def read_version(connection: Connection) -> SchemaVersion:
+def read_stored_schema_version(connection: Connection) -> SchemaVersion:
     inspector = inspect(connection)
     revision = None
     if inspector.has_table("alembic_version"):
@@ -42,17 +42,19 @@ def read_version(connection: Connection) -> SchemaVersion:
     return SchemaVersion(revision) if row is None else SchemaVersion(revision, row.oldest, row.version)
 
 
-def find_incompatibility(stored: SchemaVersion, *, version: str = __version__, revision: str = REVISION) -> SchemaRefused | None:
+def find_schema_incompatibility(
+    stored: SchemaVersion, *, version: str = __version__, revision: str = REVISION
+) -> DatabaseSchemaRefused | None:
     """Why ssod with this `version` and schema `revision` cannot use this database, or None."""
     if stored.revision is None or stored.revision < revision:
-        return SchemaRefused(
+        return DatabaseSchemaRefused(
             f"the SSO database has schema {stored.revision or 'none'}, and ssod {version} needs {revision}",
             next_step="run `ssoctl database migrate` of this version, or site.yml of its release",
         )
     if stored.revision == revision or (stored.oldest is not None and stored.oldest <= revision):
         return None
     by = f"ssod {stored.version}" if stored.version else "a newer ssod"
-    return SchemaRefused(
+    return DatabaseSchemaRefused(
         f"the SSO database has schema {stored.revision}, by {by}; no ssod works on it that is older than schema"
         f" {stored.oldest or stored.revision}, and this is ssod {version}, of schema {revision}",
         next_step=f"install {by} again, by site.yml of its release; docs/operations/upgrade.md says what else there is",

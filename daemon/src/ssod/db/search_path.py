@@ -6,10 +6,10 @@ import re
 from typing import Any, NamedTuple
 
 # The key in a connection's `info` for the name of its schema.
-SCHEMA_KEY = "holdfast schema"
+PG_SCHEMA_INFO_KEY = "holdfast schema"
 
 # The function `ssod_note_roster` stores the search_path with which the tables were created.
-_SESSION_QUERY = """
+_SEARCH_PATH_QUERY = """
 SELECT setting, source, current_user::text, current_schemas(false)::text[], (
   SELECT coalesce(json_agg(json_build_array(schema.nspname, pg_get_userbyid(keys.relowner), (
       SELECT substr(proconfig[1], length('search_path=') + 1) FROM pg_proc
@@ -19,18 +19,18 @@ SELECT setting, source, current_user::text, current_schemas(false)::text[], (
     JOIN pg_class other ON other.relnamespace = schema.oid AND other.relname = 'alembic_version' AND other.relkind = 'r')
 FROM pg_settings WHERE name = 'search_path'
 """
-_NAME = re.compile(r'"((?:[^"]|"")*)"|([^,\s]+)')
-_OPTION = re.compile(r"search[_-]path=((?:\\.|\S)*)", re.IGNORECASE)
+_SCHEMA_NAME_PATTERN = re.compile(r'"((?:[^"]|"")*)"|([^,\s]+)')
+_SEARCH_PATH_OPTION_PATTERN = re.compile(r"search[_-]path=((?:\\.|\S)*)", re.IGNORECASE)
 # Values of pg_settings.source: the setting is for this role, or for the whole database server.
-_FOR_ROLE = ("user", "database user")
-_FOR_SERVER = ("default", "configuration file", "command line")
+_PG_ROLE_SETTING_SOURCES = ("user", "database user")
+_PG_SERVER_SETTING_SOURCES = ("default", "configuration file", "command line")
 
 
 class AmbiguousSchema(Exception):
     """Why the search_path does not say where the tables are. The message always contains the word search_path."""
 
 
-class _Tables(NamedTuple):
+class _EnvironmentSchema(NamedTuple):
     """The tables of one environment. `created_with` is a search_path, or None for very old tables."""
 
     schema: str
@@ -38,84 +38,84 @@ class _Tables(NamedTuple):
     created_with: str | None
 
 
-class _Session(NamedTuple):
+class _SearchPathInfo(NamedTuple):
     """`usable` has the schemas of `path` that exist, and that the role may use."""
 
     path: str
     source: str
     role: str
     usable: list[str]
-    environments: list[_Tables]
+    environments: list[_EnvironmentSchema]
 
-    def names(self, path: str) -> list[str]:
+    def schemas_in_path(self, path: str) -> list[str]:
         """The schemas that a search_path names for tables, in their order. As in PostgreSQL's default, "$user" is optional."""
-        names = [quoted.replace('""', '"') or plain.lower() for quoted, plain in _NAME.findall(path)]
+        names = [quoted.replace('""', '"') or plain.lower() for quoted, plain in _SCHEMA_NAME_PATTERN.findall(path)]
         own = self.role if self.role in self.usable else ""
         return [name for name in (own if each == "$user" else each for each in names) if name and not name.startswith("pg_")]
 
-    def is_default(self, schema: str) -> bool:
+    def is_default_schema(self, schema: str) -> bool:
         """Whether a role gets this schema without any setting."""
         return schema in ("", "public", self.role)
 
-    def first(self, path: str) -> str:
-        return next(iter(self.names(path)), "")
+    def first_schema(self, path: str) -> str:
+        return next(iter(self.schemas_in_path(path)), "")
 
 
-def select_schema(connection: Any, options: str, *, restored: bool) -> str:
+def select_postgres_schema(connection: Any, options: str, *, restored: bool) -> str:
     """Reduce the search_path of a new connection to the schema of its environment, and return the schema. Raises AmbiguousSchema.
 
     `options` is the parameter of the URL. A `restored` copy needs no search_path if it has only one environment.
     """
-    path, source, role, usable, environments = connection.execute(_SESSION_QUERY).fetchone()
-    session = _Session(path, source, role, usable, [_Tables(*each) for each in environments])
-    requested = [re.sub(r"\\(.)", r"\1", each) for each in _OPTION.findall(options)]
-    if requested and session.names(requested[-1]) != session.names(path):
+    path, source, role, usable, environments = connection.execute(_SEARCH_PATH_QUERY).fetchone()
+    session = _SearchPathInfo(path, source, role, usable, [_EnvironmentSchema(*each) for each in environments])
+    requested = [re.sub(r"\\(.)", r"\1", each) for each in _SEARCH_PATH_OPTION_PATTERN.findall(options)]
+    if requested and session.schemas_in_path(requested[-1]) != session.schemas_in_path(path):
         raise AmbiguousSchema("a connection pooler ignores the search_path in the URL: set it for the role instead")
-    schema = _schema_from_url(session) if requested or source == "client" else _schema_from_settings(session, restored)
+    schema = _schema_from_url(session) if requested or source == "client" else _schema_from_pg_settings(session, restored)
     connection.execute("SELECT set_config('search_path', quote_ident(%s), false)", [schema])
     return schema
 
 
-def _schema_from_url(session: _Session) -> str:
+def _schema_from_url(session: _SearchPathInfo) -> str:
     """Use a later schema of the path only if its tables were created with this very path. Others belong to another environment."""
     ours = [each for each in session.environments if each.created_with == session.path]
-    return _find_in_path(session, ours) or _first_usable(session)
+    return _find_schema_in_search_path(session, ours) or _require_first_schema(session)
 
 
-def _schema_from_settings(session: _Session, restored: bool) -> str:
+def _schema_from_pg_settings(session: _SearchPathInfo, restored: bool) -> str:
     """The path comes from the role, the database or the server. An administrator may have changed it since the installation."""
     own = [each for each in session.environments if each.owner == session.role]
-    if schema := _find_in_path(session, own):
+    if schema := _find_schema_in_search_path(session, own):
         return schema
-    first = session.first(session.path)
-    if restored and session.is_default(first) and len(session.environments) == 1:
+    first = session.first_schema(session.path)
+    if restored and session.is_default_schema(first) and len(session.environments) == 1:
         return session.environments[0].schema
     # Such a path is not meant for one environment. So an environment that has never named a schema keeps its tables.
     is_general = (
         not first
-        or (not session.usable and session.source not in _FOR_ROLE)
-        or (session.is_default(first) and session.source in _FOR_SERVER)
+        or (not session.usable and session.source not in _PG_ROLE_SETTING_SOURCES)
+        or (session.is_default_schema(first) and session.source in _PG_SERVER_SETTING_SOURCES)
     )
-    unnamed = [each for each in own if session.is_default(session.first(each.created_with or ""))]
+    unnamed = [each for each in own if session.is_default_schema(session.first_schema(each.created_with or ""))]
     if is_general and len(unnamed) == 1:
         return unnamed[0].schema
-    if ambiguous := own if session.is_default(first) else unnamed:
+    if ambiguous := own if session.is_default_schema(first) else unnamed:
         raise AmbiguousSchema(
             f"this role has an SSO database in the schema {', '.join(each.schema for each in ambiguous)}, which is not in the "
             f"search_path ({session.path}): name the schema of this environment in the URL, with options=-csearch_path%3DSCHEMA"
         )
-    return _first_usable(session)
+    return _require_first_schema(session)
 
 
-def _find_in_path(session: _Session, ours: list[_Tables]) -> str | None:
+def _find_schema_in_search_path(session: _SearchPathInfo, ours: list[_EnvironmentSchema]) -> str | None:
     """The first schema of the path if it has tables. Otherwise, a later one that has `ours`."""
-    first = session.first(session.path)
+    first = session.first_schema(session.path)
     allowed = {each.schema for each in session.environments if each.schema == first or each in ours}
     return next((schema for schema in session.usable if schema in allowed), None)
 
 
-def _first_usable(session: _Session) -> str:
-    first = session.first(session.path)
+def _require_first_schema(session: _SearchPathInfo) -> str:
+    first = session.first_schema(session.path)
     if not first:
         raise AmbiguousSchema("the search_path names no schema")
     if first not in session.usable:

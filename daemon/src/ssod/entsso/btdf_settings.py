@@ -6,65 +6,65 @@ from collections.abc import Iterable
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
-from ssod.entsso.accounts import split_accounts
-from ssod.entsso.lenient_xml import element_value, find_children, get_attributes
-from ssod.entsso.model import Application, InvalidFile, ParsedFile, Setting
+from ssod.entsso.accounts import split_windows_accounts
+from ssod.entsso.lenient_xml import element_value, find_child_elements, lowercase_attributes
+from ssod.entsso.model import Application, EntssoSetting, InvalidEntssoFile, ParsedEntssoFile
 from ssod.entsso.ssomanage_xml import parse_bool
 
-KIND = "settings of BTDF"
-APP_CONFIG_KIND = "export of GT.BizTalk.SSO.AdminMMC"
+BTDF_SETTINGS_FILE_KIND = "settings of BTDF"
+ADMIN_MMC_FILE_KIND = "export of GT.BizTalk.SSO.AdminMMC"
 # The settings that contain the users and the administrators of an application, and BTDF's defaults for them.
-_USERS, _DEFAULT_USERS = "ssoappusergroup", "BizTalk Application Users"
-_ADMINISTRATORS, _DEFAULT_ADMINISTRATORS = "ssoappadmingroup", "BizTalk Server Administrators"
+_USER_GROUP_SETTING, _DEFAULT_BTDF_USER_GROUP = "ssoappusergroup", "BizTalk Application Users"
+_ADMIN_GROUP_SETTING, _DEFAULT_BTDF_ADMIN_GROUP = "ssoappadmingroup", "BizTalk Server Administrators"
 
 
-def read(root: Element) -> ParsedFile:
-    """Read the settings of BTDF. Raises InvalidFile."""
+def parse_btdf_settings(root: Element) -> ParsedEntssoFile:
+    """Read the settings of BTDF. Raises InvalidEntssoFile."""
     properties = []
-    for number, each in enumerate(find_children(root, "property"), 1):
-        name = get_attributes(each).get("name", "").strip()
+    for number, each in enumerate(find_child_elements(root, "property"), 1):
+        name = lowercase_attributes(each).get("name", "").strip()
         if not name:
-            raise InvalidFile(f"property {number} has no name")
+            raise InvalidEntssoFile(f"property {number} has no name")
         properties.append((name, element_value(each, f"property {name}")))
-    return ParsedFile(KIND, (build_application(properties),))
+    return ParsedEntssoFile(BTDF_SETTINGS_FILE_KIND, (build_btdf_application(properties),))
 
 
-def build_application(properties: Iterable[tuple[str, str | None]]) -> Application:
+def build_btdf_application(properties: Iterable[tuple[str, str | None]]) -> Application:
     """The application that BTDF (BizTalk Deployment Framework) would create from these settings: it is enabled, and two of the
     settings name its users and administrators.
     """
-    accounts = {_USERS: _DEFAULT_USERS, _ADMINISTRATORS: _DEFAULT_ADMINISTRATORS}
+    accounts = {_USER_GROUP_SETTING: _DEFAULT_BTDF_USER_GROUP, _ADMIN_GROUP_SETTING: _DEFAULT_BTDF_ADMIN_GROUP}
     settings = []
     for name, value in properties:
         if name.lower() not in accounts:
-            settings.append(Setting(name, value=value))
+            settings.append(EntssoSetting(name, value=value))
         elif value:
             accounts[name.lower()] = value
     return Application(
         "",
         tuple(settings),
-        users=split_accounts(accounts[_USERS]),
-        administrators=split_accounts(accounts[_ADMINISTRATORS]),
+        users=split_windows_accounts(accounts[_USER_GROUP_SETTING]),
+        administrators=split_windows_accounts(accounts[_ADMIN_GROUP_SETTING]),
         flags={"configstoreapp": True, "enableapp": True},
     )
 
 
-def read_app_config(root: Element) -> ParsedFile:
-    """Read the settings of GT.BizTalk.SSO.AdminMMC. Raises InvalidFile."""
+def parse_admin_mmc_export(root: Element) -> ParsedEntssoFile:
+    """Read the settings of GT.BizTalk.SSO.AdminMMC. Raises InvalidEntssoFile."""
     info: dict[str, str] = {}
-    for each in find_children(root, "appinfo"):
-        info |= get_attributes(each)
+    for each in find_child_elements(root, "appinfo"):
+        info |= lowercase_attributes(each)
     name = info.get("name", "").strip()
     settings = []
     for number, each in enumerate(
-        (field for fields in find_children(root, "appfields") for field in find_children(fields, "field")), 1
+        (field for fields in find_child_elements(root, "appfields") for field in find_child_elements(fields, "field")), 1
     ):
-        field = get_attributes(each)
+        field = lowercase_attributes(each)
         label = field.get("name", "").strip()
         if not label:
-            raise InvalidFile(f"field {number} has no name")
+            raise InvalidEntssoFile(f"field {number} has no name")
         settings.append(
-            Setting(label, number, parse_bool(field.get("masked", ""), f"masked of {label}"), field.get("value") or None)
+            EntssoSetting(label, number, parse_bool(field.get("masked", ""), f"masked of {label}"), field.get("value") or None)
         )
     if not any(each.masked for each in settings):
         # Ignore `masked`: the tool always writes "false", even for masked fields.
@@ -83,8 +83,8 @@ def read_app_config(root: Element) -> ParsedFile:
         tuple(settings),
         info.get("description"),
         info.get("contact"),
-        split_accounts(info["useraccounts"]) if "useraccounts" in info else None,
-        split_accounts(info["adminaccounts"]) if "adminaccounts" in info else None,
+        split_windows_accounts(info["useraccounts"]) if "useraccounts" in info else None,
+        split_windows_accounts(info["adminaccounts"]) if "adminaccounts" in info else None,
         flags=flags | {"configstoreapp": True},
     )
-    return ParsedFile(APP_CONFIG_KIND, (application,))
+    return ParsedEntssoFile(ADMIN_MMC_FILE_KIND, (application,))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-KNOWN_FLAGS = frozenset(
+KNOWN_ENTSSO_FLAGS = frozenset(
     {
         "adminaccountsame",
         "allowlocalaccounts",
@@ -29,7 +29,7 @@ KNOWN_FLAGS = frozenset(
 )
 
 
-class InvalidFile(Exception):
+class InvalidEntssoFile(Exception):
     """A file cannot be used. The message says why, and never quotes a value."""
 
     def __init__(self, message: str, next_step: str = "") -> None:
@@ -39,7 +39,7 @@ class InvalidFile(Exception):
 
 
 @dataclass(frozen=True)
-class Setting:
+class EntssoSetting:
     """A field of an application. `masked` is None if it is not in the file. `value` is None if the field has no value."""
 
     label: str
@@ -56,7 +56,7 @@ class Application:
     """
 
     name: str
-    settings: tuple[Setting, ...] = ()
+    settings: tuple[EntssoSetting, ...] = ()
     description: str | None = None
     contact: str | None = None
     users: tuple[str, ...] | None = None
@@ -69,7 +69,7 @@ class Application:
 
 
 @dataclass(frozen=True, slots=True)
-class UserMapping:
+class EntssoUserMapping:
     """Which external account belongs to which user. `application` is written as in the file."""
 
     account: str
@@ -78,13 +78,13 @@ class UserMapping:
 
 
 @dataclass(frozen=True)
-class ParsedFile:
+class ParsedEntssoFile:
     """The content of one file. `system` has the settings of the whole ENTSSO system, by their names in lower case. `notes` are
     warnings about the way the file was read.
     """
 
     kind: str
     applications: tuple[Application, ...] = ()
-    mappings: tuple[UserMapping, ...] = ()
+    mappings: tuple[EntssoUserMapping, ...] = ()
     system: Mapping[str, str] = field(default_factory=dict)
     notes: tuple[str, ...] = ()

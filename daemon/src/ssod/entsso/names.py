@@ -6,9 +6,9 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
-from ssod.core.limits import NAME_CHARACTERS
+from ssod.core.limits import MAX_NAME_LENGTH
 
-_NOT_ALLOWED = re.compile(r"[^A-Za-z0-9._-]+")
+_FORBIDDEN_NAME_CHARACTERS = re.compile(r"[^A-Za-z0-9._-]+")
 _TRANSLITERATIONS = str.maketrans({"ß": "ss", "æ": "ae", "Æ": "AE", "ø": "o", "Ø": "O", "ł": "l", "Ł": "L", "đ": "d", "Đ": "D"})
 
 
@@ -16,14 +16,14 @@ def sanitize_name(text: str) -> str:
     """The nearest allowed name: `Client No.` becomes `Client_No`. "" if no character is allowed."""
     letters = unicodedata.normalize("NFKD", text.translate(_TRANSLITERATIONS))
     plain = "".join(each for each in letters if not unicodedata.combining(each))
-    return _NOT_ALLOWED.sub("_", plain).strip("._-")[:NAME_CHARACTERS].rstrip("._-")
+    return _FORBIDDEN_NAME_CHARACTERS.sub("_", plain).strip("._-")[:MAX_NAME_LENGTH].rstrip("._-")
 
 
-def quote_name(name: str) -> str:
+def quote_name_if_needed(name: str) -> str:
     return f"'{name}'" if sanitize_name(name) != name else name
 
 
-def unique_names(labels: Iterable[str]) -> dict[str, str]:
+def assign_unique_names(labels: Iterable[str]) -> dict[str, str]:
     """Return a unique, allowed name for each label. If a label is already an allowed name, keep it."""
     labels = list(dict.fromkeys(labels))
     names = {label: label for label in labels if sanitize_name(label) == label}
@@ -35,7 +35,7 @@ def unique_names(labels: Iterable[str]) -> dict[str, str]:
         count = 1
         while name in used_names:
             count += 1
-            name = f"{base[: NAME_CHARACTERS - 8]}_{count}"
+            name = f"{base[: MAX_NAME_LENGTH - 8]}_{count}"
         names[label] = name
         used_names.add(name)
     return names

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import re
 
-_NAME = r"[^\W\d][\w .:-]{0,127}"
+_NAME_PATTERN = r"[^\W\d][\w .:-]{0,127}"
 # MSBuild and Azure Pipelines write $(Name), BTDF writes ${Name}, and Octopus writes #{Name}. The other forms count only as a whole
 # value, because they also occur in ordinary text.
-_PLACEHOLDER = re.compile(rf"\$\({_NAME}\)|[$#]\{{{_NAME}\}}|\A__{_NAME}__\Z|\A\{{\{{ *{_NAME}\}}\}}\Z")
+_DEPLOY_PLACEHOLDER_PATTERN = re.compile(
+    rf"\$\({_NAME_PATTERN}\)|[$#]\{{{_NAME_PATTERN}\}}|\A__{_NAME_PATTERN}__\Z|\A\{{\{{ *{_NAME_PATTERN}\}}\}}\Z"
+)
 
 
-def placeholder_problem(subject: str, value: str) -> str | None:
+def find_placeholder_problem(subject: str, value: str) -> str | None:
     """Why the value needs a decision, or None. A match in the middle of a word is not quoted: it may be a part of a password."""
-    matches = list(_PLACEHOLDER.finditer(value))
+    matches = list(_DEPLOY_PLACEHOLDER_PATTERN.finditer(value))
     if not matches:
         return None
     quotable = dict.fromkeys(

@@ -9,17 +9,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from ssod.core.limits import ACCOUNT_CHARACTERS
+from ssod.core.limits import MAX_EXTERNAL_ID_LENGTH
 from ssod.core.mappings import mapping_problem
-from ssod.entsso.accounts import is_placeholder, split_accounts
-from ssod.entsso.merge import MergedFiles
-from ssod.entsso.names import quote_name
-from ssod.entsso.translate import AccountResolver, effective_administrators, is_host_initiated, resolve_accounts
+from ssod.entsso.accounts import is_sample_placeholder, split_windows_accounts
+from ssod.entsso.merge import MergedEntssoFiles
+from ssod.entsso.names import quote_name_if_needed
+from ssod.entsso.translate import AccountResolver, accounts_to_principals, effective_administrators, is_host_initiated_sso
 
 # ENTSSO also stores configurations as mappings. The accounts in these mappings begin with this text.
-_CONFIG_STORE_PREFIX: Final = "$configstore$\\"
-ROLE_BY_TAG = {"ssoadminaccount": "sso_administrator", "ssoaffiliateadminaccount": "sso_affiliate_administrator"}
-_SYSTEM_NOTES = {
+_CONFIG_STORE_ACCOUNT_PREFIX: Final = "$configstore$\\"
+ROLE_BY_XML_TAG = {"ssoadminaccount": "sso_administrator", "ssoaffiliateadminaccount": "sso_affiliate_administrator"}
+_NOTE_BY_GLOBAL_SETTING = {
     "tickettimeout": "ticketTimeout: each application has its own here; those in this import that allow tickets get this one",
     "secretserver": "secretServer: site.yml and promote_master.yml say which server is the master",
     "credcachetimeout": "credCacheTimeout: servers notice each change within seconds, so nothing times out",
@@ -29,7 +29,7 @@ _SYSTEM_NOTES = {
 }
 
 
-class MappingSpec(NamedTuple):
+class DesiredMapping(NamedTuple):
     application: str
     principal: str
     external_id: str
@@ -37,46 +37,49 @@ class MappingSpec(NamedTuple):
 
 
 @dataclass
-class PrincipalImport:
-    mappings: list[MappingSpec] = field(default_factory=list)
+class TranslatedMappingsAndRoles:
+    mappings: list[DesiredMapping] = field(default_factory=list)
     roles: dict[str, tuple[str, ...]] = field(default_factory=dict)
     notes: list[str] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
 
 
-def find_account_uses(merged: MergedFiles) -> Iterator[tuple[str, str]]:
+def find_windows_account_uses(merged: MergedEntssoFiles) -> Iterator[tuple[str, str]]:
     """Each use of a Windows account, for example as a user of an application: the account, and a text about the use."""
     for name, application in merged.applications.items():
-        if is_host_initiated(application):
+        if is_host_initiated_sso(application):
             continue
         yield from ((account, f"users of {name}") for account in application.users or ())
         yield from ((account, f"administrators of {name}") for account in effective_administrators(application) or ())
     for mapping in merged.mappings:
-        if _is_person(mapping.account) and merged.target_names.get(mapping.application.casefold(), "") is not None:
+        if _is_person_account(mapping.account) and merged.target_names.get(mapping.application.casefold(), "") is not None:
             yield mapping.account, f"mapping in {mapping.application}"
-    for element, role in ROLE_BY_TAG.items():
-        yield from ((account, role) for account in split_accounts(merged.system.get(element, "")))
+    for element, role in ROLE_BY_XML_TAG.items():
+        yield from ((account, role) for account in split_windows_accounts(merged.system.get(element, "")))
 
 
-def _is_person(account: str) -> bool:
-    return not account.casefold().startswith(_CONFIG_STORE_PREFIX)
+def _is_person_account(account: str) -> bool:
+    return not account.casefold().startswith(_CONFIG_STORE_ACCOUNT_PREFIX)
 
 
-def translate_principals(
-    merged: MergedFiles, types: Mapping[str, str], resolve: AccountResolver, users: Mapping[str, Sequence[str]] | None = None
-) -> PrincipalImport:
+def translate_mappings_and_roles(
+    merged: MergedEntssoFiles, types: Mapping[str, str], resolve: AccountResolver, users: Mapping[str, Sequence[str]] | None = None
+) -> TranslatedMappingsAndRoles:
     """`types` has the type of each application in Holdfast, including those that the import creates. `users` has the users of the
     existing applications.
     """
-    result = PrincipalImport()
-    result.notes += [text for element, text in _SYSTEM_NOTES.items() if merged.system.get(element)]
+    result = TranslatedMappingsAndRoles()
+    result.notes += [text for element, text in _NOTE_BY_GLOBAL_SETTING.items() if merged.system.get(element)]
     result.notes += [
-        f"{each} is not known, and is left out" for each in sorted(set(merged.system) - set(_SYSTEM_NOTES) - set(ROLE_BY_TAG))
+        f"{each} is not known, and is left out"
+        for each in sorted(set(merged.system) - set(_NOTE_BY_GLOBAL_SETTING) - set(ROLE_BY_XML_TAG))
     ]
-    for element, role in ROLE_BY_TAG.items():
-        accounts = split_accounts(merged.system.get(element, ""))
-        result.problems += [f"{role}: {each} is a placeholder: write the real account" for each in accounts if is_placeholder(each)]
-        if members := resolve_accounts(accounts, resolve):
+    for element, role in ROLE_BY_XML_TAG.items():
+        accounts = split_windows_accounts(merged.system.get(element, ""))
+        result.problems += [
+            f"{role}: {each} is a placeholder: write the real account" for each in accounts if is_sample_placeholder(each)
+        ]
+        if members := accounts_to_principals(accounts, resolve):
             result.roles[role] = members
     _MappingTranslator(merged, types, resolve, result, users or {}).translate()
     return result
@@ -85,10 +88,10 @@ def translate_principals(
 class _MappingTranslator:
     def __init__(
         self,
-        merged: MergedFiles,
+        merged: MergedEntssoFiles,
         types: Mapping[str, str],
         resolve: AccountResolver,
-        result: PrincipalImport,
+        result: TranslatedMappingsAndRoles,
         existing_users: Mapping[str, Sequence[str]],
     ) -> None:
         self._merged = merged
@@ -102,7 +105,7 @@ class _MappingTranslator:
         users = dict(existing_users)
         for name, each in merged.applications.items():
             if types.get(name) == "group" and each.users is not None:
-                users[name] = resolve_accounts(each.users, resolve) or ()
+                users[name] = accounts_to_principals(each.users, resolve) or ()
         self._order = {name: {principal: position for position, principal in enumerate(each)} for name, each in users.items()}
         self._counts: Counter[str] = Counter()
 
@@ -113,25 +116,25 @@ class _MappingTranslator:
             name = self._merged.target_names.get(mapping.application.casefold(), "")
             if name is None:
                 continue
-            if not _is_person(mapping.account):
+            if not _is_person_account(mapping.account):
                 configurations[name or mapping.application] += 1
             elif not name:
                 missing[mapping.application] += 1
             else:
-                self._add(name, mapping.account, mapping.external_id)
+                self._add_mapping(name, mapping.account, mapping.external_id)
         self._result.notes += [
             f"{name}: {count} of the mappings {'is a configuration' if count == 1 else 'are configurations'}, not a person's mapping"
             for name, count in configurations.items()
         ]
         self._result.problems += [
             f"{name} has {count} of the mappings, but is neither in the files nor in Holdfast: name its file, "
-            f"or add --without {quote_name(name)}"
+            f"or add --without {quote_name_if_needed(name)}"
             for name, count in missing.items()
         ]
 
-    def _add(self, name: str, account: str, external_id: str) -> None:
+    def _add_mapping(self, name: str, account: str, external_id: str) -> None:
         subject, problems = f"{name}: {account}", self._result.problems
-        if is_placeholder(account):
+        if is_sample_placeholder(account):
             problems.append(f"{subject} is a placeholder: write the real account into the file")
             return
         principals = self._resolve(account)
@@ -141,8 +144,8 @@ class _MappingTranslator:
         problem = "it maps to more than one principal" if len(principals) > 1 else mapping_problem(kind, (), principal, ())
         if not external_id:
             problem = "it has no externalUserId"
-        if len(external_id) > ACCOUNT_CHARACTERS:
-            problem = f"its externalUserId has more than {ACCOUNT_CHARACTERS} characters"
+        if len(external_id) > MAX_EXTERNAL_ID_LENGTH:
+            problem = f"its externalUserId has more than {MAX_EXTERNAL_ID_LENGTH} characters"
         if problem:
             problems.append(f"{subject}: {problem}")
             return
@@ -154,9 +157,9 @@ class _MappingTranslator:
         elif owner != principal:
             problems.append(f"{subject}: its external account also belongs to {owner}: remove one of the mappings")
         elif before is None:
-            self._result.mappings.append(MappingSpec(name, principal, external_id, self._position(name, kind, principal)))
+            self._result.mappings.append(DesiredMapping(name, principal, external_id, self._assign_position(name, kind, principal)))
 
-    def _position(self, name: str, kind: str, principal: str) -> int:
+    def _assign_position(self, name: str, kind: str, principal: str) -> int:
         """The position of a mapping. In a group application, a caller gets the first mapping that matches. So the positions follow
         the order of the application's users.
         """

@@ -9,18 +9,18 @@ import msgspec
 from ssod.core import limits
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
-FORMAT: Final = "holdfast store 1"
+STORE_EXPORT_FORMAT: Final = "holdfast store 1"
 
-Text = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
-Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MEMBER_CHARACTERS)]
-Principal = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.PRINCIPAL_CHARACTERS)]
+Text = Annotated[str, msgspec.Meta(max_length=limits.MAX_FREE_TEXT_LENGTH)]
+Name = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MAX_MEMBER_LENGTH)]
+Principal = Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MAX_MAPPING_PRINCIPAL_LENGTH)]
 
 
-class Entry(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class StoreEntry(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     pass
 
 
-class ApplicationEntry(Entry, frozen=True):
+class ApplicationEntry(StoreEntry, frozen=True):
     """An application, with the options of the module `application`."""
 
     name: Name
@@ -30,18 +30,18 @@ class ApplicationEntry(Entry, frozen=True):
     contact: Text = ""
     administrators: list[Principal] = []
     users: list[Principal] = []
-    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.FIELDS)] = []
+    fields: Annotated[list[Field], msgspec.Meta(max_length=limits.MAX_APPLICATION_FIELDS)] = []
     flags: Flags = Flags()
 
 
-class RoleEntry(Entry, frozen=True):
+class RoleEntry(StoreEntry, frozen=True):
     """A role, with the options of the module `sso_role`."""
 
     role: Name
-    members: Annotated[list[Principal], msgspec.Meta(max_length=limits.MEMBERS)]
+    members: Annotated[list[Principal], msgspec.Meta(max_length=limits.MAX_ROLE_MEMBERS)]
 
 
-class ConfigEntry(Entry, frozen=True):
+class ConfigEntry(StoreEntry, frozen=True):
     """A configuration, with the options of the module `application_config`."""
 
     application: Name
@@ -49,25 +49,25 @@ class ConfigEntry(Entry, frozen=True):
     ciphertexts: dict[str, str]
 
 
-class MappingEntry(Entry, frozen=True):
+class MappingEntry(StoreEntry, frozen=True):
     """A mapping, with the options of the module `credential_mapping`."""
 
     application: Name
     principal: Principal
-    external_id: Annotated[str, msgspec.Meta(min_length=1, max_length=limits.ACCOUNT_CHARACTERS)]
+    external_id: Annotated[str, msgspec.Meta(min_length=1, max_length=limits.MAX_EXTERNAL_ID_LENGTH)]
     ciphertexts: dict[str, str]
-    position: Annotated[int, msgspec.Meta(ge=0, le=limits.POSITION)] = 0
+    position: Annotated[int, msgspec.Meta(ge=0, le=limits.MAX_MAPPING_POSITION)] = 0
     disabled_by_administrator: bool = False
 
 
-class DisabledEntry(Entry, frozen=True):
+class DisabledEntry(StoreEntry, frozen=True):
     """A mapping that its own user has disabled."""
 
     application: Name
     principal: Principal
 
 
-class UnitCredentialEntry(Entry, frozen=True):
+class UnitCredentialEntry(StoreEntry, frozen=True):
     """A grant to a systemd unit, with the options of the module `unit_credential`."""
 
     application: Name
@@ -77,17 +77,17 @@ class UnitCredentialEntry(Entry, frozen=True):
     field: Name
 
 
-class Store(Entry, frozen=True):
+class Store(StoreEntry, frozen=True):
     """An exported store (all applications with their data, and the roles), or a part of it. Import the entries in this order."""
 
     format: Literal["holdfast store 1"]
     environment_id: Annotated[str, msgspec.Meta(max_length=36)] = ""
-    applications: Annotated[list[ApplicationEntry], msgspec.Meta(max_length=limits.BATCH)] = []
-    roles: Annotated[list[RoleEntry], msgspec.Meta(max_length=limits.BATCH)] = []
-    configs: Annotated[list[ConfigEntry], msgspec.Meta(max_length=limits.BATCH)] = []
-    mappings: Annotated[list[MappingEntry], msgspec.Meta(max_length=limits.BATCH)] = []
-    disabled_by_user: Annotated[list[DisabledEntry], msgspec.Meta(max_length=limits.BATCH)] = []
-    unit_credentials: Annotated[list[UnitCredentialEntry], msgspec.Meta(max_length=limits.BATCH)] = []
+    applications: Annotated[list[ApplicationEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
+    roles: Annotated[list[RoleEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
+    configs: Annotated[list[ConfigEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
+    mappings: Annotated[list[MappingEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
+    disabled_by_user: Annotated[list[DisabledEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
+    unit_credentials: Annotated[list[UnitCredentialEntry], msgspec.Meta(max_length=limits.MAX_BATCH_ENTRIES)] = []
 
 
 class StorePage(Store, frozen=True):

@@ -10,27 +10,27 @@ from typing import Any, NamedTuple
 
 from sqlalchemy import Connection, Table, insert, select
 
-from ssod.access.repository import read_members
-from ssod.applications.repository import application_to_row, lock_for_write
-from ssod.core.mappings import has_unique_accounts
+from ssod.access.repository import read_role_members
+from ssod.applications.repository import application_to_row, lock_and_require_current_key
+from ssod.core.mappings import requires_unique_external_ids
 from ssod.db import schema as t
 from ssod.db.applications import read_applications
-from ssod.db.changes import Change, announce
+from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.pagination import Key, index_scan_transaction
-from ssod.db.records import Application, ConfigRecord, SealedMapping, UnitCredential
+from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
 from ssod.errors import VersionConflict
 from ssod.mappings.repository import mapping_from_row, mapping_to_row
 from ssod.schemas.applications import ApplicationType
 
 
-class OwnedMapping(NamedTuple):
+class MappingWithApplication(NamedTuple):
     application: str
-    sealed: SealedMapping
+    sealed: EncryptedMapping
 
 
-class Rows(NamedTuple):
+class StoreRows(NamedTuple):
     """The rows of an export or import, or a part of them. `roles` has the members of the environment-wide roles, by the name of the
     role.
     """
@@ -38,11 +38,11 @@ class Rows(NamedTuple):
     applications: list[Application]
     roles: dict[str, frozenset[str]]
     configs: list[ConfigRecord]
-    mappings: list[OwnedMapping]
+    mappings: list[MappingWithApplication]
     unit_credentials: list[UnitCredential]
 
     @classmethod
-    def empty(cls) -> Rows:
+    def empty(cls) -> StoreRows:
         return cls([], {}, [], [], [])
 
     def application_names(self) -> set[str]:
@@ -53,7 +53,7 @@ class Rows(NamedTuple):
         return names
 
 
-def _rows_by_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> Iterator[Any]:
+def _read_rows_by_primary_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> Iterator[Any]:
     """The rows with these keys, which have two parts. SQLite cannot use an index to search for pairs, so use one query for each
     first part.
     """
@@ -65,14 +65,20 @@ def _rows_by_keys(connection: Connection, table: Table, names: Sequence[str], ke
         yield from connection.execute(select(table).where(first == value, second.in_(others)))
 
 
-def _values_by_keys(connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]) -> dict[Key, dict[str, Any]]:
+def _read_field_values_by_owner(
+    connection: Connection, table: Table, names: Sequence[str], keys: Sequence[Key]
+) -> dict[Key, dict[str, Any]]:
     values: dict[Key, dict[str, Any]] = {}
-    for row in _rows_by_keys(connection, table, names, keys):
+    for row in _read_rows_by_primary_keys(connection, table, names, keys):
         values.setdefault(tuple(getattr(row, name) for name in names), {})[row.field] = row
     return values
 
 
-_CONFIG, _MAPPING, _UNIT = ("application", "name"), ("application", "principal"), ("unit", "credential")
+_CONFIG_KEY_COLUMNS, _MAPPING_KEY_COLUMNS, _UNIT_GRANT_KEY_COLUMNS = (
+    ("application", "name"),
+    ("application", "principal"),
+    ("unit", "credential"),
+)
 
 
 def config_from_row(row: Any, values: dict[str, Any]) -> ConfigRecord:
@@ -80,32 +86,37 @@ def config_from_row(row: Any, values: dict[str, Any]) -> ConfigRecord:
     return ConfigRecord(row.application, row.name, row.version, as_utc(row.updated_at), envelopes)
 
 
-def owned_mapping_from_row(row: Any, values: dict[str, Any]) -> OwnedMapping:
+def application_mapping_from_row(row: Any, values: dict[str, Any]) -> MappingWithApplication:
     mapping = mapping_from_row(row, {field: value.key_id for field, value in values.items()})
-    return OwnedMapping(row.application, SealedMapping(mapping, {field: value.envelope for field, value in values.items()}))
+    return MappingWithApplication(
+        row.application, EncryptedMapping(mapping, {field: value.envelope for field, value in values.items()})
+    )
 
 
 class ImportRepository(Repository):
-    def find_existing(self, imported: Rows) -> Rows:
+    def find_existing(self, imported: StoreRows) -> StoreRows:
         """The existing rows that have the same names as those in `imported`, and their applications."""
         configs = [(config.application, config.name) for config in imported.configs]
         mappings = [(mapping.application, mapping.sealed.mapping.principal) for mapping in imported.mappings]
         units = [(unit.unit, unit.credential) for unit in imported.unit_credentials]
         with index_scan_transaction(self._database) as connection:
-            config_values = _values_by_keys(connection, t.config_value, _CONFIG, configs)
-            mapping_values = _values_by_keys(connection, t.mapping_value, _MAPPING, mappings)
-            return Rows(
+            config_values = _read_field_values_by_owner(connection, t.config_value, _CONFIG_KEY_COLUMNS, configs)
+            mapping_values = _read_field_values_by_owner(connection, t.mapping_value, _MAPPING_KEY_COLUMNS, mappings)
+            return StoreRows(
                 read_applications(connection, imported.application_names()),
-                read_members(connection),
+                read_role_members(connection),
                 [
                     config_from_row(row, config_values.get((row.application, row.name), {}))
-                    for row in _rows_by_keys(connection, t.config, _CONFIG, configs)
+                    for row in _read_rows_by_primary_keys(connection, t.config, _CONFIG_KEY_COLUMNS, configs)
                 ],
                 [
-                    owned_mapping_from_row(row, mapping_values.get((row.application, row.principal), {}))
-                    for row in _rows_by_keys(connection, t.mapping, _MAPPING, mappings)
+                    application_mapping_from_row(row, mapping_values.get((row.application, row.principal), {}))
+                    for row in _read_rows_by_primary_keys(connection, t.mapping, _MAPPING_KEY_COLUMNS, mappings)
                 ],
-                [UnitCredential(*row) for row in _rows_by_keys(connection, t.unit_credential, _UNIT, units)],
+                [
+                    UnitCredential(*row)
+                    for row in _read_rows_by_primary_keys(connection, t.unit_credential, _UNIT_GRANT_KEY_COLUMNS, units)
+                ],
             )
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
@@ -120,28 +131,34 @@ class ImportRepository(Repository):
                 )
             }
 
-    def add(self, rows: Rows, key_id: bytes | None, now: datetime, checked_applications: Sequence[Application]) -> None:
+    def insert_rows(
+        self, rows: StoreRows, key_id: bytes | None, now: datetime, checked_applications: Sequence[Application]
+    ) -> None:
         """Add all rows, or none. `key_id` is the secret that has encrypted all values, or None if there are no values.
 
         `checked_applications` are the applications as they were when the caller checked the rows. The same transaction checks that
-        the secret is the current one (promise 6 in docs/internals/architecture.md). Raises StaleKey. Raises VersionConflict if a
-        row with the same name exists now, or if an application has changed.
+        the secret is the current one (promise 6 in docs/internals/architecture.md). Raises StaleMasterSecret. Raises
+        VersionConflict if a row with the same name exists now, or if an application has changed.
         """
         with self._database.transaction() as connection:
-            lock_for_write(connection, key_id)
+            lock_and_require_current_key(connection, key_id)
             applications = read_applications(connection, rows.application_names())
-            _require_unchanged(rows, applications, checked_applications)
+            _require_applications_unchanged(rows, applications, checked_applications)
             types = {application.name: application.type for application in (*applications, *rows.applications)}
-            _insert(connection, t.application, [application_to_row(application, 1) for application in rows.applications])
+            _insert_rows_if_any(
+                connection, t.application, [application_to_row(application, 1) for application in rows.applications]
+            )
             members = [{"role": role, "principal": each} for role, names in rows.roles.items() for each in sorted(names)]
-            _insert(connection, t.role_member, members)
+            _insert_rows_if_any(connection, t.role_member, members)
             _insert_configs(connection, rows.configs, key_id, now)
             _insert_mappings(connection, rows.mappings, key_id, now, types)
-            _insert(connection, t.unit_credential, [unit._asdict() for unit in rows.unit_credentials])
-            announce(connection, *_changes(rows))
+            _insert_rows_if_any(connection, t.unit_credential, [unit._asdict() for unit in rows.unit_credentials])
+            announce_changes(connection, *_import_change_events(rows))
 
 
-def _require_unchanged(rows: Rows, applications: Sequence[Application], checked_applications: Sequence[Application]) -> None:
+def _require_applications_unchanged(
+    rows: StoreRows, applications: Sequence[Application], checked_applications: Sequence[Application]
+) -> None:
     """Raises VersionConflict if the applications of these rows now differ from `checked_applications`, or if one is being
     deleted.
     """
@@ -149,7 +166,7 @@ def _require_unchanged(rows: Rows, applications: Sequence[Application], checked_
     if applications != [each for each in checked_applications if each.name in owners]:
         raise VersionConflict("an application was changed meanwhile", next_step="run it again")
     with_data = {config.application for config in rows.configs} | {mapping.application for mapping in rows.mappings}
-    deleted = [each.name for each in applications if each.visible is None and each.name in with_data]
+    deleted = [each.name for each in applications if each.visible_to_callers is None and each.name in with_data]
     if deleted:
         raise VersionConflict(
             f"application {deleted[0]} is being deleted",
@@ -157,7 +174,7 @@ def _require_unchanged(rows: Rows, applications: Sequence[Application], checked_
         )
 
 
-def _insert(connection: Connection, table: Table, values: list[dict[str, Any]]) -> None:
+def _insert_rows_if_any(connection: Connection, table: Table, values: list[dict[str, Any]]) -> None:
     if values:
         connection.execute(insert(table), values)
 
@@ -169,15 +186,19 @@ def _insert_configs(connection: Connection, configs: Sequence[ConfigRecord], key
         for c in configs
         for field, envelope in c.envelopes.items()
     ]
-    _insert(connection, t.config, rows)
-    _insert(connection, t.config_value, values)
+    _insert_rows_if_any(connection, t.config, rows)
+    _insert_rows_if_any(connection, t.config_value, values)
 
 
 def _insert_mappings(
-    connection: Connection, mappings: Sequence[OwnedMapping], key_id: bytes | None, now: datetime, types: dict[str, ApplicationType]
+    connection: Connection,
+    mappings: Sequence[MappingWithApplication],
+    key_id: bytes | None,
+    now: datetime,
+    types: dict[str, ApplicationType],
 ) -> None:
     rows = [
-        mapping_to_row(application, sealed.mapping, 1, now, exclusive=has_unique_accounts(types[application]))
+        mapping_to_row(application, sealed.mapping, 1, now, exclusive=requires_unique_external_ids(types[application]))
         for application, sealed in mappings
     ]
     values = [
@@ -185,11 +206,11 @@ def _insert_mappings(
         for application, sealed in mappings
         for field, envelope in sealed.envelopes.items()
     ]
-    _insert(connection, t.mapping, rows)
-    _insert(connection, t.mapping_value, values)
+    _insert_rows_if_any(connection, t.mapping, rows)
+    _insert_rows_if_any(connection, t.mapping_value, values)
 
 
-def _changes(rows: Rows) -> Iterator[Change]:
+def _import_change_events(rows: StoreRows) -> Iterator[Change]:
     yield from (Change("application", application.name) for application in rows.applications)
     yield from (Change("role", name=role) for role in rows.roles)
     yield from (Change("config", config.application, config.name) for config in rows.configs)

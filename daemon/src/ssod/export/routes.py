@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 from ssod.api.app import Request
-from ssod.api.route_spec import DRY_RUN, WRITE_ERRORS, QueryParameter
+from ssod.api.route_spec import DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
-from ssod.core.limits import SEALED_BODY_BYTES
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.errors import ImportRefused, InvalidValue
 from ssod.export.document import Store, StorePage
-from ssod.export.exporter import Exporter
-from ssod.export.importer import Importer
+from ssod.export.exporter import StoreExporter
+from ssod.export.importer import StoreImporter
 from ssod.schemas.export import Imported
 
-AFTER = QueryParameter("after", str, "The `next` of the page before; the first page without it.")
+EXPORT_CURSOR_PARAMETER = QueryParameter("after", str, "The `next` of the page before; the first page without it.")
 
 
 class ExportRoutes(RouteGroup):
-    def __init__(self, exporter: Exporter, importer: Importer) -> None:
+    def __init__(self, exporter: StoreExporter, importer: StoreImporter) -> None:
         self._exporter = exporter
         self._importer = importer
 
@@ -25,7 +25,7 @@ class ExportRoutes(RouteGroup):
         "/v1/export",
         "Export a page of the store, with ciphertexts in place of values",
         "export store",
-        query=(AFTER,),
+        query=(EXPORT_CURSOR_PARAMETER,),
         problems=(InvalidValue,),
     )
     async def export(self, request: Request) -> StorePage:
@@ -36,9 +36,9 @@ class ExportRoutes(RouteGroup):
         "/v1/import",
         "Import an exported store: all entries, or none",
         "import store",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(ImportRefused, *WRITE_ERRORS),
-        max_body_bytes=SEALED_BODY_BYTES,
+        max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
     async def import_store(self, request: Request, body: Store) -> Imported:
-        return await self._importer.import_store(request.call, body, dry_run=request.flag("dry_run"))
+        return await self._importer.import_store(request.call, body, dry_run=request.query_flag("dry_run"))

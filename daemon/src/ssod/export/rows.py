@@ -9,25 +9,25 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import UTC, datetime
 from functools import partial
 
-from ssod.applications.plan import incomplete_reasons
+from ssod.applications.plan import unusable_application_reasons
 from ssod.core.access import ENVIRONMENT_ROLES, check_principal
 from ssod.core.crypto import envelope
-from ssod.core.mappings import has_unique_accounts, mapping_problem
-from ssod.core.names import check_name
+from ssod.core.mappings import mapping_problem, requires_unique_external_ids
+from ssod.core.names import require_valid_name
 from ssod.db import records as r
 from ssod.errors import Rejected
 from ssod.export import document as d
-from ssod.export.import_repository import OwnedMapping, Rows
+from ssod.export.import_repository import MappingWithApplication, StoreRows
 from ssod.schemas.export import Counts
-from ssod.unit_credentials.service import check_unit_names
+from ssod.unit_credentials.service import check_unit_and_credential_names
 
 # A placeholder for the time of the last change. A row gets its real time when it is stored.
-_PLACEHOLDER_TIME = datetime.min.replace(tzinfo=UTC)
+_PLACEHOLDER_UPDATED_AT = datetime.min.replace(tzinfo=UTC)
 
 
-def to_document(environment_id: str, rows: Rows, next_page: str | None) -> d.StorePage:
+def rows_to_export_page(environment_id: str, rows: StoreRows, next_page: str | None) -> d.StorePage:
     return d.StorePage(
-        format=d.FORMAT,
+        format=d.STORE_EXPORT_FORMAT,
         environment_id=environment_id,
         applications=[
             d.ApplicationEntry(
@@ -44,13 +44,16 @@ def to_document(environment_id: str, rows: Rows, next_page: str | None) -> d.Sto
             for a in rows.applications
         ],
         roles=[d.RoleEntry(role=role, members=sorted(members)) for role, members in rows.roles.items()],
-        configs=[d.ConfigEntry(application=c.application, name=c.name, ciphertexts=_to_texts(c.envelopes)) for c in rows.configs],
+        configs=[
+            d.ConfigEntry(application=c.application, name=c.name, ciphertexts=_envelopes_to_texts(c.envelopes))
+            for c in rows.configs
+        ],
         mappings=[
             d.MappingEntry(
                 application=application,
                 principal=mapping.principal,
                 external_id=mapping.external_id,
-                ciphertexts=_to_texts(envelopes),
+                ciphertexts=_envelopes_to_texts(envelopes),
                 position=mapping.position,
                 disabled_by_administrator=mapping.disabled_by_administrator,
             )
@@ -66,26 +69,30 @@ def to_document(environment_id: str, rows: Rows, next_page: str | None) -> d.Sto
     )
 
 
-def _to_texts(envelopes: Mapping[str, bytes]) -> dict[str, str]:
-    return {field: envelope.to_text(each) for field, each in sorted(envelopes.items())}
+def _envelopes_to_texts(envelopes: Mapping[str, bytes]) -> dict[str, str]:
+    return {field: envelope.envelope_to_text(each) for field, each in sorted(envelopes.items())}
 
 
-def to_rows(store: d.Store, conditions: list[str]) -> Rows:
+def exported_store_to_rows(store: d.Store, conditions: list[str]) -> StoreRows:
     """Convert a document to rows. If a value is not a ciphertext, add that to `conditions`."""
     disabled = {(each.application, each.principal) for each in store.disabled_by_user}
     configs = [
         r.ConfigRecord(
-            c.application, c.name, 0, _PLACEHOLDER_TIME, from_texts(config_label(c.application, c.name), c.ciphertexts, conditions)
+            c.application,
+            c.name,
+            0,
+            _PLACEHOLDER_UPDATED_AT,
+            envelopes_from_texts(config_label(c.application, c.name), c.ciphertexts, conditions),
         )
         for c in store.configs
     ]
     mappings = []
     for m in store.mappings:
-        envelopes = from_texts(mapping_label(m.application, m.principal), m.ciphertexts, conditions)
+        envelopes = envelopes_from_texts(mapping_label(m.application, m.principal), m.ciphertexts, conditions)
         by_user = (m.application, m.principal) in disabled
         mapping = r.Mapping(m.principal, m.external_id, m.position, by_user, m.disabled_by_administrator, 0, None, {})
-        mappings.append(OwnedMapping(m.application, r.SealedMapping(mapping, envelopes)))
-    return Rows(
+        mappings.append(MappingWithApplication(m.application, r.EncryptedMapping(mapping, envelopes)))
+    return StoreRows(
         [
             r.Application(
                 a.name,
@@ -108,12 +115,12 @@ def to_rows(store: d.Store, conditions: list[str]) -> Rows:
     )
 
 
-def from_texts(label: str, texts: Mapping[str, str], conditions: list[str]) -> dict[str, bytes]:
+def envelopes_from_texts(label: str, texts: Mapping[str, str], conditions: list[str]) -> dict[str, bytes]:
     """Convert ciphertexts from text to bytes. If a text is not a ciphertext, add that to `conditions`."""
     envelopes = {}
     for field, text in texts.items():
         try:
-            envelopes[field] = envelope.from_text(text)
+            envelopes[field] = envelope.envelope_from_text(text)
         except Rejected as error:
             conditions.append(f"{label}, field {field}: {error.detail}")
     return envelopes
@@ -127,63 +134,65 @@ def mapping_label(application: str, principal: str) -> str:
     return f"mapping {application}/{principal}"
 
 
-def unit_label(unit: str, credential: str) -> str:
+def unit_credential_label(unit: str, credential: str) -> str:
     return f"credential {credential} of unit {unit}"
 
 
-def row_labels(rows: Rows) -> Iterator[str]:
+def store_row_labels(rows: StoreRows) -> Iterator[str]:
     """A name for each row, for messages."""
     yield from (f"application {each.name}" for each in rows.applications)
     yield from (f"role {role}" for role in rows.roles)
     yield from (config_label(each.application, each.name) for each in rows.configs)
     yield from (mapping_label(application, mapping.principal) for application, (mapping, _) in rows.mappings)
-    yield from (unit_label(each.unit, each.credential) for each in rows.unit_credentials)
+    yield from (unit_credential_label(each.unit, each.credential) for each in rows.unit_credentials)
 
 
-def count_rows(rows: Rows) -> Counts:
+def count_store_rows(rows: StoreRows) -> Counts:
     return Counts(len(rows.applications), len(rows.roles), len(rows.configs), len(rows.mappings), len(rows.unit_credentials))
 
 
-def find_errors(store: d.Store, imported: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:
+def find_import_errors(store: d.Store, imported: StoreRows, applications: Mapping[str, r.Application]) -> Iterator[str]:
     """A sentence for each mistake in the exported store, or in `imported`, the database rows made from it. `applications` are all
     applications that would exist after the import.
     """
-    roles = Counter(f"role {each.role}" for each in store.roles)  # `Rows` has only one entry for each role
-    yield from (f"{label} is there {times} times" for label, times in (Counter(row_labels(imported)) | roles).items() if times > 1)
+    roles = Counter(f"role {each.role}" for each in store.roles)  # `StoreRows` has only one entry for each role
+    yield from (
+        f"{label} is there {times} times" for label, times in (Counter(store_row_labels(imported)) | roles).items() if times > 1
+    )
     mapped = {(each.application, each.principal) for each in store.mappings}
     for each in store.disabled_by_user:
         if (each.application, each.principal) not in mapped:
             yield f"{mapping_label(each.application, each.principal)} is disabled by its user, and is not among the mappings"
     for application in imported.applications:
-        yield from _application_errors(application)
+        yield from _imported_application_errors(application)
     for role, members in imported.roles.items():
         if role not in ENVIRONMENT_ROLES:
             yield f"there is no role {role}"
-        yield from _run_checks(f"role {role}", map(_principal_check, sorted(members)))
-    yield from _data_errors(imported, applications)
+        yield from _collect_check_errors(f"role {role}", map(_deferred_principal_check, sorted(members)))
+    yield from _imported_data_errors(imported, applications)
 
 
-def _application_errors(application: r.Application) -> Iterator[str]:
+def _imported_application_errors(application: r.Application) -> Iterator[str]:
     label = f"application {application.name}"
     fields = [field.name for field in application.fields]
-    yield from _run_checks(
+    yield from _collect_check_errors(
         label,
         [
-            partial(check_name, "application", application.name),
-            *(partial(check_name, "field", name) for name in fields),
-            *map(_principal_check, (*application.administrators, *application.users)),
+            partial(require_valid_name, "application", application.name),
+            *(partial(require_valid_name, "field", name) for name in fields),
+            *map(_deferred_principal_check, (*application.administrators, *application.users)),
         ],
     )
     if len(fields) != len(set(fields)):
         yield f"{label} declares a field twice"
     if application.enabled:
-        yield from (f"{label}: {condition}" for condition in incomplete_reasons(application))
+        yield from (f"{label}: {condition}" for condition in unusable_application_reasons(application))
 
 
-def _data_errors(imported: Rows, applications: Mapping[str, r.Application]) -> Iterator[str]:
+def _imported_data_errors(imported: StoreRows, applications: Mapping[str, r.Application]) -> Iterator[str]:
     for config in imported.configs:
         label = config_label(config.application, config.name)
-        yield from _run_checks(label, [partial(check_name, "configuration", config.name)])
+        yield from _collect_check_errors(label, [partial(require_valid_name, "configuration", config.name)])
         yield from _undeclared_field_errors(label, applications.get(config.application), config.envelopes)
     owners: dict[tuple[str, str], str] = {}
     for name, (mapping, envelopes) in imported.mappings:
@@ -196,11 +205,11 @@ def _data_errors(imported: Rows, applications: Mapping[str, r.Application]) -> I
         if problem:
             yield f"{label}: {problem}"
         owner = owners.setdefault((name, mapping.external_id), mapping.principal)
-        if has_unique_accounts(application.type) and owner != mapping.principal:
+        if requires_unique_external_ids(application.type) and owner != mapping.principal:
             yield f"{label}: {mapping.external_id} is the account of {owner}"
     for unit in imported.unit_credentials:
-        label = unit_label(unit.unit, unit.credential)
-        yield from _run_checks(label, [partial(check_unit_names, unit.unit, unit.credential)])
+        label = unit_credential_label(unit.unit, unit.credential)
+        yield from _collect_check_errors(label, [partial(check_unit_and_credential_names, unit.unit, unit.credential)])
         yield from _undeclared_field_errors(label, applications.get(unit.application), [unit.field])
 
 
@@ -213,11 +222,11 @@ def _undeclared_field_errors(label: str, application: r.Application | None, fiel
         yield f"{label}: the application has no field {', '.join(unknown)}"
 
 
-def _principal_check(principal: str) -> Callable[[], object]:
+def _deferred_principal_check(principal: str) -> Callable[[], object]:
     return partial(check_principal, principal)
 
 
-def _run_checks(label: str, checks: Iterable[Callable[[], object]]) -> Iterator[str]:
+def _collect_check_errors(label: str, checks: Iterable[Callable[[], object]]) -> Iterator[str]:
     for check in checks:
         try:
             check()

@@ -9,52 +9,52 @@ from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
-from ssod.access.authorizer import NO_ROLE
+from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.ha.staleness import REPORT_INTERVAL
+from ssod.core.ha.staleness import SERVER_REPORT_INTERVAL_SECONDS
 from ssod.core.ha.state import Mastership
 from ssod.core.ha.takeover import (
     SYSTEM_CALLER,
+    LocalStandby,
+    MasterSilenceTimer,
     PromotionPolicy,
-    SilenceTimer,
-    Standby,
     TakeoverState,
-    silence_seconds,
-    standby_blockers,
+    lasting_takeover_blockers,
+    master_silence_seconds,
     summarize_takeovers,
     takeover_blockers,
     takeover_position,
     takeover_reason,
-    wait_reason,
+    takeover_wait_reason,
 )
 from ssod.errors import ActivationRefused, AuditUnavailable, DatabaseUnavailable, SsodError
-from ssod.failover.eligibility import EligibilityChecker
+from ssod.failover.eligibility import MasterEligibilityChecker
 from ssod.failover.master_check import MasterSelfCheck
 from ssod.failover.mastership import MastershipService
 from ssod.failover.repository import TakeoverRepository
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.system import audit_barrier
 
-# A standby that takes over automatically checks the master every CHECK_INTERVAL seconds. Any other standby only checks itself,
-# every IDLE_INTERVAL seconds.
-CHECK_INTERVAL = 0.5
-IDLE_INTERVAL = 5.0
+# A standby that takes over automatically checks the master every MASTER_CHECK_INTERVAL seconds. Any other standby only checks
+# itself, every IDLE_TAKEOVER_CHECK_INTERVAL seconds.
+MASTER_CHECK_INTERVAL = 0.5
+IDLE_TAKEOVER_CHECK_INTERVAL = 5.0
 # How long a standby waits between two checks of itself (seconds). This check takes longer than a check of the master, because it
 # reads the disk.
-SELF_CHECK_INTERVAL = 5.0
+ELIGIBILITY_CHECK_INTERVAL = 5.0
 
-_SYSTEM_CALL = Call(Caller(SYSTEM_CALLER, frozenset()), "")
+_AUTO_TAKEOVER_CALL = Call(Caller(SYSTEM_CALLER, frozenset()), "")
 
 
-class AutoTakeover(Component):
+class AutoTakeover(ServiceBase):
     """Use this only from the event loop's thread."""
 
     def __init__(
         self,
-        context: Context,
+        context: ServiceContext,
         mastership: MastershipService,
-        eligibility: EligibilityChecker,
+        eligibility: MasterEligibilityChecker,
         self_check: MasterSelfCheck,
         repository: TakeoverRepository,
     ) -> None:
@@ -65,7 +65,7 @@ class AutoTakeover(Component):
         self._repository = repository
         self._info = context.info
         self._warn = context.warn
-        self._silence = SilenceTimer()
+        self._silence = MasterSilenceTimer()
         self._read_at = self._checked_at = self._master_checked_at = self._reported_at = float("-inf")
         self._last_report: tuple[object, ...] = ()
         self._last_warning: str | None = None
@@ -74,7 +74,11 @@ class AutoTakeover(Component):
     def check_interval(self) -> float:
         # The present master also uses the short interval, because it becomes a standby when it steps down.
         settings = self._node.settings
-        return CHECK_INTERVAL if settings.promotion.is_automatic and settings.may_become_master else IDLE_INTERVAL
+        return (
+            MASTER_CHECK_INTERVAL
+            if settings.promotion.is_automatic and settings.may_become_master
+            else IDLE_TAKEOVER_CHECK_INTERVAL
+        )
 
     async def check_master(self) -> None:
         """Check the master once, and take over if it is lost. If automatic takeovers are off, a standby only reports whether it
@@ -92,7 +96,7 @@ class AutoTakeover(Component):
             if state.is_master(self._node.state.server):
                 self._silence.reset()
                 await self._record_completion(state)
-                await self._report_as_master(state)
+                await self._report_master_problems(state)
             else:
                 await self._take_over_if_due(state)
         except DatabaseUnavailable:
@@ -102,7 +106,7 @@ class AutoTakeover(Component):
         """Read the latest takeovers and pauses, before the status of this server is shown."""
         if not self._node.settings.promotion.is_automatic:
             self._node.takeover.set_state(None)
-        elif self._node.clock.monotonic() - self._read_at > CHECK_INTERVAL:
+        elif self._node.clock.monotonic() - self._read_at > MASTER_CHECK_INTERVAL:
             with suppress(DatabaseUnavailable):  # the status shows that the database is lost
                 await self._read_state()
 
@@ -119,11 +123,11 @@ class AutoTakeover(Component):
         node = self._node
         silent_for = self._silence.measure(state, node.clock.monotonic())
         await self._report_eligibility()
-        standby = Standby(node.state.server, node.settings.promotion, 0, node.takeover.problems)
-        if (state.master is not None or state.is_rolled_back) and wait_reason(standby, state, silent_for) is not None:
+        standby = LocalStandby(node.state.server, node.settings.promotion, 0, node.takeover.problems)
+        if (state.master is not None or state.is_rolled_back) and takeover_wait_reason(standby, state, silent_for) is not None:
             self._last_warning = None
             return
-        blockers = standby_blockers(standby, state)
+        blockers = lasting_takeover_blockers(standby, state)
         if blockers:
             if state.epoch > 0:  # a new environment has had no master yet
                 self._warn_once(f"{standby.name} does not take over from {state.master or 'anybody'}: {'; '.join(blockers)}")
@@ -136,39 +140,39 @@ class AutoTakeover(Component):
     async def _report_eligibility(self) -> None:
         """Write to the database whether this standby could be the master. The other standbys and people read this."""
         now, promotion = self._node.clock.monotonic(), self._node.settings.promotion
-        if now - self._checked_at >= SELF_CHECK_INTERVAL:
+        if now - self._checked_at >= ELIGIBILITY_CHECK_INTERVAL:
             self._node.takeover.set_problems(await self._eligibility.takeover_problems())
             self._checked_at = now
         report = (promotion, *self._node.takeover.problems)
-        if report != self._last_report or now - self._reported_at >= REPORT_INTERVAL:
-            await self._write_report(promotion, self._node.takeover.problems)
+        if report != self._last_report or now - self._reported_at >= SERVER_REPORT_INTERVAL_SECONDS:
+            await self._write_standby_report(promotion, self._node.takeover.problems)
             self._last_report, self._reported_at = report, now
 
-    async def _report_as_master(self, state: TakeoverState) -> None:
+    async def _report_master_problems(self, state: TakeoverState) -> None:
         """If this master cannot hand out the keyring, write that to the database, so that a fit standby takes over. This server
         stays the master until then, because there may be no such standby.
         """
         node, now = self._node, self._node.clock.monotonic()
-        is_due = bool(state.master_problems) or now - self._master_checked_at >= SELF_CHECK_INTERVAL
+        is_due = bool(state.master_problems) or now - self._master_checked_at >= ELIGIBILITY_CHECK_INTERVAL
         if node.mastership is not Mastership.ACTIVE or not is_due:
             return
         self._master_checked_at = now
         problems = await self._self_check.problems(is_new_master=summarize_takeovers(state).replaced is not None)
         if problems:
             self._warn_once(f"this master cannot hand out the keyring, and asks a standby to take over: {'; '.join(problems)}")
-        if tuple(problems) != state.master_problems or (problems and now - self._reported_at >= REPORT_INTERVAL):
-            await self._write_report(node.settings.promotion, problems)
+        if tuple(problems) != state.master_problems or (problems and now - self._reported_at >= SERVER_REPORT_INTERVAL_SECONDS):
+            await self._write_standby_report(node.settings.promotion, problems)
             self._last_report, self._reported_at = (), now
 
-    async def _write_report(self, promotion: PromotionPolicy, problems: Sequence[str]) -> None:
+    async def _write_standby_report(self, promotion: PromotionPolicy, problems: Sequence[str]) -> None:
         after = promotion.after if promotion.is_automatic else None
-        await self._executor(self._repository.put_report, self._node.state.server, promotion.rank, after, problems)
+        await self._executor(self._repository.put_standby_report, self._node.state.server, promotion.rank, after, problems)
 
     async def _take_over(self, state: TakeoverState, silent_for: float) -> None:
-        reason, lost_at = takeover_reason(state, silent_for), state.now - silence_seconds(state.holder, silent_for)
+        reason, lost_at = takeover_reason(state, silent_for), state.now - master_silence_seconds(state.holder, silent_for)
         write = partial(self._repository.take_over, self._node.state.server, state, reason, lost_at)
         try:
-            new_epoch = await self._mastership.take_over(_SYSTEM_CALL, state.epoch, reason, write)
+            new_epoch = await self._mastership.take_over(_AUTO_TAKEOVER_CALL, state.epoch, reason, write)
         except ActivationRefused as refusal:
             # Report at once that this server cannot be the master, so that the next standby need not wait for it.
             self._node.takeover.set_problems(refusal.conditions)
@@ -199,7 +203,7 @@ class AutoTakeover(Component):
             self._info(takeover.describe())
             with suppress(AuditUnavailable):  # the takeover itself is already in the audit log
                 line = ("took over from master", takeover.describe(), self._node.key_id or "")
-                self._authorizer.authorize(_SYSTEM_CALL, NO_ROLE, audit=line)
-                await audit_barrier.wait_written()
-            audit_barrier.clear()
+                self._authorizer.authorize(_AUTO_TAKEOVER_CALL, NO_ROLE_REQUIRED, audit=line)
+                await audit_barrier.wait_for_audit_lines()
+            audit_barrier.forget_audit_batches()
             await self._read_state()

@@ -5,22 +5,22 @@ from __future__ import annotations
 import asyncio
 
 from ssod.common.ports import PeerFailed
-from ssod.core.ha.staleness import is_stale
+from ssod.core.ha.staleness import is_report_stale
 from ssod.core.ha.state import Attachment
 from ssod.db.records import ServerRecord
-from ssod.failover.eligibility import EligibilityChecker
-from ssod.node.context import Component, Context
+from ssod.failover.eligibility import MasterEligibilityChecker
+from ssod.node.context import ServiceBase, ServiceContext
 
-UNREACHABLE = "no other server reaches it at its enrolled address"
-PORT_CLOSED = "its enrolled address accepts no new connection"
+MASTER_UNREACHABLE_MESSAGE = "no other server reaches it at its enrolled address"
+MASTER_PORT_CLOSED_MESSAGE = "its enrolled address accepts no new connection"
 # How long to wait for a server's answer (seconds).
-PROBE_TIMEOUT = 2.0
+PEER_PROBE_TIMEOUT = 2.0
 # After a master has begun to act, the other servers have this long to attach (seconds).
-ATTACH_SECONDS = 4.0
+ATTACH_GRACE_SECONDS = 4.0
 
 
-class MasterSelfCheck(Component):
-    def __init__(self, context: Context, eligibility: EligibilityChecker) -> None:
+class MasterSelfCheck(ServiceBase):
+    def __init__(self, context: ServiceContext, eligibility: MasterEligibilityChecker) -> None:
         super().__init__(context)
         self._followers = context.ha.followers
         self._peers = context.ha.peers
@@ -29,28 +29,28 @@ class MasterSelfCheck(Component):
 
     async def problems(self, *, is_new_master: bool) -> list[str]:
         """`is_new_master`: this server has taken over a few minutes ago."""
-        if own := self._eligibility.serving_problems():
+        if own := self._eligibility.keyring_serving_problems():
             return own
         node = self._node
-        if node.clock.monotonic() - node.state.since.monotonic < ATTACH_SECONDS:
+        if node.clock.monotonic() - node.state.since.monotonic < ATTACH_GRACE_SECONDS:
             return []
         await self._node_sync.sync_if_stale(reports=True)
         now = node.clock.now().utc
         others = [each for name, each in node.view.enrolled.items() if name != node.state.server]
-        running = [each for each in others if each.epoch == node.state.epoch and not is_stale(each.last_seen, now)]
+        running = [each for each in others if each.epoch == node.state.epoch and not is_report_stale(each.last_seen, now)]
         detached = [each for each in running if not each.attached]
         is_reached = any(each.attached and self._followers.has_open_request(each.name) for each in others)
-        if not is_reached and await self._is_at_fault(detached, is_new_master=is_new_master):
-            return [UNREACHABLE]
-        return [PORT_CLOSED] if await self._is_port_closed(is_suspected=bool(detached)) else []
+        if not is_reached and await self._is_cause_of_detachment(detached, is_new_master=is_new_master):
+            return [MASTER_UNREACHABLE_MESSAGE]
+        return [MASTER_PORT_CLOSED_MESSAGE] if await self._is_port_closed(is_suspected=bool(detached)) else []
 
-    async def _is_at_fault(self, detached: list[ServerRecord], *, is_new_master: bool) -> bool:
+    async def _is_cause_of_detachment(self, detached: list[ServerRecord], *, is_new_master: bool) -> bool:
         """Whether it is this master's fault that no server is attached."""
         # If several servers fail, the master is the likely cause. But if a takeover has not helped, another one will not either.
         if len(detached) > 1 and not is_new_master:
             return True
         # A single standby may be cut off itself. It is not, if this master reaches it.
-        states = await asyncio.gather(*(self._probe(each) for each in detached if each.may_become_master))
+        states = await asyncio.gather(*(self._probe_attachment(each) for each in detached if each.may_become_master))
         return any(state not in {None, Attachment.ATTACHED} for state in states)
 
     async def _is_port_closed(self, *, is_suspected: bool) -> bool:
@@ -60,13 +60,13 @@ class MasterSelfCheck(Component):
         itself = self._node.view.enrolled.get(self._node.state.server)
         if itself is None or (self._has_reached_itself and not is_suspected):
             return False
-        is_reachable = await self._probe(itself) is not None
+        is_reachable = await self._probe_attachment(itself) is not None
         self._has_reached_itself |= is_reachable
         return self._has_reached_itself and not is_reachable
 
-    async def _probe(self, server: ServerRecord) -> str | None:
+    async def _probe_attachment(self, server: ServerRecord) -> str | None:
         """None if the server does not answer."""
         try:
-            return (await self._peers.get_status(server, PROBE_TIMEOUT, selftest=False)).state
+            return (await self._peers.get_status(server, PEER_PROBE_TIMEOUT, selftest=False)).state
         except PeerFailed:
             return None

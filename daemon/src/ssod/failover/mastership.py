@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from ssod.access.authorizer import NO_ROLE
-from ssod.common.ports import Call, NoticeResult
+from ssod.access.authorizer import NO_ROLE_REQUIRED
+from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.ha.events import Deactivated
-from ssod.core.ha.hints import HINT_STOP_DUPLICATE
-from ssod.core.ha.state import CONFIRMATION_WINDOW, Mastership
+from ssod.core.ha.hints import HINT_STOP_DUPLICATE_SERVER
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import Environment
 from ssod.errors import (
@@ -24,18 +24,18 @@ from ssod.errors import (
     NotMaster,
     StaleEpoch,
 )
-from ssod.failover.eligibility import EligibilityChecker
-from ssod.node.context import Component, Context
-from ssod.node.keyring_store import keyring_problems, reconcile_keyring
+from ssod.failover.eligibility import MasterEligibilityChecker
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.node.keyring_store import keyring_problems, with_database_current_key
 from ssod.system import audit_barrier
-from ssod.system.tasks import spawn
+from ssod.system.tasks import spawn_background_task
 
 # A new master notifies all other servers at the same time, and waits this long for their answers (seconds). So servers that are
 # down delay a promotion only by this time. Slow servers still get the notification.
-REPLY_WAIT_SECONDS = 1.0
+NOTICE_REPLY_WAIT_SECONDS = 1.0
 
 # How long a new master waits between two reads of the database while it must not act yet (seconds).
-POLL_INTERVAL = 0.15
+ACTIVATION_POLL_INTERVAL = 0.15
 
 # The cluster may end a mastership while the database does not answer. Then wait only this long for the database (seconds).
 DEACTIVATE_READ_TIMEOUT = 2.0
@@ -51,8 +51,8 @@ class DeactivationResult(NamedTuple):
     epoch: int
 
 
-class MastershipService(Component):
-    def __init__(self, context: Context, repository: EnvironmentRepository, eligibility: EligibilityChecker) -> None:
+class MastershipService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: EnvironmentRepository, eligibility: MasterEligibilityChecker) -> None:
         super().__init__(context)
         self._heartbeat = context.ha.heartbeat
         self._keyring_store = context.ha.keyring_store
@@ -68,7 +68,7 @@ class MastershipService(Component):
 
     async def activate(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
-    ) -> tuple[bool, list[NoticeResult]]:
+    ) -> tuple[bool, list[MasterNoticeResult]]:
         """Make this server the master and notify all others. Returns (False, []) if it is the master already.
 
         If a condition is not met, nothing changes, and the error lists every such condition. `after_restore` is for the dry run of
@@ -86,10 +86,10 @@ class MastershipService(Component):
         async with self._lock:
             node = self._node
             environment = await self._sync_with_peers()
-            if environment is not None and node.check_mastership() is Mastership.ACTIVE:
+            if environment is not None and node.recheck_mastership() is Mastership.ACTIVE:
                 return False, []
-            failed = await self._failed_conditions(environment, after_restore=after_restore)
-            database = await self._database_conditions(environment)
+            failed = await self._activation_problems(environment, after_restore=after_restore)
+            database = await self._database_problems(environment)
             if environment is not None and expected_epoch not in {None, environment.epoch}:
                 failed.append(f"epoch {expected_epoch} was expected; the database is at epoch {environment.epoch}")
             if failed:
@@ -107,15 +107,19 @@ class MastershipService(Component):
             if dry_run:
                 return True, []
             permit.audit("activate master", node.state.server, node.key_id or "")
-            with self._activating():
+            with self._mark_activating():
                 epoch = await self._executor(
-                    self._repository.activate, node.state.server, environment.epoch, environment.current_key_id, node.state.epoch
+                    self._repository.activate_master,
+                    node.state.server,
+                    environment.epoch,
+                    environment.current_key_id,
+                    node.state.epoch,
                 )
                 await self._start_epoch(environment, epoch)
             # Do not wait for an answer of the earlier master, which may be down.
             notifications = {name: task for name, task in self._notifier.last_broadcast.items() if name != environment.master}
             names = sorted({node.state.server, *notifications})
-            replies = await self._notifier.collect_replies(names, notifications, REPLY_WAIT_SECONDS)
+            replies = await self._notifier.collect_replies(names, notifications, NOTICE_REPLY_WAIT_SECONDS)
             await self._heartbeat.report()
             return True, replies
 
@@ -132,14 +136,14 @@ class MastershipService(Component):
             if environment is None or environment.epoch != epoch or state.epoch != newest or is_acting:
                 return None
             failed = [
-                *await self._failed_conditions(environment, after_restore=False),
+                *await self._activation_problems(environment, after_restore=False),
                 *await self._sealed_copy_problems(environment),
-                *await self._database_conditions(environment),
+                *await self._database_problems(environment),
             ]
             if failed:
                 raise ActivationRefused(f"{self._node.state.server} cannot take over", conditions=failed)
-            self._authorizer.authorize(call, NO_ROLE, audit=("take over from master", reason, self._node.key_id or ""))
-            with self._activating():
+            self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("take over from master", reason, self._node.key_id or ""))
+            with self._mark_activating():
                 new_epoch = await self._executor(write)
                 if new_epoch is not None:
                     await self._start_epoch(environment, new_epoch)
@@ -149,14 +153,14 @@ class MastershipService(Component):
     async def _sync_with_peers(self) -> Environment | None:
         """Read the database. Unless this server is the master, also ask the others for newer epochs and for missing secrets."""
         environment = await self._node_sync.sync_and_wait()
-        if environment is None or self._node.check_mastership() is Mastership.ACTIVE:
+        if environment is None or self._node.recheck_mastership() is Mastership.ACTIVE:
             return environment
-        await self._ledger_sync.prepare_mastership(environment.master)
+        await self._ledger_sync.pull_before_mastership(environment.master)
         # Read again even if another task has asked them already. That task may be about to resume this server's mastership.
         return await self._node_sync.sync_and_wait()
 
     @contextmanager
-    def _activating(self) -> Iterator[None]:
+    def _mark_activating(self) -> Iterator[None]:
         """Use this in a `with` statement while this server is becoming the master. Other servers that ask it for the keyring then
         wait until it acts as the master.
         """
@@ -173,7 +177,7 @@ class MastershipService(Component):
         if self._node.keyring is not None:
             backed_up = environment.backup is not None
             await self._keyring_store.update_if_present(
-                lambda keyring: reconcile_keyring(keyring, environment).with_epoch(epoch).with_backup(backed_up)
+                lambda keyring: with_database_current_key(keyring, environment).with_epoch(epoch).with_backed_up_flag(backed_up)
             )
         await self._wait_until_active(environment.master)
 
@@ -183,10 +187,10 @@ class MastershipService(Component):
         """
         if previous_master is not None:
             self._notifier.notify([previous_master])
-        deadline = self._node.clock.monotonic() + CONFIRMATION_WINDOW + REPLY_WAIT_SECONDS
+        deadline = self._node.clock.monotonic() + MASTER_LEASE_SECONDS + NOTICE_REPLY_WAIT_SECONDS
         while True:
             environment = await self._node_sync.sync()
-            if self._node.check_mastership() is Mastership.ACTIVE:
+            if self._node.recheck_mastership() is Mastership.ACTIVE:
                 return
             if environment is not None and environment.master != self._node.state.server:
                 raise StaleEpoch(self._node.state.epoch, environment.epoch, environment.master)
@@ -198,13 +202,13 @@ class MastershipService(Component):
                     f"the database names {self._node.state.server} as master, and it cannot act yet: {self._node.state.reason}",
                     next_step="it starts to act as soon as it can; see `ssoctl status`",
                 )
-            await asyncio.sleep(min(POLL_INTERVAL, left))  # the earlier master may step down at any moment
+            await asyncio.sleep(min(ACTIVATION_POLL_INTERVAL, left))  # the earlier master may step down at any moment
 
-    async def _failed_conditions(self, environment: Environment | None, *, after_restore: bool) -> list[str]:
+    async def _activation_problems(self, environment: Environment | None, *, after_restore: bool) -> list[str]:
         node = self._node
         failed = [] if after_restore or node.has_mandate else [node.settings.mandate.missing_reason()]
         if node.state.duplicate is not None and environment is not None and environment.holder.is_live:
-            failed.append(f"{node.state.reason}: {HINT_STOP_DUPLICATE}")
+            failed.append(f"{node.state.reason}: {HINT_STOP_DUPLICATE_SERVER}")
         known = environment or self._node.view.last_known
         failed.extend(await self._eligibility.promotion_problems(known, after_restore=after_restore))
         if node.keyring is not None:
@@ -221,10 +225,10 @@ class MastershipService(Component):
         sealed = await self._keyring_store.read_sealed()
         if sealed is None and environment.current_key_id is not None:
             return [self._node.seal.problem or "there is no sealed copy of the keyring on this host's disk"]
-        failed = keyring_problems(sealed, environment, self._node.ledger.pruned)
+        failed = keyring_problems(sealed, environment, self._node.ledger.pruned_key_ids)
         return [f"the sealed copy on this host's disk cannot be used: {each}" for each in failed]
 
-    async def _database_conditions(self, environment: Environment | None) -> list[str]:
+    async def _database_problems(self, environment: Environment | None) -> list[str]:
         if environment is None:
             return [f"the SSO database cannot be reached: {self._node.state.database_error}"]
         try:
@@ -256,13 +260,15 @@ class MastershipService(Component):
                 return DeactivationResult(True, True, environment.epoch)
             try:
                 permit.audit("deactivate master", node.state.server)
-                await audit_barrier.wait_written()
+                await audit_barrier.wait_for_audit_lines()
             except AuditUnavailable as error:
-                audit_barrier.clear()
+                audit_barrier.forget_audit_batches()
                 self._warn(f"a deactivation by {call.caller.name} was not audited: {error.detail}")
             is_acting = node.state.mastership is not Mastership.PASSIVE
             try:
-                epoch = await self._executor(self._repository.deactivate, node.state.server, environment.epoch, acts=is_acting)
+                epoch = await self._executor(
+                    self._repository.deactivate_master, node.state.server, environment.epoch, acts=is_acting
+                )
             except StaleEpoch:
                 await self._node_sync.sync()
                 if node.has_mandate:
@@ -272,7 +278,7 @@ class MastershipService(Component):
                 if node.has_mandate:
                     raise
                 return DeactivationResult(stepped_down, False, node.state.epoch)
-            self._lease.apply_change(Deactivated(epoch, node.clock.now()))
+            self._lease.apply_mastership_change(Deactivated(epoch, node.clock.now()))
             await self._lease.record_step_down()
             await self._heartbeat.report()
             return DeactivationResult(True, True, epoch)
@@ -281,7 +287,7 @@ class MastershipService(Component):
         """Read the environment from the database. None if it does not answer. Without a mandate, wait only a short time."""
         if self._node.has_mandate:
             return await self._node_sync.sync()
-        task = spawn(self._node_sync.sync())
+        task = spawn_background_task(self._node_sync.sync())
         await asyncio.wait([task], timeout=DEACTIVATE_READ_TIMEOUT)
         return task.result() if task.done() else None
 
@@ -292,19 +298,21 @@ class MastershipService(Component):
         no new keyring, the document is None. Raises NotMaster, MastershipUnconfirmed.
         """
         with self._followers.track_request(peer):
-            await self._wait_for_activation()
-            return await self._wait_for_keyring(call, peer, etag, wait)
+            await self._wait_if_activating()
+            return await self._long_poll_keyring(call, peer, etag, wait)
 
-    async def _wait_for_activation(self) -> None:
+    async def _wait_if_activating(self) -> None:
         """If this server is becoming the master, wait until it acts as the master. The other servers already know from the database
         that it is the master, and ask it now. If it refused them, they would ask again only after a second.
         """
         node = self._node
-        deadline = node.clock.monotonic() + REPLY_WAIT_SECONDS
+        deadline = node.clock.monotonic() + NOTICE_REPLY_WAIT_SECONDS
         while self._is_activating and node.mastership is not Mastership.ACTIVE and (left := deadline - node.clock.monotonic()) > 0:
             await node.wait_for_change(left)
 
-    async def _wait_for_keyring(self, call: Call, peer: str, etag: str | None, wait: float) -> tuple[int, str | None, bytes | None]:
+    async def _long_poll_keyring(
+        self, call: Call, peer: str, etag: str | None, wait: float
+    ) -> tuple[int, str | None, bytes | None]:
         node = self._node
         deadline, ledger = node.clock.monotonic() + wait, node.ledger
         while True:
@@ -315,7 +323,7 @@ class MastershipService(Component):
             current = keyring.etag if keyring is not None else None
             left = deadline - node.clock.monotonic()
             if current != etag and keyring is not None:
-                self._authorizer.authorize(call, NO_ROLE, audit=("disclose keyring", peer, keyring.current.id.hex()))
+                self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit=("disclose keyring", peer, keyring.current.id.hex()))
                 return node.state.epoch, current, keyring.to_document()
             if node.is_stopping:
                 raise NotMaster(

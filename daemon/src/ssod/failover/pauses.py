@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from ssod.common.ports import Call
-from ssod.core.alerts.candidates import Candidate, list_candidates
+from ssod.core.alerts.candidates import Candidate, list_master_candidates
 from ssod.core.ha.takeover import Pause, TakeoverState
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.repository import TakeoverRepository
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 
 
-class PauseService(Component):
-    def __init__(self, context: Context, repository: TakeoverRepository) -> None:
+class TakeoverService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: TakeoverRepository) -> None:
         super().__init__(context)
         self._repository = repository
 
@@ -29,27 +29,27 @@ class PauseService(Component):
         await self._refresh_state()
         return ended
 
-    async def candidates(self, call: Call) -> tuple[TakeoverState, list[Candidate]]:
+    async def read_candidates(self, call: Call) -> tuple[TakeoverState, list[Candidate]]:
         """The servers that could take over from the master. Raises DatabaseUnavailable."""
         self._authorizer.authorize(call, "manage master", audit="never")
         return await self._read_candidates()
 
-    async def standbys(self) -> list[Candidate] | None:
-        """Like `candidates`, for the status. None if the database cannot be reached."""
+    async def candidates_for_status(self) -> list[Candidate] | None:
+        """Like `read_candidates`, for the status. None if the database cannot be reached."""
         try:
             _, standbys = await self._read_candidates()
         except DatabaseUnavailable:
             return None
         return standbys
 
-    async def eligible_names(self) -> frozenset[str]:
+    async def eligible_standby_names(self) -> frozenset[str]:
         """The names of the servers that could become the master now. Empty if the database cannot be reached."""
-        return frozenset(each.name for each in await self.standbys() or () if each.fit)
+        return frozenset(each.name for each in await self.candidates_for_status() or () if each.fit)
 
     async def _read_candidates(self) -> tuple[TakeoverState, list[Candidate]]:
         state = await self._executor(self._repository.read_state, self._node.state.epoch, self._node.state.master)
         servers, reports = await self._executor(self._repository.read_servers), await self._executor(self._repository.read_reports)
-        return state, list_candidates(state, servers, reports)
+        return state, list_master_candidates(state, servers, reports)
 
     async def _refresh_state(self) -> None:
         """Read the pauses again, so that the status of this server shows the change at once."""

@@ -6,20 +6,20 @@ from datetime import datetime
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.common.ports import Call, NoticeResult
-from ssod.core.crypto.keyring import Keyring, RandomBytes
-from ssod.core.ha.ledger import Ledger, sign_records
-from ssod.db.records import BackupRecord, Environment, KeyRecord
+from ssod.common.ports import Call, MasterNoticeResult
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource
+from ssod.core.ha.ledger import Ledger, sign_ledger_records
+from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
-from ssod.failover.rollback_repository import RepairPlan, RepairRepository
-from ssod.node.context import Component, Context
+from ssod.failover.rollback_repository import RollbackRepairPlan, RollbackRepairRepository
+from ssod.node.context import ServiceBase, ServiceContext
 
 # How long to wait until the other servers have read the repaired database (seconds).
-NOTIFY_TIMEOUT = 2.0
+REPAIR_NOTICE_TIMEOUT = 2.0
 
 
-class RepairResult(NamedTuple):
+class RollbackRepairResult(NamedTuple):
     """`repaired` is what the database has again, and `lost` what it still lacks. `missing_key_ids` are the secrets that no
     reachable server has.
     """
@@ -30,28 +30,34 @@ class RepairResult(NamedTuple):
     missing_key_ids: list[str]
 
 
-def plan_repair(ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytes, now: datetime) -> RepairPlan:
+def plan_rollback_repair(
+    ledger: Ledger, keyring: Keyring, environment: Environment, random: RandomBytesSource, now: datetime
+) -> RollbackRepairPlan:
     """The database gets only secrets that the keyring has, because servers refuse a keyring that lacks one of them."""
     held = {key: each for each in ledger.secrets if (key := bytes.fromhex(each.key_id)) in keyring.keys}
-    keys = [KeyRecord(key, keyring.keys[key].make_canary(random), each.created_at, each.retired_at) for key, each in held.items()]
-    current = keyring.current.id if keyring.current.id in held.keys() - ledger.retired else None
+    keys = [
+        MasterKeyRecord(key, keyring.keys[key].make_canary(random), each.created_at, each.retired_at) for key, each in held.items()
+    ]
+    current = keyring.current.id if keyring.current.id in held.keys() - ledger.retired_key_ids else None
     backup = None
     if current is not None and current != environment.current_key_id and (latest := held[current].backup) is not None:
         backup = BackupRecord(latest.sha256, current, latest.verified_at, latest.place, latest.protection)
     # If the master has a pruned secret again, it may have encrypted with it since the rollback. So leave that to the next prune.
-    pruned = ledger.pruned.difference(keyring.keys)
-    return RepairPlan(keys, current, backup, pruned, ledger.active_revocations(now), sign_records(ledger.records, keyring, random))
+    pruned = ledger.pruned_key_ids.difference(keyring.keys)
+    return RollbackRepairPlan(
+        keys, current, backup, pruned, ledger.active_revocations(now), sign_ledger_records(ledger.records, keyring, random)
+    )
 
 
-class RepairService(Component):
-    def __init__(self, context: Context, mastership: MastershipService, repository: RepairRepository) -> None:
+class RollbackRepairService(ServiceBase):
+    def __init__(self, context: ServiceContext, mastership: MastershipService, repository: RollbackRepairRepository) -> None:
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
         self._notifier = context.ha.notifier
         self._mastership = mastership
         self._repository = repository
 
-    async def repair(self, call: Call, *, dry_run: bool) -> RepairResult:
+    async def repair(self, call: Call, *, dry_run: bool) -> RollbackRepairResult:
         """This server must be the master. If the servers do not follow the master in the database, this server becomes the master.
 
         Raises NotMaster, ActivationRefused, NoKeyring, StaleEpoch.
@@ -67,14 +73,14 @@ class RepairService(Component):
         elif repairable:
             node.require_master()
         if not dry_run:
-            await self._write_back(permit)
+            await self._write_back_losses(permit)
         lost = [each for each in node.view.rollback.loss_descriptions if not (dry_run and each in repairable)]
         repaired = [each for each in repairable if each not in lost]
-        return RepairResult(bool(repaired), repaired, lost, node.view.rollback.missing_key_ids(node.keyring))
+        return RollbackRepairResult(bool(repaired), repaired, lost, node.view.rollback.missing_key_ids(node.keyring))
 
-    async def activate(
+    async def activate_and_repair(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
-    ) -> tuple[bool, list[NoticeResult]]:
+    ) -> tuple[bool, list[MasterNoticeResult]]:
         """Like MastershipService.activate, and then repair the database: whoever promotes a server expects it to work."""
         permit = self._authorizer.authorize(call, "manage master", audit="later")
         changed, replies = await self._mastership.activate(call, expected_epoch, dry_run=dry_run, after_restore=after_restore)
@@ -82,22 +88,22 @@ class RepairService(Component):
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
         repairable = self._node.view.rollback.repairable_losses(self._node.keyring)
         if not dry_run:
-            await self._write_back(permit)
+            await self._write_back_losses(permit)
         return changed or bool(repairable), replies
 
-    async def _write_back(self, permit: Permit) -> None:
+    async def _write_back_losses(self, permit: Permit) -> None:
         """Write back what can be repaired, if anything."""
         node = self._node
         if not node.view.rollback.repairable_losses(node.keyring):
             return
         environment = await self._read_environment()
         keyring, now = node.keyring_for_decryption(), node.clock.now().utc
-        plan = plan_repair(node.ledger, keyring, environment, self._random, now)
+        plan = plan_rollback_repair(node.ledger, keyring, environment, self._random, now)
         permit.audit("repair database", ", ".join(node.view.rollback.repairable_losses(keyring)), keyring.current.id.hex())
         await self._executor(self._repository.repair, node.state.server, node.state.epoch, plan, now)
         await self._read_environment()
         await self._authorizer.reload([])
-        await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), NOTIFY_TIMEOUT)
+        await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
 
     async def _read_environment(self) -> Environment:
         environment = await self._node_sync.sync_and_wait()

@@ -9,25 +9,25 @@ from typing import NamedTuple
 import msgspec
 from sqlalchemy import Connection, delete, exists, insert, select, update
 
-from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancellation_record, removal_record
+from ssod.core.ha.ledger import LedgerRecord, LedgerRevocation, cancel_revocation_record, server_removal_record
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce
+from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import master_transaction, read_servers, save_backup
-from ssod.db.ledger import put_records, read_ledger
-from ssod.db.records import BackupRecord, Environment, KeyRecord
+from ssod.db.environment import master_transaction, read_servers, save_backup_record
+from ssod.db.ledger import put_ledger_records, read_ledger
+from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.db.revocations import revoke_certificates
-from ssod.rotation.repository import VALUE_TABLES, delete_secrets
+from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, delete_master_key_rows
 
-_CERTIFICATE = t.certificate.c
+_CERTIFICATE_COLUMNS = t.certificate.c
 
 
-class RepairPlan(NamedTuple):
+class RollbackRepairPlan(NamedTuple):
     """What the database must have. `current` is None if the master lacks the newest secret: then the current one stays.
     `pruned` are deleted, unless a value needs them.
     """
 
-    keys: Sequence[KeyRecord]
+    keys: Sequence[MasterKeyRecord]
     current: bytes | None
     backup: BackupRecord | None
     pruned: frozenset[bytes]
@@ -35,23 +35,23 @@ class RepairPlan(NamedTuple):
     records: Mapping[LedgerRecord, bytes]
 
 
-class RepairRepository(Repository):
-    def repair(self, server: str, epoch: int, plan: RepairPlan, now: datetime) -> None:
+class RollbackRepairRepository(Repository):
+    def repair(self, server: str, epoch: int, plan: RollbackRepairPlan, now: datetime) -> None:
         """Carry out the plan in one transaction. Raises StaleEpoch."""
         with master_transaction(self._database, server, epoch) as (connection, environment):
-            _put_secrets(connection, environment, plan.keys, plan.current, now)
+            _restore_master_key_rows(connection, environment, plan.keys, plan.current, now)
             if plan.backup is not None:
-                save_backup(connection, plan.backup)
+                save_backup_record(connection, plan.backup)
             unlisted = plan.pruned - {plan.current or environment.current_key_id}
-            delete_secrets(connection, [key for key in unlisted if not _has_values(connection, key)])
-            put_records(connection, plan.records)
-            announce(connection, Change("certificate"))
-            _put_revocations(connection, environment, plan)
-            _remove_servers(connection, environment, plan, now)
+            delete_master_key_rows(connection, [key for key in unlisted if not _is_key_in_use(connection, key)])
+            put_ledger_records(connection, plan.records)
+            announce_changes(connection, Change("certificate"))
+            _replay_revocations(connection, environment, plan)
+            _replay_server_removals(connection, environment, plan, now)
 
 
-def _put_secrets(
-    connection: Connection, environment: Environment, keys: Sequence[KeyRecord], current: bytes | None, now: datetime
+def _restore_master_key_rows(
+    connection: Connection, environment: Environment, keys: Sequence[MasterKeyRecord], current: bytes | None, now: datetime
 ) -> None:
     """Add the secrets that the database lacks. If `current` is given, make it the current secret, and retire all others."""
     for key in keys:
@@ -66,22 +66,28 @@ def _put_secrets(
         connection.execute(update(t.environment).values(current_key_id=current))
 
 
-def _has_values(connection: Connection, key_id: bytes) -> bool:
-    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in VALUE_TABLES.values())
+def _is_key_in_use(connection: Connection, key_id: bytes) -> bool:
+    return any(connection.scalar(select(exists().where(table.c.key_id == key_id))) for table, _ in ENCRYPTED_VALUE_TABLES.values())
 
 
-def _put_revocations(connection: Connection, environment: Environment, plan: RepairPlan) -> None:
+def _replay_revocations(connection: Connection, environment: Environment, plan: RollbackRepairPlan) -> None:
     for each in read_ledger(connection, environment).ledger.revocations:
-        if cancellation_record(each) in plan.records:
+        if cancel_revocation_record(each) in plan.records:
             connection.execute(update(t.certificate).filter_by(key=each.key, serial=each.serial).values(revoked_at=None))
     for each in plan.revocations:
-        if not connection.scalar(select(exists().where(_CERTIFICATE.key == each.key, _CERTIFICATE.serial == each.serial))):
+        if not connection.scalar(
+            select(exists().where(_CERTIFICATE_COLUMNS.key == each.key, _CERTIFICATE_COLUMNS.serial == each.serial))
+        ):
             connection.execute(insert(t.certificate).values(msgspec.structs.asdict(each)))
         connection.execute(update(t.certificate).filter_by(key=each.key, revoked_at=None).values(revoked_at=each.revoked_at))
 
 
-def _remove_servers(connection: Connection, environment: Environment, plan: RepairPlan, now: datetime) -> None:
+def _replay_server_removals(connection: Connection, environment: Environment, plan: RollbackRepairPlan, now: datetime) -> None:
     for each in read_servers(connection):
-        if each.enrolled_at and removal_record(each.name, each.enrolled_at) in plan.records and each.name != environment.master:
+        if (
+            each.enrolled_at
+            and server_removal_record(each.name, each.enrolled_at) in plan.records
+            and each.name != environment.master
+        ):
             connection.execute(delete(t.server).filter_by(name=each.name))
             revoke_certificates(connection, each.name, now)

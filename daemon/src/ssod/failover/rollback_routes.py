@@ -6,22 +6,22 @@ from typing import cast
 
 import msgspec
 
-from ssod.access.authorizer import NO_ROLE
+from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.api.app import Request
 from ssod.api.requests import LedgerBody, RepairBody
-from ssod.api.route_spec import ENROLLED
+from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
 from ssod.api.routing import RouteGroup, route
 from ssod.common.ports import LedgerRequest
 from ssod.errors import ActivationRefused, AuditUnavailable, MastershipUnconfirmed, NoKeyring, NotMaster, StaleEpoch
-from ssod.failover.rollback_repair import RepairService
-from ssod.node.context import Component, Context
+from ssod.failover.rollback_repair import RollbackRepairService
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
 from ssod.schemas.peers import Keyring, PeerLedger
 from ssod.schemas.rollback import Repaired
 
 
-class RollbackRoutes(Component, RouteGroup):
-    def __init__(self, context: Context, repair: RepairService) -> None:
+class RollbackRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, repair: RollbackRepairService) -> None:
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
         self._repair = repair
@@ -42,14 +42,14 @@ class RollbackRoutes(Component, RouteGroup):
         "POST",
         "/v1/peer/ledger",
         "Get the ledger of this server, and secrets that the caller lacks",
-        ENROLLED,
+        ENROLLED_SERVERS_ONLY,
         body=LedgerBody,
         problems=(AuditUnavailable,),
     )
     async def ledger(self, request: Request) -> PeerLedger:
         name = await self._peer_auth.authenticate(request)
-        pull = LedgerRequest(**msgspec.structs.asdict(request.decode(LedgerBody)))
-        permit = self._authorizer.authorize(request.call, NO_ROLE, audit="later")
+        pull = LedgerRequest(**msgspec.structs.asdict(request.decode_body(LedgerBody)))
+        permit = self._authorizer.authorize(request.call, NO_ROLE_REQUIRED, audit="later")
         ledger, keyring = self._ledger_sync.handle_pull(permit, name, pull)
         # The keyring encodes itself, so that its secrets are never put into a struct.
         return PeerLedger(ledger, cast("Keyring", msgspec.Raw(keyring.to_document())) if keyring is not None else None)

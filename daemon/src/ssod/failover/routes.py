@@ -13,14 +13,14 @@ from ssod.errors import (
     StaleEpoch,
 )
 from ssod.failover.mastership import MastershipService
-from ssod.failover.rollback_repair import RepairService
-from ssod.node.context import Component, Context
+from ssod.failover.rollback_repair import RollbackRepairService
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.master import Activated, Deactivated
 from ssod.servers.answers import notice_answer
 
 
-class MasterRoutes(Component, RouteGroup):
-    def __init__(self, context: Context, mastership: MastershipService, repair: RepairService) -> None:
+class MasterRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, mastership: MastershipService, repair: RollbackRepairService) -> None:
         super().__init__(context)
         self._mastership = mastership
         self._repair = repair
@@ -33,7 +33,7 @@ class MasterRoutes(Component, RouteGroup):
         problems=(ActivationRefused, StaleEpoch, MastershipUnconfirmed, InvalidValue, NoKeyring),
     )
     async def activate(self, request: Request, body: ActivateBody) -> Activated:
-        changed, notices = await self._repair.activate(
+        changed, notices = await self._repair.activate_and_repair(
             request.call, body.expected_epoch, dry_run=body.dry_run, after_restore=body.after_restore
         )
         return Activated(

@@ -6,9 +6,9 @@ from ssod.api.app import Request
 from ssod.api.requests import PauseBody, ResumeBody
 from ssod.api.routing import RouteGroup, route
 from ssod.core.alerts.candidates import Candidate
-from ssod.core.ha.takeover import Pause, Takeover, TakeoverState, global_blockers
+from ssod.core.ha.takeover import Pause, Takeover, TakeoverState, global_takeover_blockers
 from ssod.errors import InvalidValue
-from ssod.failover.pauses import PauseService
+from ssod.failover.pauses import TakeoverService
 from ssod.node.state import Node
 from ssod.schemas import master as schemas
 from ssod.schemas import status
@@ -16,16 +16,16 @@ from ssod.schemas.base import format_unix_time
 
 
 class TakeoverRoutes(RouteGroup):
-    def __init__(self, pauses: PauseService) -> None:
+    def __init__(self, pauses: TakeoverService) -> None:
         self._pauses = pauses
 
     @route("GET", "/v1/master/candidates", "The standbys, and which of them would take over first", "manage master")
     async def candidates(self, request: Request) -> schemas.Candidates:
-        state, candidates = await self._pauses.candidates(request.call)
+        state, candidates = await self._pauses.read_candidates(request.call)
         return schemas.Candidates(
             master=state.master,
             epoch=state.epoch,
-            prevented=global_blockers(state),
+            prevented=global_takeover_blockers(state),
             candidates=[candidate_answer(each) for each in candidates],
         )
 
@@ -45,7 +45,7 @@ def takeovers_answer(node: Node) -> status.Takeovers | None:
         return None
     return status.Takeovers(
         after=node.settings.promotion.after,
-        prevented=global_blockers(state),
+        prevented=global_takeover_blockers(state),
         pauses=[_pause_answer(each) for each in state.pauses],
         last=_takeover_answer(state.takeovers[0]) if state.takeovers else None,
     )
@@ -69,5 +69,5 @@ def _takeover_answer(takeover: Takeover) -> status.Takeover:
         lost_at=format_unix_time(takeover.lost_at),
         at=format_unix_time(takeover.at),
         acted_at=None if takeover.acted_at is None else format_unix_time(takeover.acted_at),
-        seconds=None if takeover.seconds is None else round(takeover.seconds, 3),
+        seconds=None if takeover.seconds_without_master is None else round(takeover.seconds_without_master, 3),
     )

@@ -8,15 +8,15 @@ from typing import NamedTuple
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
 from ssod.core.access import Caller
-from ssod.core.mappings import lookup_principals, supports_mappings
-from ssod.db.records import Application, Mapping, SealedMapping
+from ssod.core.mappings import principals_for_mapping_lookup, supports_mappings
+from ssod.db.records import Application, EncryptedMapping, Mapping
 from ssod.errors import InvalidValue, MappingDisabled, MappingNotFound, NoCredentials
 from ssod.mappings.repository import MappingRepository
-from ssod.mappings.service import credential_place, format_key_ids
-from ssod.node.context import Component, Context
+from ssod.mappings.service import credential_place, format_mapping_key_ids
+from ssod.node.context import ServiceBase, ServiceContext
 
-CACHE_ENTRIES = 20_000
-CACHE_BYTES = 32 << 20
+MAX_MAPPING_CACHE_ENTRIES = 20_000
+MAX_MAPPING_CACHE_BYTES = 32 << 20
 
 
 class DecryptedCredentials(NamedTuple):
@@ -32,45 +32,47 @@ class DecryptedCredentials(NamedTuple):
     cached_at: datetime | None
 
 
-class CredentialService(Component):
-    def __init__(self, context: Context, repository: MappingRepository) -> None:
+class CredentialService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: MappingRepository) -> None:
         super().__init__(context)
         self._repository = repository
-        self._cache: Cache[SealedMapping] = Cache(
+        self._cache: Cache[EncryptedMapping] = Cache(
             "mapping",
             context.feed,
             context.node.clock,
             lambda: context.node.state.database_error is not None,
             lambda sealed: sum(map(len, sealed.envelopes.values())),
-            CacheLimits(CACHE_ENTRIES, CACHE_BYTES),
+            CacheLimits(MAX_MAPPING_CACHE_ENTRIES, MAX_MAPPING_CACHE_BYTES),
         )
 
-    async def lookup(self, call: Call, application_name: str) -> DecryptedCredentials:
+    async def look_up_own(self, call: Call, application_name: str) -> DecryptedCredentials:
         """Return the caller's own credentials. Raises MappingNotFound, MappingDisabled, NoCredentials."""
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "look up own credentials", application, audit="later")
-        self.require_available(application)
+        self.require_enabled_application(application)
         sealed, cached_at = await self.find_mapping(application, call.caller, self._node.state.server)
-        permit.audit("look up credentials", f"{application.name}/{sealed.mapping.principal}", format_key_ids(sealed.mapping))
+        permit.audit(
+            "look up credentials", f"{application.name}/{sealed.mapping.principal}", format_mapping_key_ids(sealed.mapping)
+        )
         return self.decrypt(application, sealed, cached_at)
 
-    def require_available(self, application: Application) -> None:
+    def require_enabled_application(self, application: Application) -> None:
         """Raises an error if the application is disabled, or has no credentials."""
-        self._authorizer.require_enabled(application)
+        self._authorizer.require_application_enabled(application)
         if not supports_mappings(application.type):
             raise InvalidValue(
                 f"application {application.name} is of type {application.type}, which keeps no credentials",
                 next_step=f"read a configuration: `ssoctl config get {application.name} NAME`",
             )
 
-    async def find_mapping(self, application: Application, caller: Caller, server: str) -> tuple[SealedMapping, datetime | None]:
+    async def find_mapping(self, application: Application, caller: Caller, server: str) -> tuple[EncryptedMapping, datetime | None]:
         """Return the caller's mapping. If the database cannot be reached, also return when the mapping was last known to be
         current. `server` is the server that identified the caller.
         """
-        principals = lookup_principals(application.type, caller, server)
+        principals = principals_for_mapping_lookup(application.type, caller, server)
 
-        async def load() -> SealedMapping:
-            sealed = await self._executor(self._repository.find_first, application.name, principals)
+        async def load() -> EncryptedMapping:
+            sealed = await self._executor(self._repository.find_first_by_position, application.name, principals)
             if sealed is None:
                 raise MappingNotFound(
                     f"application {application.name} has no mapping for {caller.name}",
@@ -79,28 +81,28 @@ class CredentialService(Component):
             return sealed
 
         if application.flags.credential_cache:
-            sealed, cached_at = await self._cache.read((application.name, tuple(sorted(principals))), load)
+            sealed, cached_at = await self._cache.get_or_load((application.name, tuple(sorted(principals))), load)
         else:
             sealed, cached_at = await load(), None
         if application.deleting:
-            mapping = sealed.mapping._replace(key_ids=application.without_deleting(sealed.mapping.key_ids))
-            sealed = SealedMapping(mapping, application.without_deleting(sealed.envelopes))
-        _check_usable(application, sealed.mapping)
+            mapping = sealed.mapping._replace(key_ids=application.omit_deleting_fields(sealed.mapping.key_ids))
+            sealed = EncryptedMapping(mapping, application.omit_deleting_fields(sealed.envelopes))
+        _require_usable_mapping(application, sealed.mapping)
         return sealed, cached_at
 
-    def decrypt(self, application: Application, sealed: SealedMapping, cached_at: datetime | None) -> DecryptedCredentials:
+    def decrypt(self, application: Application, sealed: EncryptedMapping, cached_at: datetime | None) -> DecryptedCredentials:
         keyring = self._node.keyring_for_decryption()
         mapping = sealed.mapping
         credentials = {
-            field: keyring.open(credential_place(application.name, mapping.principal, field), envelope).decode()
+            field: keyring.decrypt(credential_place(application.name, mapping.principal, field), envelope).decode()
             for field, envelope in sorted(sealed.envelopes.items())
         }
         return DecryptedCredentials(
-            application.name, mapping.principal, mapping.external_id, credentials, format_key_ids(mapping), cached_at
+            application.name, mapping.principal, mapping.external_id, credentials, format_mapping_key_ids(mapping), cached_at
         )
 
 
-def _check_usable(application: Application, mapping: Mapping) -> None:
+def _require_usable_mapping(application: Application, mapping: Mapping) -> None:
     # Use only the first mapping that applies to the caller. If it is disabled, the caller must not get the account of the next one.
     if not mapping.enabled:
         by = [

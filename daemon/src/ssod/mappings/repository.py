@@ -8,18 +8,18 @@ from typing import Any
 
 from sqlalchemy import ARRAY, Column, Connection, Select, Text, bindparam, delete, func, insert, literal, select, true, update
 
-from ssod.applications.repository import lock_for_write, read_live_application
-from ssod.core.mappings import has_unique_accounts, mapping_problem
+from ssod.applications.repository import lock_and_require_current_key, read_live_application
+from ssod.core.mappings import mapping_problem, requires_unique_external_ids
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce
+from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc
 from ssod.db.database import Repository
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import Mapping, MappingChange, SealedMapping
+from ssod.db.records import EncryptedMapping, Mapping, MappingChange
 from ssod.errors import ExternalIdTaken, InvalidValue, MappingNotFound, VersionConflict
 
 _m, _v = t.mapping.c, t.mapping_value.c
-_VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
+_MAPPING_VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
 
 
 def mapping_from_row(row: Any, key_ids: dict[str, bytes]) -> Mapping:
@@ -50,23 +50,27 @@ def mapping_to_row(application: str, mapping: Mapping, version: int, now: dateti
     }
 
 
-def _sealed_mappings_from_rows(rows: Iterable[Any]) -> dict[str, SealedMapping]:
+def _sealed_mappings_from_rows(rows: Iterable[Any]) -> dict[str, EncryptedMapping]:
     """Convert rows to mappings, by principal. There is one row for each value of a mapping."""
-    found: dict[str, SealedMapping] = {}
+    found: dict[str, EncryptedMapping] = {}
     for row in rows:
         sealed = found.get(row.principal)
         if sealed is None:
-            sealed = found[row.principal] = SealedMapping(mapping_from_row(row, {}), {})
+            sealed = found[row.principal] = EncryptedMapping(mapping_from_row(row, {}), {})
         if row.field is not None:
             sealed.mapping.key_ids[row.field] = row.key_id
             sealed.envelopes[row.field] = row.envelope
     return found
 
 
-_WITH_VALUES = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(t.mapping.outerjoin(t.mapping_value, _VALUE_JOIN))
+_MAPPINGS_WITH_VALUES_QUERY = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(
+    t.mapping.outerjoin(t.mapping_value, _MAPPING_VALUE_JOIN)
+)
 
 
-def _select_by(connection: Connection, application: str, column: Column[str], values: Collection[str]) -> Select[Any]:
+def _select_mappings_by_column(
+    connection: Connection, application: str, column: Column[str], values: Collection[str]
+) -> Select[Any]:
     """Select the mappings that have one of these values in `column`. In one application, each value occurs only once in this
     column.
 
@@ -81,10 +85,10 @@ def _select_by(connection: Connection, application: str, column: Column[str], va
     return select(found).select_from(wanted.join(found, true()))
 
 
-def _select_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
+def _select_mappings_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
     if connection.dialect.name != "postgresql":
-        return _WITH_VALUES.where(_m.application == application, _m.principal.in_(list(principals)))
-    selection = _select_by(connection, application, _m.principal, principals).subquery()
+        return _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal.in_(list(principals)))
+    selection = _select_mappings_by_column(connection, application, _m.principal, principals).subquery()
     condition = (_v.application == selection.c.application) & (_v.principal == selection.c.principal)
     # `offset(0)` makes PostgreSQL search for each principal separately.
     values = select(_v.field, _v.key_id, _v.envelope).where(condition).offset(0).lateral()
@@ -110,11 +114,11 @@ class MappingRepository(Repository):
                 found[principal].key_ids[field] = key_id
         return list(found.values())
 
-    def find(self, application: str, principals: Collection[str]) -> dict[str, SealedMapping]:
+    def find_by_principals(self, application: str, principals: Collection[str]) -> dict[str, EncryptedMapping]:
         with self._database.read_only_connection() as connection:
-            return _sealed_mappings_from_rows(connection.execute(_select_with_values(connection, application, principals)))
+            return _sealed_mappings_from_rows(connection.execute(_select_mappings_with_values(connection, application, principals)))
 
-    def find_first(self, application: str, principals: Collection[str]) -> SealedMapping | None:
+    def find_first_by_position(self, application: str, principals: Collection[str]) -> EncryptedMapping | None:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
         are none. This sends a single request to the database.
         """
@@ -126,7 +130,9 @@ class MappingRepository(Repository):
             .scalar_subquery()
         )
         found = _sealed_mappings_from_rows(
-            self._database.fetch_all(_WITH_VALUES.where(_m.application == application, _m.principal == first_principal))
+            self._database.fetch_all(
+                _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal == first_principal)
+            )
         )
         return next(iter(found.values()), None)
 
@@ -136,28 +142,28 @@ class MappingRepository(Repository):
 
         The same transaction checks that this secret is the current one (promise 6 in docs/internals/architecture.md).
 
-        Raises StaleKey, VersionConflict, ExternalIdTaken, InvalidValue. Each text in the error's `conditions` begins with the
-        principal of the mapping.
+        Raises StaleMasterSecret, VersionConflict, ExternalIdTaken, InvalidValue. Each text in the error's `conditions` begins with
+        the principal of the mapping.
         """
         with self._database.transaction() as connection:
             # Lock the environment. So nobody can change or delete the application in the meantime, and no other request writes
             # mappings.
-            lock_for_write(connection, key_id)
-            exclusive = self._check_application(connection, application, changes)
-            self._check_versions(connection, application, changes)
+            lock_and_require_current_key(connection, key_id)
+            exclusive = self._check_fit_with_application(connection, application, changes)
+            self._require_expected_versions(connection, application, changes)
             if exclusive:
-                self._check_accounts(connection, application, changes)
-            self._write(connection, application, changes, now, exclusive=exclusive)
-            self._write_values(connection, application, changes)
-            announce(connection, *(Change("mapping", application, change.mapping.principal) for change in changes))
+                self._reject_taken_accounts(connection, application, changes)
+            self._upsert_rows(connection, application, changes, now, exclusive=exclusive)
+            self._replace_credentials(connection, application, changes)
+            announce_changes(connection, *(Change("mapping", application, change.mapping.principal) for change in changes))
 
-    def check_accounts(self, application: str, mappings: Sequence[Mapping]) -> None:
+    def reject_taken_accounts(self, application: str, mappings: Sequence[Mapping]) -> None:
         """Raises ExternalIdTaken if an account already belongs to another principal, and the application does not allow that."""
         with self._database.read_only_connection() as connection:
-            self._check_accounts(connection, application, [MappingChange(mapping, None) for mapping in mappings])
+            self._reject_taken_accounts(connection, application, [MappingChange(mapping, None) for mapping in mappings])
 
     @staticmethod
-    def _check_application(connection: Connection, name: str, changes: Sequence[MappingChange]) -> bool:
+    def _check_fit_with_application(connection: Connection, name: str, changes: Sequence[MappingChange]) -> bool:
         """Check that the application can have these mappings. Raises InvalidValue if it cannot. Returns whether an account may
         belong to only one principal.
         """
@@ -170,12 +176,12 @@ class MappingRepository(Repository):
         conditions = [f"{principal}: {problem}" for principal, problem in problems if problem]
         if conditions:
             raise InvalidValue(f"application {name} cannot keep this: {conditions[0]}", conditions=conditions)
-        return has_unique_accounts(application.type)
+        return requires_unique_external_ids(application.type)
 
     @staticmethod
-    def _check_versions(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+    def _require_expected_versions(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
         principals = [change.mapping.principal for change in changes]
-        rows = connection.execute(_select_by(connection, application, _m.principal, principals))
+        rows = connection.execute(_select_mappings_by_column(connection, application, _m.principal, principals))
         found = {row.principal: row.version for row in rows}
         conditions = [
             f"{c.mapping.principal}: it is at version {found.get(c.mapping.principal, 0)}, and {c.mapping.version} was expected"
@@ -190,10 +196,10 @@ class MappingRepository(Repository):
             )
 
     @staticmethod
-    def _check_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+    def _reject_taken_accounts(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
         wanted = {change.mapping.external_id: change.mapping.principal for change in changes}
         changed_principals = {change.mapping.principal for change in changes}
-        rows = connection.execute(_select_by(connection, application, _m.exclusive_id, wanted))
+        rows = connection.execute(_select_mappings_by_column(connection, application, _m.exclusive_id, wanted))
         # Ignore the old accounts of mappings that are changed now, because two principals may exchange their accounts.
         owners = {row.exclusive_id: row.principal for row in rows if row.principal not in changed_principals}
         conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(owners.items())]
@@ -210,7 +216,7 @@ class MappingRepository(Repository):
             )
 
     @staticmethod
-    def _write(
+    def _upsert_rows(
         connection: Connection, application: str, changes: Sequence[MappingChange], now: datetime, *, exclusive: bool
     ) -> None:
         rows = [mapping_to_row(application, mapping, mapping.version + 1, now, exclusive=exclusive) for mapping, _ in changes]
@@ -232,7 +238,7 @@ class MappingRepository(Repository):
             connection.execute(insert(t.mapping), created)
 
     @staticmethod
-    def _write_values(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
+    def _replace_credentials(connection: Connection, application: str, changes: Sequence[MappingChange]) -> None:
         replaced = [c.mapping.principal for c in changes if c.envelopes is not None and c.mapping.version]
         if replaced:
             connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal.in_(replaced)))
@@ -264,4 +270,4 @@ class MappingRepository(Repository):
                 raise VersionConflict(f"the mapping of {principal} was written meanwhile", next_step="read it again and repeat it")
             connection.execute(delete(t.mapping_value).where(_v.application == application, _v.principal == principal))
             connection.execute(delete(t.mapping).where(selection))
-            announce(connection, Change("mapping", application, principal))
+            announce_changes(connection, Change("mapping", application, principal))

@@ -7,17 +7,17 @@ from typing import Annotated
 import msgspec
 
 from ssod.api.app import Request
-from ssod.api.requests import BATCH, Empty, LoadBody, MappingBody, OwnMappingBody, RedeemBody
-from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN, WRITE_ERRORS, QueryParameter
+from ssod.api.requests import MAX_ITEMS_PER_BATCH, Empty, LoadBody, MappingBody, OwnMappingBody, RedeemBody
+from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
-from ssod.applications.config_routes import get_ciphertexts
-from ssod.core.limits import SEALED_BODY_BYTES
+from ssod.applications.config_routes import ciphertexts_from_body
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.db.records import Mapping
 from ssod.errors import (
     ApplicationNotFound,
     ExternalIdTaken,
     InvalidValue,
-    Malformed,
+    MalformedRequest,
     MappingDisabled,
     MappingNotFound,
     NoCredentials,
@@ -28,18 +28,18 @@ from ssod.errors import (
     VersionConflict,
 )
 from ssod.mappings.credentials import CredentialService, DecryptedCredentials
-from ssod.mappings.service import MappingResult, MappingService, MappingSpec, format_key_ids
+from ssod.mappings.service import MappingService, MappingSpec, MappingWriteResult, format_mapping_key_ids
 from ssod.mappings.tickets import TicketService
 from ssod.schemas import mappings as schemas
 from ssod.schemas.base import Deleted, format_timestamp
 
-PAGE_QUERY = (
+MAPPING_LIST_PARAMETERS = (
     QueryParameter("after", str, "Begin behind this principal."),
-    QueryParameter("limit", Annotated[int, msgspec.Meta(ge=1, le=BATCH)], "How many at most."),
+    QueryParameter("limit", Annotated[int, msgspec.Meta(ge=1, le=MAX_ITEMS_PER_BATCH)], "How many at most."),
     QueryParameter("external_id", str, "Only those of this external account."),
 )
 OWN_MAPPING_ERRORS = (*APPLICATION_ERRORS, InvalidValue, MappingNotFound)
-LOOKUP_ERRORS = (*OWN_MAPPING_ERRORS, MappingDisabled, NoCredentials, *DECRYPT_ERRORS)
+CREDENTIAL_LOOKUP_ERRORS = (*OWN_MAPPING_ERRORS, MappingDisabled, NoCredentials, *DECRYPT_ERRORS)
 
 
 def _mapping_answer(mapping: Mapping) -> schemas.Mapping:
@@ -51,13 +51,13 @@ def _mapping_answer(mapping: Mapping) -> schemas.Mapping:
         disabled_by_user=mapping.disabled_by_user,
         disabled_by_administrator=mapping.disabled_by_administrator,
         fields=sorted(mapping.key_ids),
-        key_id=format_key_ids(mapping) or None,
+        key_id=format_mapping_key_ids(mapping) or None,
         version=mapping.version,
         updated_at=format_timestamp(mapping.updated_at),
     )
 
 
-def _written_answer(result: MappingResult) -> schemas.MappingWritten:
+def _mapping_written_answer(result: MappingWriteResult) -> schemas.MappingWritten:
     fields = result.changes
     changes = schemas.MappingChanges(added=fields.added, changed=fields.changed, removed=fields.removed, mapping=result.attributes)
     return schemas.MappingWritten(**msgspec.structs.asdict(_mapping_answer(result.mapping)), changes=changes)
@@ -87,11 +87,11 @@ class MappingRoutes(RouteGroup):
         "/v1/applications/{application}/mappings",
         "List mappings, without their credentials",
         "list mappings",
-        query=PAGE_QUERY,
+        query=MAPPING_LIST_PARAMETERS,
         problems=(ApplicationNotFound, InvalidValue),
     )
     async def list_page(self, request: Request) -> schemas.Mappings:
-        limit = _parse_limit(request.query.get("limit", str(BATCH)))
+        limit = _parse_page_limit(request.query.get("limit", str(MAX_ITEMS_PER_BATCH)))
         after, external_id = request.query.get("after", ""), request.query.get("external_id")
         mappings = await self._mappings.list_page(request.call, request.path[0], after, limit, external_id)
         next_after = mappings[-1].principal if len(mappings) == limit else None
@@ -102,14 +102,14 @@ class MappingRoutes(RouteGroup):
         "/v1/applications/{application}/mappings/load",
         "Create or change up to 1,000 mappings: all, or none",
         "manage mappings",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(*APPLICATION_ERRORS, *WRITE_ERRORS, ExternalIdTaken),
     )
-    async def load(self, request: Request, body: LoadBody) -> schemas.Loaded:
+    async def put_many(self, request: Request, body: LoadBody) -> schemas.Loaded:
         specs = [
             MappingSpec(each.principal, each.external_id, each.position, credentials=each.credentials) for each in body.mappings
         ]
-        return await self._mappings.put_many(request.call, request.path[0], specs, dry_run=request.flag("dry_run"))
+        return await self._mappings.put_many(request.call, request.path[0], specs, dry_run=request.query_flag("dry_run"))
 
     @route(
         "GET",
@@ -127,9 +127,9 @@ class MappingRoutes(RouteGroup):
         "/v1/applications/{application}/mappings/{principal}",
         "Create or change a mapping",
         "manage mappings",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(*APPLICATION_ERRORS, *WRITE_ERRORS, ExternalIdTaken),
-        max_body_bytes=SEALED_BODY_BYTES,
+        max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
     async def put(self, request: Request, body: MappingBody) -> schemas.MappingWritten:
         application, principal = request.path
@@ -145,22 +145,22 @@ class MappingRoutes(RouteGroup):
             application,
             spec,
             body.if_version,
-            dry_run=request.flag("dry_run"),
-            ciphertexts=get_ciphertexts(request, body.ciphertexts, "credentials", body.credentials),
+            dry_run=request.query_flag("dry_run"),
+            ciphertexts=ciphertexts_from_body(request, body.ciphertexts, "credentials", body.credentials),
         )
-        return _written_answer(result)
+        return _mapping_written_answer(result)
 
     @route(
         "DELETE",
         "/v1/applications/{application}/mappings/{principal}",
         "Delete a mapping",
         "manage mappings",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(ApplicationNotFound, MappingNotFound, VersionConflict),
     )
     async def delete(self, request: Request) -> Deleted:
         application, principal = request.path
-        version = await self._mappings.delete(request.call, application, principal, dry_run=request.flag("dry_run"))
+        version = await self._mappings.delete(request.call, application, principal, dry_run=request.query_flag("dry_run"))
         return Deleted(version=version)
 
     @route(
@@ -178,25 +178,25 @@ class MappingRoutes(RouteGroup):
         "/v1/applications/{application}/mapping",
         "Create or change the caller's own mapping",
         "manage own mapping",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(*OWN_MAPPING_ERRORS, *WRITE_ERRORS, ExternalIdTaken),
     )
     async def put_own(self, request: Request, body: OwnMappingBody) -> schemas.MappingWritten:
         disabled = None if body.enabled is None else not body.enabled
         spec = MappingSpec(request.call.caller.name, body.external_id, disabled_by_user=disabled, credentials=body.credentials)
-        result = await self._mappings.put_own(request.call, request.path[0], spec, dry_run=request.flag("dry_run"))
-        return _written_answer(result)
+        result = await self._mappings.put_own(request.call, request.path[0], spec, dry_run=request.query_flag("dry_run"))
+        return _mapping_written_answer(result)
 
     @route(
         "DELETE",
         "/v1/applications/{application}/mapping",
         "Delete the caller's own mapping",
         "manage own mapping",
-        query=(DRY_RUN,),
+        query=(DRY_RUN_PARAMETER,),
         problems=(*OWN_MAPPING_ERRORS, MappingDisabled, VersionConflict),
     )
     async def delete_own(self, request: Request) -> Deleted:
-        version = await self._mappings.delete_own(request.call, request.path[0], dry_run=request.flag("dry_run"))
+        version = await self._mappings.delete_own(request.call, request.path[0], dry_run=request.query_flag("dry_run"))
         return Deleted(version=version)
 
     @route(
@@ -204,10 +204,10 @@ class MappingRoutes(RouteGroup):
         "/v1/applications/{application}/credentials",
         "Look up the caller's own credentials; audited as a disclosure",
         "look up own credentials",
-        problems=LOOKUP_ERRORS,
+        problems=CREDENTIAL_LOOKUP_ERRORS,
     )
-    async def look_up(self, request: Request) -> schemas.Credentials:
-        return _credentials_answer(await self._credentials.lookup(request.call, request.path[0]))
+    async def look_up_credentials(self, request: Request) -> schemas.Credentials:
+        return _credentials_answer(await self._credentials.look_up_own(request.call, request.path[0]))
 
     @route(
         "POST",
@@ -216,7 +216,7 @@ class MappingRoutes(RouteGroup):
         "issue ticket",
         problems=(*APPLICATION_ERRORS, TicketsNotAllowed, InvalidValue, NoKeyring, NotBackedUp),
     )
-    async def issue(self, request: Request, _body: Empty) -> schemas.Ticket:
+    async def issue_ticket(self, request: Request, _body: Empty) -> schemas.Ticket:
         ticket, expires_at = await self._tickets.issue(request.call, request.path[0])
         return schemas.Ticket(ticket=ticket, expires_at=format_timestamp(expires_at))
 
@@ -225,14 +225,14 @@ class MappingRoutes(RouteGroup):
         "/v1/applications/{application}/tickets/redeem",
         "Exchange a ticket for the credentials of the user who issued it",
         "redeem ticket",
-        problems=(*LOOKUP_ERRORS, TicketsNotAllowed, TicketRejected),
+        problems=(*CREDENTIAL_LOOKUP_ERRORS, TicketsNotAllowed, TicketRejected),
     )
-    async def redeem(self, request: Request, body: RedeemBody) -> schemas.Credentials:
+    async def redeem_ticket(self, request: Request, body: RedeemBody) -> schemas.Credentials:
         decrypted = await self._tickets.redeem(request.call, request.path[0], body.ticket, body.sender)
         return _credentials_answer(decrypted)
 
 
-def _parse_limit(text: str) -> int:
-    if not (text.isascii() and text.isdecimal() and len(text) <= 4 and 1 <= int(text) <= BATCH):
-        raise Malformed(f"limit must be a number from 1 to {BATCH}")
+def _parse_page_limit(text: str) -> int:
+    if not (text.isascii() and text.isdecimal() and len(text) <= 4 and 1 <= int(text) <= MAX_ITEMS_PER_BATCH):
+        raise MalformedRequest(f"limit must be a number from 1 to {MAX_ITEMS_PER_BATCH}")
     return int(text)

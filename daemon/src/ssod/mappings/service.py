@@ -10,22 +10,28 @@ from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
-from ssod.applications.ciphertexts import Changes, Ciphertexts, compare_fields, encrypt_fields
+from ssod.applications.ciphertexts import Changes, Ciphertexts, diff_encrypted_fields, encrypt_fields
 from ssod.applications.encryption import EncryptionService
-from ssod.applications.repository import check_version
+from ssod.applications.repository import require_expected_version
 from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
 from ssod.core.access import normalize_principal
-from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.mappings import account_problem, has_unique_accounts, mapping_problem, strip_account, supports_mappings
-from ssod.db.records import Application, Mapping, MappingChange, SealedMapping
+from ssod.core.mappings import (
+    external_id_problem,
+    mapping_problem,
+    requires_unique_external_ids,
+    strip_surrounding_space,
+    supports_mappings,
+)
+from ssod.db.records import Application, EncryptedMapping, Mapping, MappingChange
 from ssod.errors import ExternalIdTaken, Forbidden, InvalidValue, MappingDisabled, MappingNotFound
 from ssod.mappings.repository import MappingRepository
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.mappings import Loaded
 
-_ATTRIBUTES = ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
+_MAPPING_ATTRIBUTE_NAMES = ("external_id", "position", "disabled_by_user", "disabled_by_administrator")
 
 
 class MappingSpec(NamedTuple):
@@ -39,7 +45,7 @@ class MappingSpec(NamedTuple):
     credentials: dict[str, str] | None = None
 
 
-class MappingResult(NamedTuple):
+class MappingWriteResult(NamedTuple):
     """A changed mapping: the names of the changed credentials (`changes`) and of other properties (`attributes`)."""
 
     mapping: Mapping
@@ -51,39 +57,39 @@ class MappingResult(NamedTuple):
         return bool(self.changes or self.attributes)
 
 
-def credential_place(application: str, principal: str, field: str) -> Place:
-    return Place(application, "credential", principal, field)
+def credential_place(application: str, principal: str, field: str) -> CiphertextPlace:
+    return CiphertextPlace(application, "credential", principal, field)
 
 
-def format_key_ids(mapping: Mapping) -> str:
+def format_mapping_key_ids(mapping: Mapping) -> str:
     return ",".join(sorted({key_id.hex() for key_id in mapping.key_ids.values()}))
 
 
-def _spellings(principals: Iterable[str]) -> list[str]:
+def _principal_spellings(principals: Iterable[str]) -> list[str]:
     """Mappings of certificates may be stored as they were typed, or in lower case. Return both forms."""
     return list({spelling for principal in principals for spelling in (principal, normalize_principal(principal))})
 
 
-def _normalize(desired: MappingSpec, stored: Container[str]) -> MappingSpec:
+def _normalize_mapping_spec(desired: MappingSpec, stored: Container[str]) -> MappingSpec:
     """Remove spaces and invisible characters around the account, and write the name of a certificate in lower case."""
     principal = desired.principal if desired.principal in stored else normalize_principal(desired.principal)
-    return desired._replace(principal=principal, external_id=desired.external_id and strip_account(desired.external_id))
+    return desired._replace(principal=principal, external_id=desired.external_id and strip_surrounding_space(desired.external_id))
 
 
-class MappingService(Component):
-    def __init__(self, context: Context, repository: MappingRepository, encryption: EncryptionService) -> None:
+class MappingService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: MappingRepository, encryption: EncryptionService) -> None:
         super().__init__(context)
         self._repository = repository
         self._encryption = encryption
 
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "list mappings", application, audit=("list mappings", application.name))
-        exclusive = has_unique_accounts(application.type)
+        exclusive = requires_unique_external_ids(application.type)
         return await self._executor(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
 
     async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "read mapping", application, audit=("read mapping", f"{application.name}/{principal}"))
         return (await self._get_stored(application, principal)).mapping
 
@@ -96,33 +102,37 @@ class MappingService(Component):
         *,
         dry_run: bool,
         ciphertexts: Ciphertexts | None = None,
-    ) -> MappingResult:
+    ) -> MappingWriteResult:
         """Create or replace a mapping. If the stored mapping is the same, nothing changes. A mapping that gets its first
         credentials is enabled.
 
         If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
         if ciphertexts is not None:
             place = partial(credential_place, application.name, desired.principal)
             desired = desired._replace(credentials=ciphertexts.decrypt(self._node.keyring_for_decryption(), place))
-        stored = await self._executor(self._repository.find, application.name, _spellings([desired.principal]))
-        desired = _normalize(desired, stored)
+        stored = await self._executor(
+            self._repository.find_by_principals, application.name, _principal_spellings([desired.principal])
+        )
+        desired = _normalize_mapping_spec(desired, stored)
         before = stored.get(desired.principal)
-        check_version(f"the mapping of {desired.principal}", before.mapping.version if before else 0, if_version)
+        require_expected_version(f"the mapping of {desired.principal}", before.mapping.version if before else 0, if_version)
         if desired.disabled_by_administrator is None:
-            desired = desired._replace(disabled_by_administrator=_disabled_by_default(before, desired))
-        return await self._put(permit, application, before, desired, dry_run=dry_run)
+            desired = desired._replace(disabled_by_administrator=_mapping_disabled_by_default(before, desired))
+        return await self._validate_and_write(permit, application, before, desired, dry_run=dry_run)
 
     async def put_many(self, call: Call, application_name: str, desired: Sequence[MappingSpec], *, dry_run: bool) -> Loaded:
         """Create or replace all of these mappings. If one is refused, change nothing. The error lists the problems. Each problem
         begins with the principal of the mapping.
         """
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
-        stored = await self._executor(self._repository.find, application.name, _spellings(each.principal for each in desired))
-        desired = [_normalize(each, stored) for each in desired]
+        stored = await self._executor(
+            self._repository.find_by_principals, application.name, _principal_spellings(each.principal for each in desired)
+        )
+        desired = [_normalize_mapping_spec(each, stored) for each in desired]
         counts = Counter(each.principal for each in desired)
         duplicates = [f"{principal}: it is there {times} times" for principal, times in counts.items() if times > 1]
         if duplicates:
@@ -132,19 +142,21 @@ class MappingService(Component):
         for number, each in enumerate(desired):
             await yield_periodically(number)
             before = stored.get(each.principal)
-            each = each._replace(disabled_by_administrator=_disabled_by_default(before, each))  # noqa: PLW2901
-            outcomes.append((self._compare(permit, application, before, each), each))
+            each = each._replace(disabled_by_administrator=_mapping_disabled_by_default(before, each))  # noqa: PLW2901
+            outcomes.append((self._diff_against_stored(permit, application, before, each), each))
         changed = [(result, each) for result, each in outcomes if result.changed]
         if changed and not dry_run:
-            await self._write(permit, application, changed)
-        elif changed and has_unique_accounts(application.type):
-            await self._executor(self._repository.check_accounts, application.name, [result.mapping for result, _ in changed])
+            await self._store_with_current_keyring(permit, application, changed)
+        elif changed and requires_unique_external_ids(application.type):
+            await self._executor(
+                self._repository.reject_taken_accounts, application.name, [result.mapping for result, _ in changed]
+            )
         created = sum(1 for result, _ in changed if not result.mapping.version)
         return Loaded(created=created, changed=len(changed) - created, unchanged=len(desired) - len(changed))
 
     async def delete(self, call: Call, application_name: str, principal: str, *, dry_run: bool) -> int:
         """Delete a mapping, and return its version. Raises MappingNotFound."""
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
         mapping = (await self._get_stored(application, principal)).mapping
         if not dry_run:
@@ -152,18 +164,20 @@ class MappingService(Component):
         return mapping.version
 
     async def get_own(self, call: Call, application_name: str) -> Mapping:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "manage own mapping", application, audit="never")
-        _require_individual(application)
+        _require_individual_application(application)
         return (await self._get_stored(application, call.caller.name)).mapping
 
-    async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingResult:
+    async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingWriteResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
-        _require_individual(application)
-        stored = await self._executor(self._repository.find, application.name, _spellings([desired.principal]))
-        desired = _normalize(desired, stored)
+        _require_individual_application(application)
+        stored = await self._executor(
+            self._repository.find_by_principals, application.name, _principal_spellings([desired.principal])
+        )
+        desired = _normalize_mapping_spec(desired, stored)
         before = stored.get(desired.principal)
         account = before.mapping.external_id if before else None
         if not application.fields and desired.external_id not in {None, account}:
@@ -173,7 +187,7 @@ class MappingService(Component):
                 next_step="ask an administrator of the application",
             )
         try:
-            return await self._put(permit, application, before, desired, dry_run=dry_run)
+            return await self._validate_and_write(permit, application, before, desired, dry_run=dry_run)
         except ExternalIdTaken:
             raise ExternalIdTaken(  # do not reveal which principal has this account
                 f"in application {application.name} this external account belongs to another principal",
@@ -181,9 +195,9 @@ class MappingService(Component):
             ) from None
 
     async def delete_own(self, call: Call, application_name: str, *, dry_run: bool) -> int:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
-        _require_individual(application)
+        _require_individual_application(application)
         mapping = (await self._get_stored(application, call.caller.name)).mapping
         if mapping.disabled_by_administrator:
             # If users could delete a mapping that an administrator has disabled, they could create a new one that is enabled.
@@ -195,8 +209,8 @@ class MappingService(Component):
             await self._delete(permit, application, mapping)
         return mapping.version
 
-    async def _get_stored(self, application: Application, principal: str) -> SealedMapping:
-        stored = await self._executor(self._repository.find, application.name, _spellings([principal]))
+    async def _get_stored(self, application: Application, principal: str) -> EncryptedMapping:
+        stored = await self._executor(self._repository.find_by_principals, application.name, _principal_spellings([principal]))
         if not stored:
             raise MappingNotFound(
                 f"application {application.name} has no mapping of {principal}",
@@ -208,20 +222,20 @@ class MappingService(Component):
         permit.audit("delete mapping", f"{application.name}/{mapping.principal}")
         await self._executor(self._repository.delete, application.name, mapping.principal, mapping.version)
 
-    async def _put(
-        self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec, *, dry_run: bool
-    ) -> MappingResult:
+    async def _validate_and_write(
+        self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec, *, dry_run: bool
+    ) -> MappingWriteResult:
         self._validate(application, [desired], {desired.principal: before} if before else {})
         if before is None and desired.external_id is None:
             raise InvalidValue("a new mapping needs an external_id", next_step="name the account in the other system")
-        result = self._compare(permit, application, before, desired)
+        result = self._diff_against_stored(permit, application, before, desired)
         if dry_run or not result.changed:
             return result
-        (mapping,) = await self._write(permit, application, [(result, desired)])
+        (mapping,) = await self._store_with_current_keyring(permit, application, [(result, desired)])
         return result._replace(mapping=mapping)
 
     @staticmethod
-    def _validate(application: Application, desired: Sequence[MappingSpec], stored: dict[str, SealedMapping]) -> None:
+    def _validate(application: Application, desired: Sequence[MappingSpec], stored: dict[str, EncryptedMapping]) -> None:
         """Raises InvalidValue if a mapping in `desired` is not allowed. The error lists all problems. `stored` has the mappings
         that exist already.
         """
@@ -235,46 +249,46 @@ class MappingService(Component):
         for spec in desired:
             before = stored.get(spec.principal)
             problem = mapping_problem(application.type, fields, spec.principal, spec.credentials or (), is_new=before is None)
-            if problem := problem or account_problem(spec.external_id, before.mapping.external_id if before else None):
+            if problem := problem or external_id_problem(spec.external_id, before.mapping.external_id if before else None):
                 conditions.append(f"{spec.principal}: {problem}")
         if conditions:
             raise InvalidValue(f"application {application.name} cannot keep {conditions[0]}", conditions=conditions)
 
-    def _compare(
-        self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec
-    ) -> MappingResult:
+    def _diff_against_stored(
+        self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec
+    ) -> MappingWriteResult:
         """Compare the wanted mapping with the stored one. Returns the changes, and the new mapping with its present version."""
         old = before.mapping if before else Mapping(desired.principal, "", 0, False, False, 0, None, {})
-        new = old._replace(**{name: value for name in _ATTRIBUTES if (value := getattr(desired, name)) is not None})
-        attributes = [name for name in _ATTRIBUTES if before is None or getattr(old, name) != getattr(new, name)]
-        return MappingResult(new, self._compare_values(permit, application, before, desired), attributes)
+        new = old._replace(**{name: value for name in _MAPPING_ATTRIBUTE_NAMES if (value := getattr(desired, name)) is not None})
+        attributes = [name for name in _MAPPING_ATTRIBUTE_NAMES if before is None or getattr(old, name) != getattr(new, name)]
+        return MappingWriteResult(new, self._diff_credentials(permit, application, before, desired), attributes)
 
-    def _compare_values(
-        self, permit: Permit, application: Application, before: SealedMapping | None, desired: MappingSpec
+    def _diff_credentials(
+        self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec
     ) -> Changes:
         if desired.credentials is None:
             return Changes([], [], [])
         if before is None or not before.envelopes:
             return Changes(sorted(desired.credentials), [], [])
         keyring = self._node.keyring_for_decryption()
-        permit.audit("compare credentials", f"{application.name}/{desired.principal}", format_key_ids(before.mapping))
+        permit.audit("compare credentials", f"{application.name}/{desired.principal}", format_mapping_key_ids(before.mapping))
         place = partial(credential_place, application.name, desired.principal)
-        return compare_fields(keyring, place, before.envelopes, desired.credentials)
+        return diff_encrypted_fields(keyring, place, before.envelopes, desired.credentials)
 
-    async def _write(
-        self, permit: Permit, application: Application, desired: Sequence[tuple[MappingResult, MappingSpec]]
+    async def _store_with_current_keyring(
+        self, permit: Permit, application: Application, desired: Sequence[tuple[MappingWriteResult, MappingSpec]]
     ) -> list[Mapping]:
         """Encrypt the new values, and store all changes or none. Returns the mappings as stored."""
         # Without new credentials, there is nothing to encrypt. So this also works while the master is lost.
         if any(result.changes and spec.credentials for result, spec in desired):
-            return await self._encryption.with_current_keyring(partial(self._store, permit, application, desired))
-        return await self._store(permit, application, desired, None)
+            return await self._encryption.write_with_current_keyring(partial(self._encrypt_and_store, permit, application, desired))
+        return await self._encrypt_and_store(permit, application, desired, None)
 
-    async def _store(
+    async def _encrypt_and_store(
         self,
         permit: Permit,
         application: Application,
-        desired: Sequence[tuple[MappingResult, MappingSpec]],
+        desired: Sequence[tuple[MappingWriteResult, MappingSpec]],
         keyring: Keyring | None,
     ) -> list[Mapping]:
         key_id = keyring.current.id if keyring else None
@@ -283,17 +297,17 @@ class MappingService(Component):
             await yield_periodically(number)
             subject = f"{application.name}/{each.principal}"
             permit.audit("change mapping", subject, key_id.hex() if key_id and result.changes else "")
-            changes.append(self._build_change(keyring, application, result, each))
+            changes.append(self._build_encrypted_change(keyring, application, result, each))
         now = self._node.clock.now().utc
         await self._executor(self._repository.put, application.name, changes, key_id, now)
         return [mapping._replace(version=mapping.version + 1, updated_at=now) for mapping, _ in changes]
 
-    def _build_change(
-        self, keyring: Keyring | None, application: Application, result: MappingResult, desired: MappingSpec
+    def _build_encrypted_change(
+        self, keyring: Keyring | None, application: Application, result: MappingWriteResult, desired: MappingSpec
     ) -> MappingChange:
         if not result.changes or desired.credentials is None:
             return MappingChange(result.mapping, None)
-        if keyring is None:  # `_write` gives no keyring if there are no values to encrypt
+        if keyring is None:  # `_store_with_current_keyring` gives no keyring if there are no values to encrypt
             return MappingChange(result.mapping._replace(key_ids={}), {})
         place = partial(credential_place, application.name, desired.principal)
         envelopes = encrypt_fields(keyring, place, desired.credentials, self._random)
@@ -301,7 +315,7 @@ class MappingService(Component):
         return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
 
 
-def _require_individual(application: Application) -> None:
+def _require_individual_application(application: Application) -> None:
     if application.type != "individual":
         raise InvalidValue(
             f"application {application.name} is of type {application.type}: users have no mappings of their own there",
@@ -309,7 +323,7 @@ def _require_individual(application: Application) -> None:
         )
 
 
-def _disabled_by_default(before: SealedMapping | None, desired: MappingSpec) -> bool | None:
+def _mapping_disabled_by_default(before: EncryptedMapping | None, desired: MappingSpec) -> bool | None:
     """Whether to disable a mapping if the administrator has not chosen. A new mapping without credentials is disabled. A mapping
     that gets its first credentials is enabled. All others stay as they are (None).
     """

@@ -11,23 +11,23 @@ from ssod.db.clock import cap_at_database_time
 from ssod.db.database import Repository
 
 # Keep a row for this long after its ticket has expired. Otherwise, a server whose clock is behind could accept the ticket again.
-RETENTION = timedelta(hours=1)
+REDEEMED_TICKET_RETENTION = timedelta(hours=1)
 
 
 class TicketRepository(Repository):
-    def redeem(self, identifier: bytes, expires_at: datetime, now: datetime) -> bool:
+    def mark_redeemed(self, identifier: bytes, expires_at: datetime, now: datetime) -> bool:
         """Record that a ticket is redeemed. Returns False if it was redeemed before. If two servers redeem it at the same moment,
         one gets VersionConflict.
         """
         with self._database.transaction() as connection:
-            cutoff = cap_at_database_time(connection, now) - RETENTION
+            cutoff = cap_at_database_time(connection, now) - REDEEMED_TICKET_RETENTION
             connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.expires_at < cutoff))
             if connection.execute(select(t.redeemed_ticket.c.id).where(t.redeemed_ticket.c.id == identifier)).first():
                 return False
             connection.execute(insert(t.redeemed_ticket).values(id=identifier, expires_at=expires_at))
             return True
 
-    def undo_redeem(self, identifier: bytes) -> None:
-        """Undo `redeem`, so that the ticket can be used again."""
+    def unmark_redeemed(self, identifier: bytes) -> None:
+        """Undo `mark_redeemed`, so that the ticket can be used again."""
         with self._database.transaction() as connection:
             connection.execute(delete(t.redeemed_ticket).where(t.redeemed_ticket.c.id == identifier))

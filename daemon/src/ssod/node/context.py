@@ -8,34 +8,34 @@ from dataclasses import dataclass
 from ssod.access.authorizer import Authorizer
 from ssod.common.change_feed import ChangeFeed
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit
-from ssod.core.crypto.keyring import RandomBytes
+from ssod.common.ports import AuditLogStatus
+from ssod.core.crypto.keyring import RandomBytesSource
 from ssod.db.database import Database
 from ssod.node.ha.services import HaServices
 from ssod.node.state import Node
 
 
 @dataclass(frozen=True, kw_only=True)
-class Context:
+class ServiceContext:
     """`executor` runs calls that use the database, and `disk_executor` those that use this host's disk."""
 
     node: Node
     ha: HaServices
     database: Database
     authorizer: Authorizer
-    audit: Audit
+    audit: AuditLogStatus
     feed: ChangeFeed
     executor: BlockingExecutor
     disk_executor: BlockingExecutor
-    random: RandomBytes
+    random: RandomBytesSource
     info: Callable[[str], None]
     warn: Callable[[str], None]
 
 
-class Component:
+class ServiceBase:
     """The base of services and route classes. It has the parts of the context that most of them use."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: ServiceContext) -> None:
         self._node = context.node
         self._node_sync = context.ha.node_sync
         self._authorizer = context.authorizer

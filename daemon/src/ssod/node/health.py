@@ -6,11 +6,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from ssod.common.ports import Audit
+from ssod.common.ports import AuditLogStatus
 from ssod.core.audit import AuditProblem
 from ssod.core.ha import health_messages as messages
 from ssod.core.ha import hints
-from ssod.core.ha.state import Instant, Mastership, State, is_awaiting_successor
+from ssod.core.ha.state import Instant, Mastership, ServerHaState, is_awaiting_next_master
 from ssod.errors import Unavailable
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Health:
-    def __init__(self, node: Node, audit: Audit, is_policy_loaded: Callable[[], bool]) -> None:
+    def __init__(self, node: Node, audit: AuditLogStatus, is_policy_loaded: Callable[[], bool]) -> None:
         self._node = node
         self._audit = audit
         self._is_policy_loaded = is_policy_loaded
@@ -29,7 +29,7 @@ class Health:
 
     @property
     def can_decrypt(self) -> bool:
-        return self._node.keyring is not None and not self.is_audit_down and not self._lacks_policy
+        return self._node.keyring is not None and not self.is_audit_down and not self._lacks_access_policy
 
     @property
     def audit_problem(self) -> AuditProblem | None:
@@ -41,7 +41,7 @@ class Health:
         return self._audit.problem is not None and self._audit.problem.blocks_requests
 
     @property
-    def _lacks_policy(self) -> bool:
+    def _lacks_access_policy(self) -> bool:
         """Whether this server cannot find out who may use an application. It then refuses every request for an application."""
         return self._node.state.database_error is not None and not self._is_policy_loaded()
 
@@ -53,9 +53,9 @@ class Health:
         return not self._is_policy_loaded() or (node.keyring is None and not node.is_attached)
 
     @property
-    def removal_message(self) -> str | None:
+    def server_removed_message(self) -> str | None:
         """Set if this server or the database knows that this server's certificate is revoked."""
-        return self._node.certificate.removal_message or messages.database_revocation_message(self._node.state)
+        return self._node.certificate.removal_message or messages.revoked_by_database_message(self._node.state)
 
     @property
     def has_removed_master(self) -> bool:
@@ -71,16 +71,16 @@ class Health:
         return view.environment is not None and not view.environment.holder.is_live and not has_answered
 
     @property
-    def since(self) -> Instant:
+    def attachment_since(self) -> Instant:
         """When this server became attached or detached."""
         node, view = self._node, self._node.view
         holder = view.environment.holder if view.environment is not None and self.is_master_unconfirmed else None
         silent_since = view.read_started_at - holder.age if holder is not None and holder.confirmed_at is not None else None
-        return messages.state_since(node.state, node.clock.now(), silent_since)
+        return messages.attachment_changed_at(node.state, node.clock.now(), silent_since)
 
     @property
-    def _shown_state(self) -> State:
-        return replace(self._node.state, since=self.since)
+    def _state_for_messages(self) -> ServerHaState:
+        return replace(self._node.state, since=self.attachment_since)
 
     def encrypt_refusal(self) -> Unavailable | None:
         node, keyring = self._node, self._node.keyring
@@ -88,21 +88,28 @@ class Health:
             return self.no_keyring_error()
         while_detached = node.settings.encrypt_while_detached and node.keyring_holder.expiry is None
         return node.view.rollback.encrypt_refusal(keyring) or messages.encrypt_refusal(
-            self._shown_state, keyring, node.clock.now(), self._facts(), while_detached=while_detached, decrypts=self.can_decrypt
+            self._state_for_messages,
+            keyring,
+            node.clock.now(),
+            self._hint_facts(),
+            while_detached=while_detached,
+            decrypts=self.can_decrypt,
         )
 
     def no_keyring_error(self) -> Unavailable:
         node = self._node
-        return messages.no_keyring_error(self._shown_state, node.clock.now(), self._facts(), node.keyring_holder.cache_problem)
+        return messages.no_keyring_error(
+            self._state_for_messages, node.clock.now(), self._hint_facts(), node.keyring_holder.cache_problem
+        )
 
-    def _facts(self) -> hints.HintFacts:
+    def _hint_facts(self) -> hints.DetachedHintFacts:
         node, view, settings, takeovers = self._node, self._node.view, self._node.settings, self._node.takeover.state
-        now, environment, since = node.clock.now(), view.environment, self.since.monotonic
+        now, environment, since = node.clock.now(), view.environment, self.attachment_since.monotonic
         current = environment.current_key_id if environment is not None else None
         holder = environment.holder if environment is not None else None
-        renewal = hints.HINT_RENEW if node.certificate.expiring_ca is None else hints.HINT_RENEW_CA
-        return hints.HintFacts(
-            is_removed=self.removal_message is not None,
+        renewal = hints.HINT_RENEW_CERTIFICATE if node.certificate.expiring_ca is None else hints.HINT_RENEW_CA
+        return hints.DetachedHintFacts(
+            is_removed=self.server_removed_message is not None,
             is_enrolled=environment is None or node.state.server in view.enrolled,
             renewal_hint=renewal if node.certificate.has_expired(now.utc) else None,
             lacks_secret=current is not None and current.hex() not in node.held_key_ids,
@@ -118,7 +125,7 @@ class Health:
     @property
     def detached_hint(self) -> str:
         """What a person must do if this server is not attached, or cannot use the database."""
-        return hints.next_step(self._node.state, self._facts())
+        return hints.hint_for_detached_server(self._node.state, self._hint_facts())
 
     @property
     def next_step(self) -> str | None:
@@ -129,23 +136,25 @@ class Health:
         if (refusal := self.encrypt_refusal()) is not None:
             return refusal.next_step
         if node.view.rollback.describe(node.keyring) is not None:
-            return node.view.rollback.next_step(node.keyring)
-        has_master = node.is_attached or is_awaiting_successor(node.state, node.clock.monotonic())
-        return None if has_master and node.state.database_error is None and not self.removal_message else self.detached_hint
+            return node.view.rollback.repair_hint(node.keyring)
+        has_master = node.is_attached or is_awaiting_next_master(node.state, node.clock.monotonic())
+        return None if has_master and node.state.database_error is None and not self.server_removed_message else self.detached_hint
 
     def certificate_warning(self) -> str | None:
         certificate = self._node.certificate
-        return messages.certificate_warning(certificate.expires_at, self._node.clock.now(), certificate.expiring_ca)
+        return messages.certificate_expiry_warning(certificate.expires_at, self._node.clock.now(), certificate.expiring_ca)
 
-    def rival_warning(self) -> str | None:
+    def duplicate_master_warning(self) -> str | None:
         node, environment = self._node, self._node.view.environment
         rival = environment.rival if environment is not None and node.mastership is Mastership.ACTIVE else None
-        return messages.rival_warning(rival, node.state.server)
+        return messages.duplicate_server_warning(rival, node.state.server)
 
     def summary(self) -> str:
         node, keyring, now = self._node, self._node.keyring, self._node.clock.now()
-        main = messages.health_summary(self._shown_state, keyring, now, self.encrypt_refusal(), node.keyring_holder.cached_until)
-        if keyring is not None and self._lacks_policy:
+        main = messages.health_summary(
+            self._state_for_messages, keyring, now, self.encrypt_refusal(), node.keyring_holder.cached_until
+        )
+        if keyring is not None and self._lacks_access_policy:
             main = messages.no_access_policy_summary(node.attachment, node.state)
         if (problem := self.audit_problem) is not None:
             main = (
@@ -153,6 +162,11 @@ class Health:
                 if problem.blocks_requests
                 else f"{main}; {problem.message}"
             )
-        problems = [self.rival_warning(), node.view.rollback.describe(keyring), node.seal.problem, node.view.ledger_problem]
+        problems = [
+            self.duplicate_master_warning(),
+            node.view.rollback.describe(keyring),
+            node.seal.problem,
+            node.view.ledger_problem,
+        ]
         warnings = [self.certificate_warning(), messages.secret_age_warning(keyring, now)]
-        return "; ".join(filter(None, [self.removal_message, main, *problems, *warnings]))
+        return "; ".join(filter(None, [self.server_removed_message, main, *problems, *warnings]))

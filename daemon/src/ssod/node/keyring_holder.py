@@ -37,17 +37,17 @@ class KeyringHolder:
             return None
         return f"the sealed cache expired at {self.expiry.utc:%Y-%m-%dT%H:%M:%SZ} (sealing.cache_max_age)"
 
-    def use(self, keyring: Keyring | None) -> None:
+    def set_keyring(self, keyring: Keyring | None) -> None:
         """Replace the keyring. An expiry stays, because the new keyring may have been made from the cached one."""
         self._keyring = keyring
         self._on_change()
 
-    def use_cached(self, keyring: Keyring, expiry: Instant) -> None:
+    def set_from_sealed_cache(self, keyring: Keyring, expiry: Instant) -> None:
         """Use a keyring from the sealed cache until it expires. This server can decrypt with such a keyring, but not encrypt."""
         self.expiry, self._cache_problem = expiry, None
-        self.use(keyring)
+        self.set_keyring(keyring)
 
-    def confirm_cached(self) -> None:
+    def clear_cache_expiry(self) -> None:
         """The master has confirmed the keyring, so it no longer expires."""
         self.expiry = self._cache_problem = None
 
@@ -56,7 +56,7 @@ class KeyringHolder:
         self._cache_problem = reason
         if self.expiry is not None:
             self.expiry = None
-            self.use(None)
+            self.set_keyring(None)
 
     def drop_if_expired(self) -> None:
         if reason := self._expiry_message():

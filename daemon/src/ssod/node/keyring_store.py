@@ -11,27 +11,29 @@ from pathlib import Path
 from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import KeyringUnsealed
-from ssod.core.ha.rollback import with_newest_current
+from ssod.core.ha.rollback import replace_retired_current_secret
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
 from ssod.node.sealed_cache import SealedCache
 from ssod.node.state import Node
-from ssod.seal.files import destroy
-from ssod.seal.keys import SealingKey, SealUnavailable
-from ssod.seal.sealed_file import SealedContent, SealedCopy, UnsealError, is_cache
+from ssod.seal.files import shred_file
+from ssod.seal.keys import SealingKey, SealingKeyUnavailable
+from ssod.seal.sealed_file import SealedCopy, UnsealedKeyring, UnsealError, is_sealed_cache_file
 
 
-def reconcile_keyring(keyring: Keyring, environment: Environment) -> Keyring:
+def with_database_current_key(keyring: Keyring, environment: Environment) -> Keyring:
     """The database decides which secret is current. Return the keyring with this secret as its current one. If the keyring does not
     have this secret, return it unchanged.
     """
     current = environment.current_key_id
     if current is None or keyring.environment != environment.id or current == keyring.current.id or current not in keyring.keys:
         return keyring
-    return keyring.with_current(current).with_backup(environment.backup is not None)
+    return keyring.with_current_secret(current).with_backed_up_flag(environment.backup is not None)
 
 
-NO_KEYRING = "this host holds no keyring, neither cached nor sealed: restore the backup first (`ssoctl secret restore FILE`)"
+NO_KEYRING_MESSAGE = (
+    "this host holds no keyring, neither cached nor sealed: restore the backup first (`ssoctl secret restore FILE`)"
+)
 
 
 def keyring_problems(keyring: Keyring | None, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
@@ -41,8 +43,8 @@ def keyring_problems(keyring: Keyring | None, environment: Environment, pruned: 
     if environment.current_key_id is None:
         return []
     if keyring is None:
-        return [NO_KEYRING]
-    keyring = reconcile_keyring(keyring, environment)
+        return [NO_KEYRING_MESSAGE]
+    keyring = with_database_current_key(keyring, environment)
     failed = keyring.failed_canaries(environment.canaries, pruned)
     if keyring.environment != environment.id:
         failed.append("the keyring belongs to another environment")
@@ -51,9 +53,9 @@ def keyring_problems(keyring: Keyring | None, environment: Environment, pruned: 
     return failed
 
 
-def match_to_database(keyring: Keyring, environment: Environment | None) -> Keyring | None:
+def match_keyring_to_database(keyring: Keyring, environment: Environment | None) -> Keyring | None:
     """Check a keyring from this host's disk. Returns None if the keyring does not belong to this database. Otherwise, returns the
-    result of `reconcile_keyring`.
+    result of `with_database_current_key`.
     """
     if environment is None:
         return keyring
@@ -61,7 +63,7 @@ def match_to_database(keyring: Keyring, environment: Environment | None) -> Keyr
     opened = [name for name, canary in environment.canaries.items() if name in keys and keys[name].can_open_canary(canary)]
     if keyring.environment != environment.id or not opened:
         return None
-    return reconcile_keyring(keyring, environment) if environment.current_key_id in opened else keyring
+    return with_database_current_key(keyring, environment) if environment.current_key_id in opened else keyring
 
 
 def create_keyring_store(
@@ -79,8 +81,8 @@ def create_keyring_store(
         return KeyringStore(node, SealedCopy(path, keys()), disk, warn)
     if cache_max_age:
         return KeyringStore(node, None, disk, warn, SealedCache(node, SealedCopy(path, keys()), disk, warn, cache_max_age))
-    if is_cache(path):
-        destroy(path)
+    if is_sealed_cache_file(path):
+        shred_file(path)
     return KeyringStore(node, None, disk, warn)
 
 
@@ -108,7 +110,7 @@ class KeyringStore:
         copy = self.cache.copy if self.cache is not None else self._copy
         return copy.sealing_key_name if copy is not None else None
 
-    async def _read_copy(self) -> tuple[SealedContent | None, bool]:
+    async def _read_sealed_copy(self) -> tuple[UnsealedKeyring | None, bool]:
         """Return the content of the sealed copy, and whether a new copy may replace it. If the copy cannot be read only because its
         key is unavailable at the moment, the copy must stay.
         """
@@ -119,16 +121,16 @@ class KeyringStore:
         except (UnsealError, OSError) as error:
             self._node.seal.set_problem(f"the sealed copy of the keyring cannot be used: {error}", self._warn)
             self._node.seal.set_sealing_key(None)
-            return None, not isinstance(error, SealUnavailable)
+            return None, not isinstance(error, SealingKeyUnavailable)
         self._node.seal.set_sealing_key(content.key_name if content is not None else None)
         if content is None or content.key_name == self.sealing_key_name:
             self._node.seal.set_problem(None)
         return content, True
 
-    def drop_if_foreign(self, environment: Environment) -> None:
+    def drop_if_other_environment(self, environment: Environment) -> None:
         if (keyring := self._node.keyring) is not None and keyring.environment != environment.id:
             self._warn("the keyring of this host belongs to another environment and is not used")
-            self._node.keyring_holder.use(None)
+            self._node.keyring_holder.set_keyring(None)
 
     async def destroy_cache_if_removed(self, *, is_revoked: bool = False) -> None:
         if self.cache is not None:
@@ -136,7 +138,7 @@ class KeyringStore:
 
     async def read_sealed(self) -> Keyring | None:
         """The keyring from the sealed copy. None if there is no copy, or if it cannot be decrypted."""
-        content, _ = await self._read_copy()
+        content, _ = await self._read_sealed_copy()
         return content.keyring if content is not None else None
 
     async def load(self, environment: Environment | None = None) -> None:
@@ -149,29 +151,29 @@ class KeyringStore:
         if self._node.keyring is not None:
             return
         if self.cache is not None:
-            await self.cache.load(lambda keyring: match_to_database(keyring, environment))
+            await self.cache.load(lambda keyring: match_keyring_to_database(keyring, environment))
             return
-        content, _ = await self._read_copy()
-        keyring = match_to_database(content.keyring, environment) if content is not None else None
+        content, _ = await self._read_sealed_copy()
+        keyring = match_keyring_to_database(content.keyring, environment) if content is not None else None
         if content is None or keyring is None or self._node.keyring is not None:
             return
-        self._node.keyring_holder.use(keyring)
+        self._node.keyring_holder.set_keyring(keyring)
         self._node.seal.set_key_id(keyring.current.id)
-        self._node.apply(KeyringUnsealed(keyring.epoch))
+        self._node.apply_event(KeyringUnsealed(keyring.epoch))
         if content.key_name != self.sealing_key_name:
             try:
                 await self.seal(content.keyring)
             except OSError as error:
                 self._node.seal.set_write_error(error, self._warn)
 
-    async def check_sealed_copy(self) -> None:
+    async def refresh_sealed_copy(self) -> None:
         """Check the sealed copy on the disk. Write a new one if it is missing or outdated, or if it is encrypted with another key
         than the configured one.
         """
         node = self._node
         if self._copy is None:
             return
-        content, replaceable = await self._read_copy()
+        content, replaceable = await self._read_sealed_copy()
         keyring = node.keyring
         node.seal.set_key_id(content.keyring.current.id if content is not None else None)
         if keyring is None or not replaceable:
@@ -183,12 +185,12 @@ class KeyringStore:
                 return
         async with self._lock:
             if node.keyring is not None:
-                await self._store(node.keyring)
+                await self._seal_and_use(node.keyring)
 
     async def seal(self, keyring: Keyring) -> None:
         """Write the keyring to the sealed copy, if this server has one. The copy keeps its other secrets. Raises OSError."""
         async with self._lock:
-            await self._write(await self._with_sealed_secrets(keyring))
+            await self._write_sealed_copy(await self._with_sealed_secrets(keyring))
 
     async def _with_sealed_secrets(self, keyring: Keyring) -> Keyring:
         """Add the secrets that only the sealed copy has, for example because its key was unavailable when ssod started. Raises
@@ -203,9 +205,9 @@ class KeyringStore:
         if content is not None and content.keyring.environment != keyring.environment:
             new_path = await self._disk(self._copy.move_aside, content.keyring)
             self._warn(f"the sealed copy belongs to environment {content.keyring.environment}, and was moved to {new_path}")
-        return keyring.with_secrets_of(content.keyring if content is not None else None, self._node.ledger.pruned)
+        return keyring.with_secrets_of(content.keyring if content is not None else None, self._node.ledger.pruned_key_ids)
 
-    async def _write(self, keyring: Keyring) -> None:
+    async def _write_sealed_copy(self, keyring: Keyring) -> None:
         if self._copy is not None:
             written = await self._disk(self._copy.write, keyring)
             self._node.seal.set_key_id(keyring.current.id)
@@ -219,13 +221,13 @@ class KeyringStore:
         """
         async with self._lock:
             if (keyring := self._node.keyring) is not None:
-                await self._replace(change(keyring))
+                await self._replace_if_changed(change(keyring))
 
     async def update(self, change: Callable[[Keyring | None], Keyring]) -> None:
         """Like `update_if_present`, but also if this server has no keyring yet."""
         async with self._lock:
             self._node.keyring_holder.drop_if_expired()  # otherwise the new keyring would keep the expiry of the cached one
-            await self._replace(change(self._node.keyring))
+            await self._replace_if_changed(change(self._node.keyring))
 
     async def update_backup_flag(self) -> None:
         """Mark the keyring as backed up if the database has a verified backup. Only the master does this. The other servers get the
@@ -236,7 +238,7 @@ class KeyringStore:
             environment = self._node.view.last_known  # the newest read, so that a slow older one cannot undo it
             if environment is None or keyring.current.id != environment.current_key_id:
                 return keyring
-            return keyring.with_backup(environment.backup is not None and environment.backup.key_id == keyring.current.id)
+            return keyring.with_backed_up_flag(environment.backup is not None and environment.backup.key_id == keyring.current.id)
 
         if self._node.mastership is Mastership.ACTIVE:
             await self.update_if_present(mark)
@@ -246,20 +248,20 @@ class KeyringStore:
         node = self._node
         async with self._lock:
             self._node.keyring_holder.drop_if_expired()
-            before, unwanted = node.held_key_ids, node.ledger.pruned - node.view.rollback.needed
-            await self._replace((node.keyring or other).with_secrets_of(other, unwanted))
+            before, unwanted = node.held_key_ids, node.ledger.pruned_key_ids - node.view.rollback.needed
+            await self._replace_if_changed((node.keyring or other).with_secrets_of(other, unwanted))
             return node.held_key_ids != before
 
-    async def _replace(self, keyring: Keyring) -> None:
-        keyring, held = with_newest_current(keyring, self._node.ledger), self._node.keyring
+    async def _replace_if_changed(self, keyring: Keyring) -> None:
+        keyring, held = replace_retired_current_secret(keyring, self._node.ledger), self._node.keyring
         if held is None or held.etag != keyring.etag:
-            await self._store(keyring)
+            await self._seal_and_use(keyring)
 
-    async def _store(self, keyring: Keyring) -> None:
+    async def _seal_and_use(self, keyring: Keyring) -> None:
         try:
             keyring = await self._with_sealed_secrets(keyring)
-            await self._write(keyring)
+            await self._write_sealed_copy(keyring)
         except OSError as error:
             self._node.seal.set_key_id(None)
             self._node.seal.set_write_error(error, self._warn)
-        self._node.keyring_holder.use(keyring)
+        self._node.keyring_holder.set_keyring(keyring)

@@ -12,16 +12,16 @@ import msgspec
 from msgspec.structs import replace
 
 from ssod.common.executor import BlockingExecutor
-from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic, merge_ledgers
-from ssod.core.ha.rollback import Rollback, find_losses, ledger_from_keyring, needed_secrets
+from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic_ledger_record, merge_ledgers
+from ssod.core.ha.rollback import Rollback, find_rollback_losses, ledger_from_keyring, required_key_ids
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment, StoredLedger
-from ssod.errors import DECODE_ERRORS
+from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.node.state import Node
 from ssod.seal.files import write_atomically
 
 # After this time (seconds), a slow write continues in the background, so that the master can confirm its mastership.
-WRITE_WAIT_SECONDS = 1.0
+LEDGER_WRITE_WAIT_SECONDS = 1.0
 
 
 class _LedgerFile(msgspec.Struct):
@@ -56,13 +56,13 @@ class LedgerStore:
             ledger, *self._other_ledgers = msgspec.json.decode(self._path.read_bytes(), type=_LedgerFile).ledgers
         except FileNotFoundError:
             return
-        except (OSError, ValueError, *DECODE_ERRORS) as error:
+        except (OSError, ValueError, *MSGSPEC_DECODE_ERRORS) as error:
             self._warn(f"{self._path} cannot be read, so it is rebuilt from the database and the other servers: {error}")
             return
         self._saved = ledger
-        self._set(ledger)
+        self._set_if_changed(ledger)
 
-    def _set(self, ledger: Ledger) -> bool:
+    def _set_if_changed(self, ledger: Ledger) -> bool:
         if ledger == self._node.ledger:
             return False
         self._node.view.set_ledger(ledger)
@@ -75,12 +75,14 @@ class LedgerStore:
         known = (self._node.ledger, *self._other_ledgers)
         return next((each for each in known if each.environment == environment), Ledger(environment))
 
-    def add(self, other: Ledger) -> bool:
+    def merge(self, other: Ledger) -> bool:
         """Add what this server or another enrolled one knows. Returns whether anything was new."""
         ours = self._node.ledger
-        return other.environment == ours.environment and self._set(merge_ledgers(ours, other, self._node.clock.now().utc))
+        return other.environment == ours.environment and self._set_if_changed(
+            merge_ledgers(ours, other, self._node.clock.now().utc)
+        )
 
-    def add_stored(self, stored: StoredLedger, current: bytes | None) -> None:
+    def merge_from_database(self, stored: StoredLedger, current: bytes | None) -> None:
         """Add what the database has, except for records that this server cannot authenticate. `current` is its current secret."""
         node, environment = self._node, stored.ledger.environment
         now, keyring, ours = node.clock.now().utc, node.keyring, self._ledger_for(environment)
@@ -89,14 +91,16 @@ class LedgerStore:
             self._other_ledgers = [each for each in ledgers if each.environment not in {"", environment}]
         ledger = merge_ledgers(ours, replace(stored.ledger, records=()), now)
         if keyring is not None and (new := stored.tags.keys() - set(ledger.records)):
-            authentic = tuple(each for each in new if is_authentic(each, stored.tags[each], keyring, ledger.retired))
+            authentic = tuple(
+                each for each in new if is_authentic_ledger_record(each, stored.tags[each], keyring, ledger.retired_key_ids)
+            )
             ledger = merge_ledgers(ledger, Ledger(records=authentic), now)
         if keyring is not None and keyring.environment == environment:
             # The sealed copy can be newer than the file of the ledger.
-            known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired
+            known = {bytes.fromhex(each.key_id) for each in ledger.secrets} | stored.ledger.retired_key_ids
             ledger = merge_ledgers(ledger, ledger_from_keyring(keyring, None, current, known), now)
-        self._set(ledger)
-        node.view.exclude_removed()
+        self._set_if_changed(ledger)
+        node.view.exclude_removed_servers()
 
     def detect_rollback(self, before: Ledger, stored: StoredLedger, environment: Environment) -> Rollback:
         """Compare a read of the database with `before`, the ledger at the start of that read."""
@@ -105,19 +109,19 @@ class LedgerStore:
         # The records of this very read explain what it lacks. Without a keyring, this server cannot check them yet.
         records = tuple(each for each in stored.tags if node.keyring is None or each in node.ledger.records)
         seen = merge_ledgers(before, Ledger(records=records), now) if before.environment == environment.id else Ledger()
-        lost, undoes_rotation = find_losses(seen, stored.ledger, environment.current_key_id, now)
+        lost, undoes_rotation = find_rollback_losses(seen, stored.ledger, environment.current_key_id, now)
         return Rollback(
             lost,
             undoes_rotation,
-            node.ledger.retired,
-            needed_secrets(node.ledger, environment.canaries),
+            node.ledger.retired_key_ids,
+            required_key_ids(node.ledger, environment.canaries),
             has_lost_this_server=bool(lost)
             and node.state.server not in node.view.listed
             and node.certificate.removal_message is None,
             has_unchecked_records=not stored.tags.keys() <= set(node.ledger.records),
         )
 
-    async def commit(self, rollback: Rollback) -> bool:
+    async def note_rollback_and_save(self, rollback: Rollback) -> bool:
         """Use the result of `detect_rollback`, and save the ledger. Returns whether the database's losses have changed."""
         has_changed = rollback.loss_descriptions != self._node.view.rollback.loss_descriptions
         self._node.view.set_rollback(rollback)
@@ -135,7 +139,7 @@ class LedgerStore:
         elif self._node.view.ledger_problem is not None:
             return  # do not wait for a disk that has failed before
         with suppress(TimeoutError):
-            await asyncio.wait_for(asyncio.shield(self._write_task), WRITE_WAIT_SECONDS)
+            await asyncio.wait_for(asyncio.shield(self._write_task), LEDGER_WRITE_WAIT_SECONDS)
 
     async def _write(self) -> None:
         node = self._node

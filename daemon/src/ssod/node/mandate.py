@@ -8,7 +8,7 @@ import os
 from typing import Literal
 
 
-class FileMandate:
+class ClusterMandateFile:
     """The cluster's agent creates the file as root, in a directory where ssod cannot write, such as /run. A reboot removes it."""
 
     def __init__(self, path: str | None) -> None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from ssod.api.app import Request
 from ssod.api.protocol import TlsPeer
 from ssod.errors import NotEnrolled
-from ssod.node.context import Component
+from ssod.node.context import ServiceBase
 
 
-class PeerAuthenticator(Component):
+class PeerAuthenticator(ServiceBase):
     async def authenticate(self, request: Request) -> str:
         """The name of the enrolled server that sent the request. Raises NotEnrolled for all other callers."""
         peer = request.peer
@@ -19,7 +19,7 @@ class PeerAuthenticator(Component):
                 f"the certificate of {peer.name} is only for clients", next_step="a server needs one that also allows serverAuth"
             )
         await self._authorizer.ensure_loaded()
-        self._authorizer.reject_revoked(peer.key)
+        self._authorizer.reject_revoked_certificate(peer.key)
         name = self._find_enrolled_name(peer)
         if name is None:
             await self._node_sync.sync()

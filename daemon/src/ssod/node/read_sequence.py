@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 
-class ReadSequence:
+class DatabaseReadOrder:
     def __init__(self) -> None:
         self._last_started = 0
         self.last_accepted = 0
 
-    def start(self) -> int:
+    def number_next_read(self) -> int:
         self._last_started += 1
         return self._last_started
 
-    def accept(self, number: int) -> bool:
+    def accept_if_newest(self, number: int) -> bool:
         """Return whether the result of this read may be used. False if the result of a later read was used already."""
         if number < self.last_accepted:
             return False
         self.last_accepted = number
         return True
 
-    def invalidate(self) -> None:
+    def invalidate_running_reads(self) -> None:
         """This server has changed the database itself. So ignore the results of all reads that have begun before."""
-        self.last_accepted = self.start()
+        self.last_accepted = self.number_next_read()

@@ -14,20 +14,20 @@ from typing import NamedTuple
 from ssod.common.executor import BlockingExecutor
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha import cache_expiry
-from ssod.core.ha.cache_expiry import CacheExpired, LastConfirmed
+from ssod.core.ha.cache_expiry import KeyringConfirmation, SealedCacheExpired
 from ssod.core.ha.state import Instant
 from ssod.node.state import Node
 from ssod.seal.sealed_file import SealedCopy, UnsealError
 
-# The cache records when the master last confirmed the keyring, and how much time has passed since then. WRITE_INTERVAL is the
-# usual time between two writes of the cache (seconds).
-WRITE_INTERVAL = 60.0
+# The cache records when the master last confirmed the keyring, and how much time has passed since then. SEALED_CACHE_WRITE_INTERVAL
+# is the usual time between two writes of the cache (seconds).
+SEALED_CACHE_WRITE_INTERVAL = 60.0
 
 
-class CacheUse(NamedTuple):
+class SealedCacheInUse(NamedTuple):
     """A cache that is in use while the master is lost. It had `confirmed` and `age` at the monotonic time `since`."""
 
-    confirmed: LastConfirmed
+    confirmed: KeyringConfirmation
     since: float
     age: float
 
@@ -40,8 +40,8 @@ class SealedCache:
         self._disk = disk
         self._warn = warn
         self.max_age = max_age
-        self.last_confirmed: LastConfirmed | None = None
-        self._use: CacheUse | None = None
+        self.last_confirmed: KeyringConfirmation | None = None
+        self._use: SealedCacheInUse | None = None
         self._last_write: tuple[str, float] | None = None
         self._lock = asyncio.Lock()
 
@@ -51,54 +51,60 @@ class SealedCache:
         """
         node = self._node
         async with self._lock:
-            if self._node.health.removal_message:
+            if self._node.health.server_removed_message:
                 return
             try:
                 content = await self._disk(self.copy.read)
             except (UnsealError, OSError) as error:
-                self._refuse(f"the sealed cache of the keyring cannot be used: {error}")
+                self._report_unusable(f"the sealed cache of the keyring cannot be used: {error}")
                 return
             if content is None or content.confirmed is None:
                 return
             node.seal.set_sealing_key(content.key_name)
             now = node.clock.now()
             try:
-                left = cache_expiry.seconds_left(content.confirmed, self.max_age, now)
-            except CacheExpired as reason:
-                self._refuse(str(reason))
+                left = cache_expiry.require_cache_seconds_left(content.confirmed, self.max_age, now)
+            except SealedCacheExpired as reason:
+                self._report_unusable(str(reason))
                 return
             keyring = match_to_database(content.keyring)
             if keyring is None or node.keyring is not None:
                 return
             self.last_confirmed = content.confirmed
-            self._use = CacheUse(content.confirmed, now.monotonic, self.max_age - left)
+            self._use = SealedCacheInUse(content.confirmed, now.monotonic, self.max_age - left)
             node.seal.set_problem(None)
             node.seal.set_key_id(keyring.current.id)
-            expiry = Instant(now.monotonic + left, cache_expiry.expires_at(content.confirmed, self.max_age))
-            node.keyring_holder.use_cached(keyring, expiry)
+            expiry = Instant(now.monotonic + left, cache_expiry.sealed_cache_expires_at(content.confirmed, self.max_age))
+            node.keyring_holder.set_from_sealed_cache(keyring, expiry)
             # Record the age now. Otherwise, the cache would look younger if the clock is set back before the next start.
-            await self._write(content.keyring, cache_expiry.with_age(content.confirmed, self.max_age - left))
+            await self._write(content.keyring, cache_expiry.confirmation_with_min_age(content.confirmed, self.max_age - left))
 
-    def _refuse(self, reason: str) -> None:
+    def _report_unusable(self, reason: str) -> None:
         if reason != self._node.keyring_holder.cache_problem:  # `load` runs at every read of the database, so warn only once
             self._warn(reason)
         if self._node.keyring is None:  # another call of `load` may have succeeded meanwhile
             self._node.keyring_holder.drop_cached(reason)
 
-    async def confirm(self) -> None:
+    async def record_master_confirmation(self) -> None:
         """Call this when the master has just confirmed the keyring that this server uses."""
         node = self._node
         keyring = node.keyring
         if keyring is None or not node.is_attached:
             return
-        node.keyring_holder.confirm_cached()
+        node.keyring_holder.clear_cache_expiry()
         self._use = None
         now = node.clock.now()
         written = (keyring.etag, now.monotonic)
-        if self._last_write is not None and self._last_write[0] == written[0] and written[1] - self._last_write[1] < WRITE_INTERVAL:
+        if (
+            self._last_write is not None
+            and self._last_write[0] == written[0]
+            and written[1] - self._last_write[1] < SEALED_CACHE_WRITE_INTERVAL
+        ):
             return
         async with self._lock:
-            if not self._node.health.removal_message and await self._write(keyring, cache_expiry.confirmed_now(now)):
+            if not self._node.health.server_removed_message and await self._write(
+                keyring, cache_expiry.new_keyring_confirmation(now)
+            ):
                 self._last_write = written
 
     async def record_age(self) -> None:
@@ -109,13 +115,13 @@ class SealedCache:
             use, keyring = self._use, self._node.keyring
             if use is not None and keyring is not None:
                 age = use.age + self._node.clock.monotonic() - use.since
-                await self._write(keyring, cache_expiry.with_age(use.confirmed, age))
+                await self._write(keyring, cache_expiry.confirmation_with_min_age(use.confirmed, age))
 
     async def destroy_if_removed(self, *, is_revoked: bool) -> None:
         """Destroy the cache if this server's certificate is revoked. `is_revoked`: the master says so. It is not enough that the
         database does not name this server: it may be a restored one, and the cache may have the last copy of a secret.
         """
-        if is_revoked or self._node.health.removal_message:
+        if is_revoked or self._node.health.server_removed_message:
             await self.destroy()
 
     async def destroy(self) -> None:
@@ -135,7 +141,7 @@ class SealedCache:
             self._node.seal.set_key_id(None)
             self._node.seal.set_sealing_key(None)
 
-    async def _write(self, keyring: Keyring, confirmed: LastConfirmed) -> bool:
+    async def _write(self, keyring: Keyring, confirmed: KeyringConfirmation) -> bool:
         node = self._node
         try:
             written = await self._disk(self.copy.write, keyring, confirmed)

@@ -7,26 +7,26 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import NamedTuple
 
-from ssod.common.ports import Audit, Clock, Mandate
+from ssod.common.ports import AuditLogStatus, Clock, Mandate
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.events import (
+    AnnounceMastership,
     DatabaseLost,
-    Event,
     LogMessage,
     MandateWithdrawn,
-    NotifyPeers,
+    RecordStepDown,
     ResumeMastership,
-    SteppedDown,
-    WakeWaiters,
+    StateMachineEvent,
+    WakeKeyringWaiters,
 )
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.state import Attachment, Mastership, State, is_attached, mastership_at
+from ssod.core.ha.state import Attachment, Mastership, ServerHaState, is_attached_to_master, mastership_at
 from ssod.core.ha.takeover import PromotionPolicy
-from ssod.core.ha.transitions import step
+from ssod.core.ha.transitions import step_state_machine
 from ssod.errors import DatabaseUnavailable, MastershipUnconfirmed, NotMaster
 from ssod.node.health import Health
 from ssod.node.keyring_holder import KeyringHolder
-from ssod.node.status import CertificateStatus, LeaseStatus, SealStatus, TakeoverStatus
+from ssod.node.status import CertificateStatus, MasterLeaseStatus, SealedFileStatus, TakeoverStatus
 from ssod.node.view import DatabaseView
 
 
@@ -38,17 +38,17 @@ class NodeSettings(NamedTuple):
 
 
 class Node:
-    """This server. Only `apply` changes `state`, and each part changes only through its own methods. Reading a property changes
-    nothing. Use it only from the event loop's thread.
+    """This server. Only `apply_event` changes `state`, and each part changes only through its own methods. Reading a property
+    changes nothing. Use it only from the event loop's thread.
     """
 
     def __init__(
         self,
-        state: State,
+        state: ServerHaState,
         settings: NodeSettings,
         clock: Clock,
         log: Callable[[LogMessage], None],
-        audit: Audit,
+        audit: AuditLogStatus,
         is_policy_loaded: Callable[[], bool],
     ) -> None:
         """`is_policy_loaded`: whether this server has read who may use the applications."""
@@ -57,9 +57,9 @@ class Node:
         self.clock = clock
         self.keyring_holder = KeyringHolder(clock, self.wake_waiters)
         self.view = DatabaseView(self.wake_waiters)  # a removed server may be waiting for a keyring
-        self.seal = SealStatus()
+        self.seal = SealedFileStatus()
         self.certificate = CertificateStatus()
-        self.lease = LeaseStatus()
+        self.lease = MasterLeaseStatus()
         self.takeover = TakeoverStatus()
         self.health = Health(self, audit, is_policy_loaded)
         self.is_stopping = False
@@ -69,41 +69,41 @@ class Node:
     def configure(self, settings: NodeSettings) -> None:
         self.settings = settings
 
-    def stop(self) -> None:
+    def mark_stopping(self) -> None:
         """Answer all waiting requests, and let no request wait from now on."""
         self.is_stopping = True
         self.wake_waiters()
 
-    def apply(self, event: Event) -> ResumeMastership | NotifyPeers | None:
+    def apply_event(self, event: StateMachineEvent) -> ResumeMastership | AnnounceMastership | None:
         """Apply one event to the state, and carry out its effects. If one effect needs I/O, return it to the caller."""
         before = self.state.attachment
-        self.state, effects = step(self.state, event)
+        self.state, effects = step_state_machine(self.state, event)
         if self.state.attachment is Attachment.ATTACHED and before is not Attachment.ATTACHED:
             self.wake_waiters()  # requests to encrypt that wait for the master can continue now
-        io_effect: ResumeMastership | NotifyPeers | None = None
+        io_effect: ResumeMastership | AnnounceMastership | None = None
         for effect in effects:
             match effect:
                 case LogMessage():
                     self._log(effect)
-                case WakeWaiters():
+                case WakeKeyringWaiters():
                     self.wake_waiters()
-                case SteppedDown():
+                case RecordStepDown():
                     self.lease.queue_step_down(effect.epoch, self.lease.confirmed_at)
-                case ResumeMastership() | NotifyPeers():
+                case ResumeMastership() | AnnounceMastership():
                     io_effect = effect
         return io_effect
 
     def record_database_error(self, error: DatabaseUnavailable) -> None:
-        self.apply(DatabaseLost(error.detail, self.clock.now(), error.next_step))
+        self.apply_event(DatabaseLost(error.detail, self.clock.now(), error.next_step))
 
     def step_down_if_unmandated(self) -> bool:
         """If this server acts as the master and its mandate is gone, step down at once. Returns whether it did."""
         if self.state.mastership is Mastership.PASSIVE or self.settings.mandate.is_granted():
             return False
-        self.apply(MandateWithdrawn(self.clock.now()))
+        self.apply_event(MandateWithdrawn(self.clock.now()))
         return True
 
-    def check_mastership(self) -> Mastership:
+    def recheck_mastership(self) -> Mastership:
         """Like `mastership`, for a caller that acts on the answer: if the mandate is gone, this server steps down first."""
         self.step_down_if_unmandated()
         return mastership_at(self.state, self.clock.monotonic())
@@ -125,7 +125,7 @@ class Node:
         if keyring is None:
             raise self.health.no_keyring_error()
         is_usable = keyring.backed_up and self.view.rollback.encrypt_refusal(keyring) is None
-        if is_usable and self.keyring_holder.expiry is None and is_attached(self.state, self.clock.monotonic()):
+        if is_usable and self.keyring_holder.expiry is None and is_attached_to_master(self.state, self.clock.monotonic()):
             return keyring
         if (refusal := self.health.encrypt_refusal()) is not None:
             raise refusal
@@ -138,7 +138,7 @@ class Node:
         return keyring
 
     def require_master(self) -> None:
-        mastership, state = self.check_mastership(), self.state
+        mastership, state = self.recheck_mastership(), self.state
         if mastership is Mastership.ACTIVE:
             return
         if mastership is Mastership.UNCONFIRMED:
@@ -169,7 +169,7 @@ class Node:
 
     @property
     def is_attached(self) -> bool:
-        return is_attached(self.state, self.clock.monotonic())
+        return is_attached_to_master(self.state, self.clock.monotonic())
 
     @property
     def attachment(self) -> Attachment:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from datetime import datetime
 
-from ssod.core.ha.health_messages import removal_message
+from ssod.core.ha.health_messages import server_removed_message
 from ssod.core.ha.takeover import TakeoverState
 
 
-class SealStatus:
+class SealedFileStatus:
     """The sealed copy or cache on this host's disk."""
 
     key_id: str | None = None  # of its current secret; None if the file is missing or outdated
@@ -41,18 +41,18 @@ class CertificateStatus:
         self.expires_at, self.expiring_ca = expires_at, ca_name
 
     def set_revoked(self, since: datetime | None) -> None:
-        self.removal_message = removal_message(since) if since is not None else None
+        self.removal_message = server_removed_message(since) if since is not None else None
 
     def has_expired(self, now: datetime) -> bool:
         return self.expires_at is not None and self.expires_at < now
 
 
-class LeaseStatus:
+class MasterLeaseStatus:
     confirmed_at: float | None = None  # when the database last confirmed this server's mastership, by its own clock
     # The epoch and the last confirmation of a mastership that has ended, while the database does not know that yet.
     pending_step_down: tuple[int, float | None] | None = None
 
-    def confirm(self, at: float) -> None:
+    def set_confirmed_at(self, at: float) -> None:
         self.confirmed_at = at
 
     def queue_step_down(self, epoch: int, confirmed_at: float | None) -> None:

@@ -9,10 +9,10 @@ from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.rollback import Rollback
 from ssod.core.ha.state import Instant
 from ssod.db.records import Environment, EnvironmentSnapshot, ServerRecord
-from ssod.node.read_sequence import ReadSequence
+from ssod.node.read_sequence import DatabaseReadOrder
 
 # Up to this difference, the clocks of this host and the database count as equal, because an answer may take that long.
-CLOCK_TOLERANCE = timedelta(seconds=5)
+DATABASE_CLOCK_TOLERANCE = timedelta(seconds=5)
 
 
 class DatabaseView:
@@ -20,7 +20,7 @@ class DatabaseView:
 
     def __init__(self, on_server_removed: Callable[[], None]) -> None:
         self._on_server_removed = on_server_removed
-        self.reads = ReadSequence()
+        self.reads = DatabaseReadOrder()
         self.environment: Environment | None = None  # None while the database cannot be reached
         self.last_known: Environment | None = None
         self.read_started_at = self.synced_at = self.reports_read_at = float("-inf")
@@ -32,7 +32,7 @@ class DatabaseView:
         self.ledger = Ledger()
         self.ledger_problem: str | None = None
         self.rollback = Rollback()
-        self._server_reads = ReadSequence()
+        self._server_reads = DatabaseReadOrder()
         self._clock_offset = timedelta(0)  # how far the database's clock is ahead of this host's
 
     def set_environment(self, environment: Environment, started: float, now: float) -> None:
@@ -45,19 +45,19 @@ class DatabaseView:
     def set_servers(self, read_number: int, snapshot: EnvironmentSnapshot, now: Instant) -> None:
         """Use the servers of a read, unless it has none, or a later read had them."""
         environment, _, servers, read_at = snapshot
-        if servers is None or not self._server_reads.accept(read_number):
+        if servers is None or not self._server_reads.accept_if_newest(read_number):
             return
         if read_at is not None:
             offset = datetime.fromtimestamp(read_at, UTC) - now.utc
-            self._clock_offset = offset if abs(offset) > CLOCK_TOLERANCE else timedelta(0)
-        self.listed = {server.name: self.to_local_time(server) for server in servers}
+            self._clock_offset = offset if abs(offset) > DATABASE_CLOCK_TOLERANCE else timedelta(0)
+        self.listed = {server.name: self.with_local_last_seen(server) for server in servers}
         self.roster, self.reports_read_at = environment.roster, now.monotonic
-        self.exclude_removed()
+        self.exclude_removed_servers()
 
-    def exclude_removed(self) -> None:
+    def exclude_removed_servers(self) -> None:
         """Leave out the servers whose removal is in the ledger."""
         suspects = {each.subject for each in self.ledger.records} & self.listed.keys()
-        removed = {name for name in suspects if self.ledger.has_removed(name, self.listed[name].enrolled_at)}
+        removed = {name for name in suspects if self.ledger.has_removed_server(name, self.listed[name].enrolled_at)}
         before, self.enrolled = self.enrolled, {name: server for name, server in self.listed.items() if name not in removed}
         if before.keys() - self.enrolled.keys():
             self._on_server_removed()
@@ -71,7 +71,7 @@ class DatabaseView:
     def set_rollback(self, rollback: Rollback) -> None:
         self.rollback = rollback
 
-    def to_local_time(self, server: ServerRecord) -> ServerRecord:
+    def with_local_last_seen(self, server: ServerRecord) -> ServerRecord:
         """Convert `last_seen` from the database's clock to this host's clock, with which callers compare it."""
         if server.last_seen is None or not self._clock_offset:
             return server

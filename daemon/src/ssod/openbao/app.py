@@ -14,28 +14,28 @@ from urllib.parse import parse_qsl, unquote
 
 import msgspec
 
-from ssod.api.app import App, AppContext, FastRoute, Handler, Request, Route
-from ssod.api.protocol import Peer, Send
-from ssod.api.request_body import Headers, require_uncompressed
-from ssod.api.response import JSON, Response, problem_document, problem_response
+from ssod.api.app import App, AppContext, FastRoute, Request, Route, RouteHandler
+from ssod.api.protocol import Peer, SendResponse
+from ssod.api.request_body import Headers, require_uncompressed_body
+from ssod.api.response import JSON_CONTENT_TYPE, Response, problem_document, problem_response
 from ssod.api.routing import RouteGroup
-from ssod.errors import Forbidden, NoSuchPath, NotFound, NotSupported, SsodError
+from ssod.errors import Forbidden, NoSuchPath, NotFound, OpenBaoFeatureNotSupported, SsodError
 from ssod.schemas.base import Problem
 
-DOCS_HINT = "see docs/guide/openbao-api.md"
+OPENBAO_DOCS_HINT = "see docs/guide/openbao-api.md"
 
 # If the address in a client's settings ends in a slash, the paths of its requests begin with two slashes.
-_OPENBAO_PATH = re.compile("/+v1/+(sys|auth|kv|transit|secret)/")
+_OPENBAO_PATH_PATTERN = re.compile("/+v1/+(sys|auth|kv|transit|secret)/")
 # Every client sends one of these headers if a token is set. The token can be any text. A page of another web site cannot send these
 # headers.
-CLIENT_HEADERS = frozenset({b"x-vault-request", b"x-vault-token"})
+OPENBAO_CLIENT_HEADERS = frozenset({b"x-vault-request", b"x-vault-token"})
 # For OpenBao, an escaped slash is a slash, and several slashes are one.
-_SLASHES = re.compile(b"(/|%2[Ff])+")
+_SLASH_RUN_PATTERN = re.compile(b"(/|%2[Ff])+")
 # No supported path has more parts, counting the empty one before its first slash.
-_MAX_SEGMENTS = 7
+_MAX_URL_PATH_SEGMENTS = 7
 
 # These statuses become 400, which clients read as an error in the request. After a 412, clients would repeat the request.
-_BAD_REQUEST = frozenset({409, 412, 415, 421, 422})
+_STATUSES_MAPPED_TO_400 = frozenset({409, 412, 415, 421, 422})
 
 
 class Refusal(Problem, kw_only=True):
@@ -50,39 +50,47 @@ class AbsentRefusal(msgspec.Struct):
     errors: list[str]
 
 
-def openbao_status(error: SsodError | type[SsodError]) -> int:
-    return 400 if error.status in _BAD_REQUEST else error.status
+def openbao_http_status(error: SsodError | type[SsodError]) -> int:
+    return 400 if error.status in _STATUSES_MAPPED_TO_400 else error.status
 
 
-def refusal_document(error: SsodError, tracking_id: str) -> Refusal:
-    document = msgspec.structs.asdict(problem_document(error, tracking_id)) | {"status": openbao_status(error)}
-    return Refusal(**document, errors=[_error_message(error)])
+def openbao_error_document(error: SsodError, tracking_id: str) -> Refusal:
+    document = msgspec.structs.asdict(problem_document(error, tracking_id)) | {"status": openbao_http_status(error)}
+    return Refusal(**document, errors=[_openbao_error_message(error)])
 
 
-def _error_message(error: SsodError) -> str:
+def _openbao_error_message(error: SsodError) -> str:
     return "; ".join(filter(None, [error.detail, *error.conditions, error.next_step]))
 
 
 def error_response(error: SsodError, tracking_id: str) -> Response:
-    document = AbsentRefusal([_error_message(error)]) if isinstance(error, NotFound) else refusal_document(error, tracking_id)
+    document = (
+        AbsentRefusal([_openbao_error_message(error)])
+        if isinstance(error, NotFound)
+        else openbao_error_document(error, tracking_id)
+    )
     content = msgspec.json.encode(document)
-    return problem_response(error, tracking_id)._replace(body=content, status=openbao_status(error), content_type=JSON)
+    return problem_response(error, tracking_id)._replace(
+        body=content, status=openbao_http_status(error), content_type=JSON_CONTENT_TYPE
+    )
 
 
-def check_headers(headers: list[tuple[bytes, bytes]]) -> None:
-    """Raises NotSupported if a header requests a feature that ssod does not have, and Forbidden for a page in a browser."""
+def reject_unsupported_headers(headers: list[tuple[bytes, bytes]]) -> None:
+    """Raises OpenBaoFeatureNotSupported if a header requests a feature that ssod does not have, and Forbidden for a page in a
+    browser.
+    """
     for name, value in headers:
         if name == b"origin":
             raise Forbidden("a web site may not use this API", next_step="use a program other than a browser")
         if name == b"x-vault-namespace" and value.strip(b"/ ") not in {b"", b"root"}:
-            raise NotSupported("there are no namespaces here", next_step="leave the namespace out")
+            raise OpenBaoFeatureNotSupported("there are no namespaces here", next_step="leave the namespace out")
         if name == b"x-vault-wrap-ttl" and value.strip(b" 0smh"):
-            raise NotSupported("answers cannot be wrapped", next_step="ask without a TTL for wrapping")
+            raise OpenBaoFeatureNotSupported("answers cannot be wrapped", next_step="ask without a TTL for wrapping")
 
 
-def _with_header_check(handler: Handler) -> Handler:
+def _with_openbao_header_check(handler: RouteHandler) -> RouteHandler:
     def handle(request: Request) -> Any:
-        check_headers(request.headers)
+        reject_unsupported_headers(request.headers)
         return handler(request)
 
     return handle
@@ -98,11 +106,11 @@ class OpenBaoRoutes(RouteGroup):
 class OpenBaoApp(App):
     """Accepts PUT as POST, and LIST as GET with `list=true`. Unknown query parameters are ignored."""
 
-    check_content_type = staticmethod(require_uncompressed)
+    check_content_type = staticmethod(require_uncompressed_body)
     error_response = staticmethod(error_response)
 
     def __init__(self, routes: list[Route], context: AppContext) -> None:
-        guarded = [route._replace(handler=_with_header_check(route.handler)) for route in routes]
+        guarded = [route._replace(handler=_with_openbao_header_check(route.handler)) for route in routes]
         super().__init__([*guarded, *(each._replace(method="PUT") for each in guarded if each.method == "POST")], context)
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
@@ -118,21 +126,23 @@ class OpenBaoApp(App):
         return response
 
     def _find_route(self, method: str, _path: str, raw_path: bytes) -> tuple[Route, tuple[str, ...]]:
-        raw_path = _SLASHES.sub(b"/", raw_path).rstrip(b"/")
+        raw_path = _SLASH_RUN_PATTERN.sub(b"/", raw_path).rstrip(b"/")
         return super()._find_route(method, unquote(raw_path.decode("latin-1")), raw_path)
 
     def _match_pattern(self, raw_path: bytes) -> tuple[dict[str, Route], tuple[str, ...]]:
         """The last name in a path may contain slashes."""
         parts = raw_path.split(b"/")
-        for length in range(min(len(parts), _MAX_SEGMENTS), 3, -1):
+        for length in range(min(len(parts), _MAX_URL_PATH_SEGMENTS), 3, -1):
             with suppress(NoSuchPath):
                 return super()._match_pattern(b"/".join([*parts[: length - 1], b"%2F".join(parts[length - 1 :])]))
         if parts[2:3] in ([b"kv"], [b"secret"]):
-            raise NotSupported(
+            raise OpenBaoFeatureNotSupported(
                 "the KV engine supports only `data` and `metadata` of version 2, and only the newest version of a secret",
-                next_step=f"if the client uses version 1 of the engine, let it use version 2; {DOCS_HINT}",
+                next_step=f"if the client uses version 1 of the engine, let it use version 2; {OPENBAO_DOCS_HINT}",
             )
-        raise NotSupported("ssod supports only a part of the OpenBao API, and not this path", next_step=DOCS_HINT)
+        raise OpenBaoFeatureNotSupported(
+            "ssod supports only a part of the OpenBao API, and not this path", next_step=OPENBAO_DOCS_HINT
+        )
 
     @staticmethod
     def _parse_query(text: bytes, route: Route) -> dict[str, str]:
@@ -149,11 +159,11 @@ class ApiDispatcher:
         self._openbao = openbao
 
     def _select_app(self, path: str, headers: Headers) -> App:
-        if _OPENBAO_PATH.match(path):
-            return self._native if self._native.has_path(path) else self._openbao
+        if _OPENBAO_PATH_PATTERN.match(path):
+            return self._native if self._native.has_exact_route(path) else self._openbao
         # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would think
         # that the secret does not exist, and continue without it.
-        is_other_engine = not self._native.has_prefix(path) and any(name in CLIENT_HEADERS for name, _ in headers)
+        is_other_engine = not self._native.has_route_prefix(path) and any(name in OPENBAO_CLIENT_HEADERS for name, _ in headers)
         return self._openbao if is_other_engine else self._native
 
     async def __call__(self, scope: dict[str, Any], receive: Any, send: Any) -> None:
@@ -162,7 +172,9 @@ class ApiDispatcher:
     def find_fast_route(self, method: bytes, url: bytes) -> FastRoute | None:
         return self._native.find_fast_route(method, url) or self._openbao.find_fast_route(method, url)
 
-    def handle_fast(self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: Send) -> bool:
+    def handle_fast(
+        self, fast_route: FastRoute, headers: list[tuple[bytes, bytes]], body: bytes, peer: Peer, send: SendResponse
+    ) -> bool:
         return fast_route.app.handle_fast(fast_route, headers, body, peer, send)
 
     def reject_request(self, peer: Peer, error: SsodError) -> bytes:

@@ -8,11 +8,11 @@ from ssod.api.loopback_listener import LoopbackApp
 from ssod.api.protocol import LoopbackPeer, Peer
 from ssod.api.request_body import Headers
 from ssod.errors import Forbidden, UnknownCaller
-from ssod.openbao.app import CLIENT_HEADERS, OpenBaoApp
+from ssod.openbao.app import OPENBAO_CLIENT_HEADERS, OpenBaoApp
 
 # Clients request these paths before they have a token.
-_PROBE_PATHS = frozenset({"/v1/sys/health", "/v1/sys/init", "/v1/sys/leader", "/v1/sys/seal-status"})
-_LOGIN_PATHS = frozenset({"/v1/auth/approle/login", "/v1/auth/cert/login"})
+_TOKENLESS_HEALTH_PATHS = frozenset({"/v1/sys/health", "/v1/sys/init", "/v1/sys/leader", "/v1/sys/seal-status"})
+_OPENBAO_LOGIN_PATHS = frozenset({"/v1/auth/approle/login", "/v1/auth/cert/login"})
 
 # Most proxies add one of these headers. Envoy, for example, adds only X-Forwarded-Proto.
 _PROXY_HEADERS = (b"x-forwarded-", b"forwarded", b"via", b"x-real-ip")
@@ -27,11 +27,11 @@ class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
     def check_origin(self, path: str, headers: Headers, peer: Peer) -> None:
         """Also raises Forbidden if a web site or a proxy may have sent the request, and UnknownCaller if its user is not known."""
         super().check_origin(path, headers, peer)
-        path = path.replace("//", "/")  # see _OPENBAO_PATH in app.py
-        if path in _PROBE_PATHS:
+        path = path.replace("//", "/")  # see _OPENBAO_PATH_PATTERN in app.py
+        if path in _TOKENLESS_HEALTH_PATHS:
             return
         names = {name for name, _ in headers}
-        if names.isdisjoint(CLIENT_HEADERS) and path not in _LOGIN_PATHS:
+        if names.isdisjoint(OPENBAO_CLIENT_HEADERS) and path not in _OPENBAO_LOGIN_PATHS:
             raise Forbidden(
                 "the request has neither X-Vault-Request nor X-Vault-Token, and so a web site may have sent it",
                 next_step="give the client any word as its token, such as `none`",

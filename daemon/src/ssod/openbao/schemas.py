@@ -6,16 +6,16 @@ from typing import Annotated, Generic, TypeVar
 
 import msgspec
 
-from ssod.api.requests import BATCH, FieldValue
+from ssod.api.requests import MAX_ITEMS_PER_BATCH, FieldValue
 from ssod.core import limits
 from ssod.schemas.base import Bytes
 
 T = TypeVar("T")
 # Like OpenBao, ssod accepts numbers and flags as text, because `bao write` sends only text. A member may be null.
-Count = Annotated[int, msgspec.Meta(ge=0)] | Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")]
+CasVersion = Annotated[int, msgspec.Meta(ge=0)] | Annotated[str, msgspec.Meta(pattern="^[0-9]{1,18}$")]
 # Line ends are allowed, because the command `base64` writes them.
 Base64 = Annotated[str, msgspec.Meta(extra_json_schema={"pattern": "^[A-Za-z0-9+/=\\r\\n]*$"})]
-Reference = Annotated[str, msgspec.Meta(max_length=limits.TEXT_CHARACTERS)]
+TransitItemReference = Annotated[str, msgspec.Meta(max_length=limits.MAX_FREE_TEXT_LENGTH)]
 
 
 class Answer(msgspec.Struct, Generic[T], kw_only=True):
@@ -80,7 +80,7 @@ class MetadataBody(msgspec.Struct):
 class Options(msgspec.Struct):
     """`cas` is the version that must exist; 0 means that none may exist."""
 
-    cas: Count | None = None
+    cas: CasVersion | None = None
 
 
 class SecretBody(msgspec.Struct):
@@ -195,10 +195,10 @@ class Leader(msgspec.Struct):
     leader_cluster_address: str = ""
 
 
-class Item(msgspec.Struct, kw_only=True):
+class TransitItemOptions(msgspec.Struct, kw_only=True):
     """Options that a client may send with a value. If an unsupported one is set, the request is refused."""
 
-    reference: Reference | None = None
+    reference: TransitItemReference | None = None
     context: str | None = None
     associated_data: str | None = None
     nonce: str | None = None
@@ -206,24 +206,24 @@ class Item(msgspec.Struct, kw_only=True):
     convergent_encryption: bool | str | None = None
 
 
-class PlainItem(Item, kw_only=True):
+class PlainItem(TransitItemOptions, kw_only=True):
     plaintext: Base64 | None = None
 
 
-class SealedItem(Item, kw_only=True):
+class SealedItem(TransitItemOptions, kw_only=True):
     ciphertext: str | None = None
 
 
 class TransitEncryptBody(PlainItem, kw_only=True):
     """Either a plaintext or a batch."""
 
-    batch_input: Annotated[list[PlainItem], msgspec.Meta(min_length=1, max_length=BATCH)] | None = None
+    batch_input: Annotated[list[PlainItem], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)] | None = None
 
 
 class TransitDecryptBody(SealedItem, kw_only=True):
     """Either a ciphertext or a batch."""
 
-    batch_input: Annotated[list[SealedItem], msgspec.Meta(min_length=1, max_length=BATCH)] | None = None
+    batch_input: Annotated[list[SealedItem], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)] | None = None
 
 
 class Result(msgspec.Struct, omit_defaults=True):

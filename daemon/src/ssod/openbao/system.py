@@ -11,95 +11,107 @@ import msgspec
 from ssod import __version__
 from ssod.api.app import Request
 from ssod.api.response import Response, json_response
-from ssod.api.route_spec import ANYBODY, QueryParameter
+from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
-from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, Malformed
-from ssod.node.context import Component, Context
+from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, MalformedRequest
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.openbao import schemas
 from ssod.openbao.app import OpenBaoRoutes
 from ssod.schemas.base import format_timestamp
 
 # Sent instead of a token, because the connection identifies the caller.
-TOKEN = "none-needed"  # noqa: S105
-TOKEN_SECONDS = 3600
+PLACEHOLDER_OPENBAO_TOKEN = "none-needed"  # noqa: S105
+OPENBAO_TOKEN_TTL_SECONDS = 3600
 
 # The statuses whose answer has a body.
-_CODE = "20[0-36-9]|2[1-9][0-9]|30[0-35-9]|3[1-9][0-9]|[45][0-9][0-9]"
-Code = Annotated[str, msgspec.Meta(pattern=f"^({_CODE})$")]
-ACTIVE_CODE = QueryParameter("activecode", Code, "The status when this server can decrypt, in place of 200.")
-SEALED_CODE = QueryParameter("sealedcode", Code, "The status when it cannot, in place of 503.")
+_STATUS_WITH_BODY_PATTERN = "20[0-36-9]|2[1-9][0-9]|30[0-35-9]|3[1-9][0-9]|[45][0-9][0-9]"
+HttpStatusWithBody = Annotated[str, msgspec.Meta(pattern=f"^({_STATUS_WITH_BODY_PATTERN})$")]
+HEALTH_ACTIVE_CODE_PARAMETER = QueryParameter(
+    "activecode", HttpStatusWithBody, "The status when this server can decrypt, in place of 200."
+)
+HEALTH_SEALED_CODE_PARAMETER = QueryParameter("sealedcode", HttpStatusWithBody, "The status when it cannot, in place of 503.")
 
 
-class OpenBaoSystemRoutes(Component, OpenBaoRoutes):
+class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
     """ssod has no tokens, and ignores what a client sends as one."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: ServiceContext) -> None:
         super().__init__(context)
         self._audit = context.audit
 
-    @route("GET", "/v1/sys/internal/ui/mounts/{path}", "Say which engine serves a path", ANYBODY, problems=(DatabaseUnavailable,))
-    async def mount(self, request: Request) -> schemas.Answer[schemas.Mount]:
+    @route(
+        "GET",
+        "/v1/sys/internal/ui/mounts/{path}",
+        "Say which engine serves a path",
+        OPEN_TO_ANYBODY,
+        problems=(DatabaseUnavailable,),
+    )
+    async def show_mount(self, request: Request) -> schemas.Answer[schemas.Mount]:
         """This must never answer 404, because clients would then use version 1 of the KV engine."""
         kind, _, rest = request.path[0].partition("/")
         name = rest.partition("/")[0]
         if kind == "secret":
-            return _mount_answer(request, "secret/", "kv")
+            return _engine_mount_answer(request, "secret/", "kv")
         if kind not in {"kv", "transit"} or not name:
             raise Forbidden(
                 f"there is no engine at {request.path[0]!r}", next_step="use secret, kv/APPLICATION or transit/APPLICATION"
             )
         try:
-            application = await self._authorizer.get_application(name)
+            application = await self._authorizer.load_application(name)
         except ApplicationNotFound as absent:
             raise Forbidden(absent.detail, next_step=absent.next_step) from None
         self._authorizer.authorize(
             request.call, "encrypt" if kind == "transit" else "list configuration", application, audit="never"
         )
-        return _mount_answer(request, f"{kind}/{name}/", kind)
+        return _engine_mount_answer(request, f"{kind}/{name}/", kind)
 
-    @route("GET", "/v1/auth/token/lookup-self", "Say who the caller is", ANYBODY)
-    @route("POST", "/v1/auth/token/lookup-self", "Say who the caller is", ANYBODY)
+    @route("GET", "/v1/auth/token/lookup-self", "Say who the caller is", OPEN_TO_ANYBODY)
+    @route("POST", "/v1/auth/token/lookup-self", "Say who the caller is", OPEN_TO_ANYBODY)
     def look_up_token(self, request: Request) -> schemas.Answer[schemas.Token]:
         now, caller = self._node.clock.now().utc, request.call.caller
         token = schemas.Token(
-            id=TOKEN,
+            id=PLACEHOLDER_OPENBAO_TOKEN,
             display_name=caller.name,
             path="auth/cert/login",
             creation_time=int(now.timestamp()),
             issue_time=format_timestamp(now),
-            expire_time=format_timestamp(now + timedelta(seconds=TOKEN_SECONDS)),
-            ttl=TOKEN_SECONDS,
-            creation_ttl=TOKEN_SECONDS,
+            expire_time=format_timestamp(now + timedelta(seconds=OPENBAO_TOKEN_TTL_SECONDS)),
+            ttl=OPENBAO_TOKEN_TTL_SECONDS,
+            creation_ttl=OPENBAO_TOKEN_TTL_SECONDS,
         )
         return schemas.Answer(request_id=request.call.tracking_id, data=token)
 
-    @route("POST", "/v1/auth/token/renew-self", "Do nothing: there is no token to renew", ANYBODY)
+    @route("POST", "/v1/auth/token/renew-self", "Do nothing: there is no token to renew", OPEN_TO_ANYBODY)
     def renew_token(self, request: Request) -> schemas.LoggedIn:
         return self.log_in(request)
 
-    @route("POST", "/v1/auth/token/revoke-self", "Do nothing: there is no token", ANYBODY)
+    @route("POST", "/v1/auth/token/revoke-self", "Do nothing: there is no token", OPEN_TO_ANYBODY)
     def revoke_token(self, _request: Request) -> None:
         pass
 
     # Many programs can log in only with an AppRole. Its ids are ignored, like a token.
-    @route("POST", "/v1/auth/cert/login", "Say who the caller is by its connection", ANYBODY)
-    @route("POST", "/v1/auth/approle/login", "Say who the caller is by its connection", ANYBODY)
+    @route("POST", "/v1/auth/cert/login", "Say who the caller is by its connection", OPEN_TO_ANYBODY)
+    @route("POST", "/v1/auth/approle/login", "Say who the caller is by its connection", OPEN_TO_ANYBODY)
     def log_in(self, request: Request) -> schemas.LoggedIn:
         name = request.call.caller.name
-        auth = schemas.Auth(client_token=TOKEN, lease_duration=TOKEN_SECONDS, metadata={"cert_name": name, "common_name": name})
+        auth = schemas.Auth(
+            client_token=PLACEHOLDER_OPENBAO_TOKEN,
+            lease_duration=OPENBAO_TOKEN_TTL_SECONDS,
+            metadata={"cert_name": name, "common_name": name},
+        )
         return schemas.LoggedIn(request_id=request.call.tracking_id, auth=auth)
 
     @route(
         "GET",
         "/v1/sys/health",
         "Whether this server can decrypt",
-        ANYBODY,
+        OPEN_TO_ANYBODY,
         answer=schemas.SealHealth,
-        query=(ACTIVE_CODE, SEALED_CODE),
+        query=(HEALTH_ACTIVE_CODE_PARAMETER, HEALTH_SEALED_CODE_PARAMETER),
         other_answers={503: schemas.SealHealth},
     )
     async def health(self, request: Request) -> Response:
-        await self._audit.check()
+        await self._audit.check_writable()
         sealed = not self._node.health.can_decrypt
         health = schemas.SealHealth(
             initialized=self._is_initialized,
@@ -107,19 +119,21 @@ class OpenBaoSystemRoutes(Component, OpenBaoRoutes):
             server_time_utc=int(self._node.clock.now().utc.timestamp()),
             version=__version__,
         )
-        status = _requested_status(request, "sealedcode", 503) if sealed else _requested_status(request, "activecode", 200)
+        status = (
+            _requested_http_status(request, "sealedcode", 503) if sealed else _requested_http_status(request, "activecode", 200)
+        )
         return json_response(health)._replace(status=status)
 
-    @route("GET", "/v1/sys/init", "Whether there is a master secret", ANYBODY)
+    @route("GET", "/v1/sys/init", "Whether there is a master secret", OPEN_TO_ANYBODY)
     def init_status(self, _request: Request) -> schemas.Initialized:
         return schemas.Initialized(self._is_initialized)
 
-    @route("GET", "/v1/sys/seal-status", "Whether this server can decrypt", ANYBODY)
+    @route("GET", "/v1/sys/seal-status", "Whether this server can decrypt", OPEN_TO_ANYBODY)
     async def seal_status(self, _request: Request) -> schemas.SealStatus:
-        await self._audit.check()
+        await self._audit.check_writable()
         return schemas.SealStatus(initialized=self._is_initialized, sealed=not self._node.health.can_decrypt, version=__version__)
 
-    @route("GET", "/v1/sys/leader", "No server leads the others", ANYBODY)
+    @route("GET", "/v1/sys/leader", "No server leads the others", OPEN_TO_ANYBODY)
     def leader(self, _request: Request) -> schemas.Leader:
         return schemas.Leader()
 
@@ -130,14 +144,14 @@ class OpenBaoSystemRoutes(Component, OpenBaoRoutes):
         return self._node.keyring is not None or environment is None or environment.current_key_id is not None
 
 
-def _mount_answer(request: Request, path: str, kind: str) -> schemas.Answer[schemas.Mount]:
+def _engine_mount_answer(request: Request, path: str, kind: str) -> schemas.Answer[schemas.Mount]:
     mount = schemas.Mount(path, kind, schemas.MountOptions() if kind == "kv" else None)
     return schemas.Answer(request_id=request.call.tracking_id, data=mount)
 
 
-def _requested_status(request: Request, name: str, default: int) -> int:
+def _requested_http_status(request: Request, name: str, default: int) -> int:
     """The HTTP status that the caller wants, from the query parameter `name`. Without this parameter, `default`."""
     text = request.query.get(name, str(default))
-    if re.fullmatch(_CODE, text) is None:
-        raise Malformed(f"{name} must be an HTTP status that allows a body")
+    if re.fullmatch(_STATUS_WITH_BODY_PATTERN, text) is None:
+        raise MalformedRequest(f"{name} must be an HTTP status that allows a body")
     return int(text)

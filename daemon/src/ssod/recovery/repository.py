@@ -14,27 +14,27 @@ from ssod.db.environment import read_environment
 from ssod.db.records import Environment
 from ssod.db.revocations import revoke_certificates
 from ssod.errors import RestoreRefused
-from ssod.rotation.repository import VALUE_TABLES, Kind, StoredValue, ValuePlace
+from ssod.rotation.repository import ENCRYPTED_VALUE_TABLES, StoredCiphertext, ValueOwnerKind, ValuePlace
 
 # The epoch counts the changes of the master. After a restore, it must be higher than all earlier epochs. The dump does not show how
 # often the master has changed after the dump, but it was certainly less than a million times. So raise the epoch by a million.
 # After about two thousand restores, the epoch would be too large for its column (docs/internals/adr/0008).
-EPOCH_GAP = 1_000_000
+EPOCH_INCREASE_AFTER_RESTORE = 1_000_000
 MAX_EPOCH = 2**31 - 1
 
 # A function that encrypts a value again for its new place. A value can be decrypted only in the place for which it was encrypted.
-Reseal = Callable[[ValuePlace, ValuePlace, bytes], bytes]
+ReEncryptForNewPlace = Callable[[ValuePlace, ValuePlace, bytes], bytes]
 
 
-class ValueGroup(NamedTuple):
-    kind: Kind
+class ValueCountByAppAndKey(NamedTuple):
+    kind: ValueOwnerKind
     application: str
     key_id: bytes
     values: int
 
 
-class TakeOverResult(NamedTuple):
-    """The result of `take_over`. `moved` is the number of mappings whose principal has a new name."""
+class RestoredDatabaseTakeover(NamedTuple):
+    """The result of `reset_for_new_servers`. `moved` is the number of mappings whose principal has a new name."""
 
     epoch: int
     removed_servers: list[str]
@@ -42,26 +42,26 @@ class TakeOverResult(NamedTuple):
 
 
 class RecoveryRepository(Repository):
-    def read(self) -> Environment:
+    def read_environment(self) -> Environment:
         with self._database.read_only_connection() as connection:
             return read_environment(connection)
 
-    def applications(self) -> list[str]:
+    def list_application_names(self) -> list[str]:
         with self._database.read_only_connection() as connection:
             return sorted(connection.execute(select(t.application.c.name)).scalars())
 
-    def value_groups(self) -> list[ValueGroup]:
-        result: list[ValueGroup] = []
+    def count_values_by_app_and_key(self) -> list[ValueCountByAppAndKey]:
+        result: list[ValueCountByAppAndKey] = []
         with self._database.read_only_connection() as connection:
-            for kind, (table, _) in VALUE_TABLES.items():
+            for kind, (table, _) in ENCRYPTED_VALUE_TABLES.items():
                 columns = (table.c.application, table.c.key_id)
                 statement = select(*columns, func.count()).group_by(*columns).order_by(*columns)
-                result += [ValueGroup(kind, *row) for row in connection.execute(statement)]
+                result += [ValueCountByAppAndKey(kind, *row) for row in connection.execute(statement)]
         return result
 
-    def sample(self, group: ValueGroup, limit: int) -> list[StoredValue]:
+    def sample_values(self, group: ValueCountByAppAndKey, limit: int) -> list[StoredCiphertext]:
         """Up to `limit` values of a group. They are chosen at random, so that each restore test checks other values."""
-        table, owner = VALUE_TABLES[group.kind]
+        table, owner = ENCRYPTED_VALUE_TABLES[group.kind]
         statement = (
             select(table.c.application, table.c[owner], table.c.field, table.c.envelope)
             .where(table.c.application == group.application, table.c.key_id == group.key_id)
@@ -69,9 +69,9 @@ class RecoveryRepository(Repository):
             .limit(limit)
         )
         with self._database.read_only_connection() as connection:
-            return [StoredValue(ValuePlace(group.kind, *row[:3]), row[3]) for row in connection.execute(statement)]
+            return [StoredCiphertext(ValuePlace(group.kind, *row[:3]), row[3]) for row in connection.execute(statement)]
 
-    def principals(self) -> list[str]:
+    def list_principals(self) -> list[str]:
         """All principals that have a role, and all groups that have a mapping. Leaves out users that only have a mapping, because
         there may be many.
         """
@@ -83,7 +83,9 @@ class RecoveryRepository(Repository):
             result.update(connection.execute(groups).scalars())
         return sorted(result)
 
-    def take_over(self, known_epoch: int, renamed: Mapping[str, str], reseal: Reseal, now: datetime) -> TakeOverResult:
+    def reset_for_new_servers(
+        self, known_epoch: int, renamed: Mapping[str, str], reseal: ReEncryptForNewPlace, now: datetime
+    ) -> RestoredDatabaseTakeover:
         """Remove the master and all servers, revoke the certificates of the old servers, and give principals their new names.
 
         The new epoch is much higher than `known_epoch` and the epoch of the database. This runs in one transaction. Raises
@@ -91,7 +93,7 @@ class RecoveryRepository(Repository):
         """
         with self._database.transaction() as connection:
             environment = read_environment(connection, lock=True)
-            epoch = max(environment.epoch, known_epoch) + EPOCH_GAP
+            epoch = max(environment.epoch, known_epoch) + EPOCH_INCREASE_AFTER_RESTORE
             if epoch > MAX_EPOCH:
                 raise RestoreRefused("the epoch cannot be raised any further")
             servers = sorted(connection.execute(select(t.server.c.name)).scalars())
@@ -99,12 +101,14 @@ class RecoveryRepository(Repository):
                 revoke_certificates(connection, server, now)
             connection.execute(delete(t.server))
             connection.execute(update(t.environment).values(master=None, epoch=epoch, confirmed_at=None, confirmed_epoch=None))
-            _rename_members(connection, renamed)
-            _rename_in_applications(connection, renamed)
-            return TakeOverResult(epoch, servers, _move_mappings(connection, renamed, environment.current_key_id, reseal))
+            _rename_role_members(connection, renamed)
+            _rename_application_principals(connection, renamed)
+            return RestoredDatabaseTakeover(
+                epoch, servers, _rename_mapping_principals(connection, renamed, environment.current_key_id, reseal)
+            )
 
 
-def _rename_members(connection: Connection, renamed: Mapping[str, str]) -> None:
+def _rename_role_members(connection: Connection, renamed: Mapping[str, str]) -> None:
     before = connection.execute(select(t.role_member)).all()
     after = sorted({(row.role, renamed.get(row.principal, row.principal)) for row in before})
     connection.execute(delete(t.role_member))
@@ -112,7 +116,7 @@ def _rename_members(connection: Connection, renamed: Mapping[str, str]) -> None:
         connection.execute(insert(t.role_member), [{"role": role, "principal": principal} for role, principal in after])
 
 
-def _rename_in_applications(connection: Connection, renamed: Mapping[str, str]) -> None:
+def _rename_application_principals(connection: Connection, renamed: Mapping[str, str]) -> None:
     def named_anew(principals: Sequence[str]) -> list[str]:
         return list(dict.fromkeys(renamed.get(principal, principal) for principal in principals))
 
@@ -126,7 +130,9 @@ def _rename_in_applications(connection: Connection, renamed: Mapping[str, str]) 
             )
 
 
-def _move_mappings(connection: Connection, renamed: Mapping[str, str], key_id: bytes | None, reseal: Reseal) -> int:
+def _rename_mapping_principals(
+    connection: Connection, renamed: Mapping[str, str], key_id: bytes | None, reseal: ReEncryptForNewPlace
+) -> int:
     """Give the principals their new names. A value can be decrypted only for its principal's name, so encrypt it again."""
     m, v = t.mapping, t.mapping_value
     mappings = [row._asdict() for row in connection.execute(select(m).where(m.c.principal.in_(list(renamed))))]
@@ -137,20 +143,22 @@ def _move_mappings(connection: Connection, renamed: Mapping[str, str], key_id: b
     connection.execute(delete(v).where(v.c.principal.in_(list(renamed))))
     connection.execute(delete(m).where(m.c.principal.in_(list(renamed))))
     moved = [row | {"principal": renamed[row["principal"]]} for row in mappings]
-    _reject_name_collisions(connection, moved)
+    _reject_principal_collisions(connection, moved)
     connection.execute(insert(m), moved)
     if values:
-        connection.execute(insert(v), [_moved_value(row, renamed, key_id, reseal) for row in values])
+        connection.execute(insert(v), [_re_encrypt_for_new_principal(row, renamed, key_id, reseal) for row in values])
     return len(moved)
 
 
-def _moved_value(row: dict[str, Any], renamed: Mapping[str, str], key_id: bytes | None, reseal: Reseal) -> dict[str, Any]:
+def _re_encrypt_for_new_principal(
+    row: dict[str, Any], renamed: Mapping[str, str], key_id: bytes | None, reseal: ReEncryptForNewPlace
+) -> dict[str, Any]:
     before = ValuePlace("mapping", row["application"], row["principal"], row["field"])
     after = before._replace(owner=renamed[row["principal"]])
     return row | {"principal": after.owner, "key_id": key_id, "envelope": reseal(before, after, row["envelope"])}
 
 
-def _reject_name_collisions(connection: Connection, moved: Sequence[dict[str, Any]]) -> None:
+def _reject_principal_collisions(connection: Connection, moved: Sequence[dict[str, Any]]) -> None:
     keys = [(row["application"], row["principal"]) for row in moved]
     rows = connection.execute(select(t.mapping.c.application, t.mapping.c.principal)).all() if keys else []
     existing = {(row.application, row.principal) for row in rows if row.principal in {key[1] for key in keys}}

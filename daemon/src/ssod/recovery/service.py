@@ -8,34 +8,44 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from ssod.core.access import check_principal, reject_joined_principals
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.db.records import Environment
-from ssod.errors import BackupDamaged, BackupOfAnotherEnvironment, BackupTooOld, InvalidValue, NoSecret, Rejected, RestoreRefused
-from ssod.node.keyring_store import reconcile_keyring
-from ssod.recovery.repository import RecoveryRepository, TakeOverResult
-from ssod.rotation.batch import envelope_place
+from ssod.errors import (
+    BackupDamaged,
+    BackupOfAnotherEnvironment,
+    BackupTooOld,
+    InvalidValue,
+    NoMasterSecret,
+    Rejected,
+    RestoreRefused,
+)
+from ssod.node.keyring_store import with_database_current_key
+from ssod.recovery.repository import RecoveryRepository, RestoredDatabaseTakeover
+from ssod.rotation.batch import to_envelope_place
 from ssod.rotation.repository import ValuePlace
-from ssod.schemas.recovery import ApplicationReport, VerificationReport
+from ssod.schemas.recovery import ApplicationDecryptionReport, VerificationReport
 
-MAX_DAMAGED_LISTED = 20
+MAX_DAMAGED_VALUES_LISTED = 20
 
 
-def verify_pair(repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int) -> VerificationReport:
+def verify_dump_against_backup(
+    repository: RecoveryRepository, revision: str, servers: int, keyring: Keyring, sample: int
+) -> VerificationReport:
     """Decrypt every canary (a known text for each master secret). Also decrypt up to `sample` values of each application for each
     master secret.
 
-    Raises BackupDamaged if a value cannot be decrypted. Raises NoSecret, BackupOfAnotherEnvironment or BackupTooOld if the database
-    and the backup do not belong together.
+    Raises BackupDamaged if a value cannot be decrypted. Raises NoMasterSecret, BackupOfAnotherEnvironment or BackupTooOld if the
+    database and the backup do not belong together.
     """
-    environment = repository.read()
-    groups = repository.value_groups()
-    matching = _matching_keyring(environment, keyring, {group.key_id for group in groups})
+    environment = repository.read_environment()
+    groups = repository.count_values_by_app_and_key()
+    matching = _fit_keyring_to_database(environment, keyring, {group.key_id for group in groups})
     opened: dict[str, int] = {}
     damaged: list[ValuePlace] = []
     for group in groups:
-        for value in repository.sample(group, sample):
+        for value in repository.sample_values(group, sample):
             try:
-                matching.open(envelope_place(value.place), value.envelope)
+                matching.decrypt(to_envelope_place(value.place), value.envelope)
             except Rejected:
                 damaged.append(value.place)
             else:
@@ -44,9 +54,9 @@ def verify_pair(repository: RecoveryRepository, revision: str, servers: int, key
         raise BackupDamaged(
             f"the database holds values that do not open under the key that they name: {len(damaged)} of the sample",
             next_step="take another dump of the database; ssod names such values when it is asked for them",
-            conditions=["/".join(place) for place in damaged[:MAX_DAMAGED_LISTED]],
+            conditions=["/".join(place) for place in damaged[:MAX_DAMAGED_VALUES_LISTED]],
         )
-    counts: dict[str, int] = dict.fromkeys(repository.applications(), 0)
+    counts: dict[str, int] = dict.fromkeys(repository.list_application_names(), 0)
     for group in groups:
         counts[group.application] = counts.get(group.application, 0) + group.values
     return VerificationReport(
@@ -59,16 +69,16 @@ def verify_pair(repository: RecoveryRepository, revision: str, servers: int, key
         len(environment.keys),
         sum(counts.values()),
         sum(opened.values()),
-        [ApplicationReport(name, count, opened.get(name, 0)) for name, count in sorted(counts.items())],
+        [ApplicationDecryptionReport(name, count, opened.get(name, 0)) for name, count in sorted(counts.items())],
         servers,
-        repository.principals(),
+        repository.list_principals(),
     )
 
 
-def _matching_keyring(environment: Environment, keyring: Keyring, used_key_ids: set[bytes]) -> Keyring:
+def _fit_keyring_to_database(environment: Environment, keyring: Keyring, used_key_ids: set[bytes]) -> Keyring:
     """Return the keyring, with the database's current secret as its current one. Raises BackupTooOld if a secret is missing."""
     if environment.current_key_id is None:
-        raise NoSecret("the database belongs to an environment without a master secret", next_step="take another dump")
+        raise NoMasterSecret("the database belongs to an environment without a master secret", next_step="take another dump")
     if keyring.environment != environment.id:
         raise BackupOfAnotherEnvironment(
             f"the two do not belong together: the backup is of environment {keyring.environment}, the database of {environment.id}",
@@ -78,7 +88,7 @@ def _matching_keyring(environment: Environment, keyring: Keyring, used_key_ids: 
         f"values are sealed under key id {key.hex()}, which is not in the backup"
         for key in sorted(used_key_ids - keyring.keys.keys())
     ]
-    matching = reconcile_keyring(keyring, environment)
+    matching = with_database_current_key(keyring, environment)
     failed = missing + keyring.failed_canaries(environment.canaries)
     if failed or matching.current.id != environment.current_key_id:
         raise BackupTooOld(
@@ -89,10 +99,12 @@ def _matching_keyring(environment: Environment, keyring: Keyring, used_key_ids: 
     return matching
 
 
-def take_over(
-    repository: RecoveryRepository, keyring: Keyring, renamed: Mapping[str, str], random: RandomBytes, now: datetime
-) -> TakeOverResult:
-    """Prepare the database for use by other servers. Raises InvalidValue, RestoreRefused, and the errors of `verify_pair`."""
+def take_over_restored_database(
+    repository: RecoveryRepository, keyring: Keyring, renamed: Mapping[str, str], random: RandomBytesSource, now: datetime
+) -> RestoredDatabaseTakeover:
+    """Prepare the database for use by other servers. Raises InvalidValue, RestoreRefused, and the errors of
+    `verify_dump_against_backup`.
+    """
     reject_joined_principals(renamed.values())
     for before, after in renamed.items():
         check_principal(before)
@@ -101,16 +113,16 @@ def take_over(
                 f"{before} cannot become {after}",
                 next_step="keep the kind of the principal: rename a group to a group, a user to a user",
             )
-    environment = repository.read()
-    matching = _matching_keyring(environment, keyring, {group.key_id for group in repository.value_groups()})
+    environment = repository.read_environment()
+    matching = _fit_keyring_to_database(environment, keyring, {group.key_id for group in repository.count_values_by_app_and_key()})
 
     def reseal(before: ValuePlace, after: ValuePlace, envelope: bytes) -> bytes:
         try:
-            return matching.seal(envelope_place(after), matching.open(envelope_place(before), envelope), random)
+            return matching.encrypt(to_envelope_place(after), matching.decrypt(to_envelope_place(before), envelope), random)
         except Rejected:
             raise RestoreRefused(
                 f"the value {'/'.join(before)} does not open, and cannot be sealed for {after.owner}",
                 next_step="do not rename this principal",
             ) from None
 
-    return repository.take_over(keyring.epoch, renamed, reseal, now)
+    return repository.reset_for_new_servers(keyring.epoch, renamed, reseal, now)

@@ -16,14 +16,14 @@ from typing import Literal
 import msgspec
 
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.schema_version import find_incompatibility
+from ssod.db.schema_version import find_schema_incompatibility
 from ssod.errors import SsodError
 from ssod.recovery.repository import RecoveryRepository
-from ssod.recovery.service import take_over, verify_pair
-from ssod.schemas.recovery import ErrorDetails, RecoveryResponse, TakeOverReport
-from ssod.secret.backup import BackupKey, decrypt_backup
+from ssod.recovery.service import take_over_restored_database, verify_dump_against_backup
+from ssod.schemas.recovery import RecoveryErrorDetails, RecoveryResponse, TakeOverReport
+from ssod.secret.backup import BackupDecryptionKey, decrypt_backup
 
 
 class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -34,27 +34,31 @@ class RecoveryRequest(msgspec.Struct, forbid_unknown_fields=True):
     act: Literal["prove", "take over"]
     url: str
     backup: bytes
-    opener: BackupKey
+    opener: BackupDecryptionKey
     sample: int = 0
     renamed: dict[str, str] = {}
 
 
-def _handle(request: RecoveryRequest) -> RecoveryResponse:
+def _handle_recovery_request(request: RecoveryRequest) -> RecoveryResponse:
     keyring = asyncio.run(decrypt_backup(request.backup, request.opener))
-    database = Database(connect(request.url, no_timeouts=True, restored=True))
+    database = Database(create_database_engine(request.url, no_timeouts=True, restored=True))
     try:
         version = database.read_schema_version()
-        error = find_incompatibility(version)
+        error = find_schema_incompatibility(version)
         if error is not None:
             migrate_hint = "bring the restored copy to this version: ssoctl database migrate --database URL"
             return RecoveryResponse(
-                refusal=ErrorDetails(error.problem, error.detail, migrate_hint if version.is_behind else error.next_step, ())
+                refusal=RecoveryErrorDetails(
+                    error.problem, error.detail, migrate_hint if version.is_behind else error.next_step, ()
+                )
             )
         repository = RecoveryRepository(database)
         if request.act == "prove":
             servers = len(EnvironmentRepository(database).read_snapshot().servers or ())
-            return RecoveryResponse(proof=verify_pair(repository, version.revision or "", servers, keyring, request.sample))
-        result = take_over(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
+            return RecoveryResponse(
+                proof=verify_dump_against_backup(repository, version.revision or "", servers, keyring, request.sample)
+            )
+        result = take_over_restored_database(repository, keyring, request.renamed, os.urandom, datetime.now(UTC))
         return RecoveryResponse(taken=TakeOverReport(keyring.environment, result.epoch, result.removed_servers, result.moved))
     finally:
         database.dispose()
@@ -63,9 +67,9 @@ def _handle(request: RecoveryRequest) -> RecoveryResponse:
 def main() -> None:
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=RecoveryRequest)
     try:
-        response = _handle(request)
+        response = _handle_recovery_request(request)
     except SsodError as error:
-        response = RecoveryResponse(refusal=ErrorDetails(error.problem, error.detail, error.next_step, error.conditions))
+        response = RecoveryResponse(refusal=RecoveryErrorDetails(error.problem, error.detail, error.next_step, error.conditions))
     sys.stdout.buffer.write(msgspec.json.encode(response))
     sys.stdout.buffer.flush()
     # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.

@@ -7,14 +7,14 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ssod.applications.configs import config_place
-from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.errors import Rejected
 from ssod.mappings.service import credential_place
 from ssod.rotation.repository import RotationRepository, ValuePlace
 
 
-class BatchResult(NamedTuple):
+class ReEncryptionBatchResult(NamedTuple):
     """The result of a batch. `re_encrypted` is the number of values that were re-encrypted. The next batch begins after the place
     `last`, which is None if there is no next batch.
 
@@ -26,27 +26,27 @@ class BatchResult(NamedTuple):
     damaged: list[ValuePlace]
 
 
-def envelope_place(value: ValuePlace) -> Place:
+def to_envelope_place(value: ValuePlace) -> CiphertextPlace:
     place = config_place if value.kind == "config" else credential_place
     return place(value.application, value.owner, value.field)
 
 
 class BatchReEncryptor:
-    def __init__(self, repository: RotationRepository, random: RandomBytes) -> None:
+    def __init__(self, repository: RotationRepository, random: RandomBytesSource) -> None:
         self._repository = repository
         self._random = random
 
-    def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> BatchResult:
+    def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> ReEncryptionBatchResult:
         """Re-encrypt up to `limit` values, beginning after the place `after`. `server` is the master of `epoch`. Blocks.
         Raises StaleEpoch, VersionConflict.
         """
-        values = self._repository.read_outdated(keyring.current.id, after, limit)
+        values = self._repository.read_values_to_re_encrypt(keyring.current.id, after, limit)
         re_encrypted, damaged = [], []
         for value in values:
-            place = envelope_place(value.place)
+            place = to_envelope_place(value.place)
             try:
-                re_encrypted.append((value, keyring.seal(place, keyring.open(place, value.envelope), self._random)))
+                re_encrypted.append((value, keyring.encrypt(place, keyring.decrypt(place, value.envelope), self._random)))
             except Rejected:
                 damaged.append(value.place)
-        count = self._repository.replace(server, epoch, keyring.current.id, re_encrypted)
-        return BatchResult(count, values[-1].place if len(values) == limit else None, damaged)
+        count = self._repository.store_re_encrypted(server, epoch, keyring.current.id, re_encrypted)
+        return ReEncryptionBatchResult(count, values[-1].place if len(values) == limit else None, damaged)

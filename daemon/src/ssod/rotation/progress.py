@@ -5,17 +5,17 @@ from __future__ import annotations
 from typing import Literal, get_args
 
 from ssod.core.ha.state import Mastership
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rotation.repository import RotationRepository
 
-Phase = Literal["idle", "prepared", "backed_up", "re_encrypting"]
-PHASES: tuple[Phase, ...] = get_args(Phase)
+RotationPhase = Literal["idle", "prepared", "backed_up", "re_encrypting"]
+ROTATION_PHASES: tuple[RotationPhase, ...] = get_args(RotationPhase)
 
 
-class ReEncryptionCounter(Component):
+class ReEncryptionCounter(ServiceBase):
     """`re_encrypted` values were re-encrypted by this process. `damaged` values could not be decrypted the last time."""
 
-    def __init__(self, context: Context, repository: RotationRepository) -> None:
+    def __init__(self, context: ServiceContext, repository: RotationRepository) -> None:
         super().__init__(context)
         self._repository = repository
         self.re_encrypted = 0
@@ -37,7 +37,7 @@ class ReEncryptionCounter(Component):
         return self._last_count[1]
 
     @property
-    def phase(self) -> Phase | None:
+    def phase(self) -> RotationPhase | None:
         environment = self._node.view.environment
         if environment is None or self._current_key_id is None:
             return None
@@ -46,7 +46,7 @@ class ReEncryptionCounter(Component):
         return "re_encrypting" if self.remaining else "idle"
 
     @property
-    def needs_count(self) -> bool:
+    def needs_recount(self) -> bool:
         """Whether this server is the master, but does not yet know how many values are under retired secrets."""
         return self._current_key_id is not None and self.remaining is None
 
@@ -56,7 +56,7 @@ class ReEncryptionCounter(Component):
         if current is None or environment is None:
             return
         retired = [key.key_id for key in environment.keys if key.key_id != current]
-        self.set_remaining(current, await self._executor(self._repository.count_values, retired), before)
+        self.set_remaining(current, await self._executor(self._repository.count_values_under_keys, retired), before)
 
     def set_remaining(self, current: bytes, remaining: int, re_encrypted_before: int) -> None:
         """Remember the number that the database has counted, unless a batch was re-encrypted in the meantime."""

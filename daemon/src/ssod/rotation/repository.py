@@ -13,18 +13,21 @@ from sqlalchemy import Connection, Table, bindparam, delete, func, insert, selec
 
 from ssod.core.ha.ledger import LedgerRecord
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce
+from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
-from ssod.db.environment import check_epoch, master_transaction, read_environment, save_backup
-from ssod.db.ledger import put_records
-from ssod.db.records import KeyRecord
+from ssod.db.environment import master_transaction, read_environment, require_master_of_epoch, save_backup_record
+from ssod.db.ledger import put_ledger_records
+from ssod.db.records import MasterKeyRecord
 from ssod.errors import VersionConflict
 
-Kind = Literal["config", "mapping"]
+ValueOwnerKind = Literal["config", "mapping"]
 
 # The tables with encrypted values, in the order in which they are re-encrypted. With each table is the column that contains the
 # name of the configuration or principal.
-VALUE_TABLES: dict[Kind, tuple[Table, str]] = {"config": (t.config_value, "name"), "mapping": (t.mapping_value, "principal")}
+ENCRYPTED_VALUE_TABLES: dict[ValueOwnerKind, tuple[Table, str]] = {
+    "config": (t.config_value, "name"),
+    "mapping": (t.mapping_value, "principal"),
+}
 
 
 class ValuePlace(NamedTuple):
@@ -32,28 +35,28 @@ class ValuePlace(NamedTuple):
     their places.
     """
 
-    kind: Kind
+    kind: ValueOwnerKind
     application: str
     owner: str
     field: str
 
 
-class StoredValue(NamedTuple):
+class StoredCiphertext(NamedTuple):
     place: ValuePlace
     envelope: bytes
 
 
-ReEncrypted = tuple[StoredValue, bytes]
+ReEncryptedValue = tuple[StoredCiphertext, bytes]
 
 
 class RotationRepository(Repository):
-    def prepare(self, server: str, epoch: int, key: KeyRecord) -> None:
+    def set_next_secret(self, server: str, epoch: int, key: MasterKeyRecord) -> None:
         """Make `key` the next secret. If there is one already, replace it. Raises StaleEpoch."""
         with master_transaction(self._database, server, epoch) as (connection, _):
             connection.execute(delete(t.next_key))
             connection.execute(insert(t.next_key).values(one=1, key_id=key.key_id, canary=key.canary, created_at=key.created_at))
 
-    def switch(self, server: str, epoch: int, current: bytes, next_key_id: bytes, now: datetime) -> None:
+    def switch_to_next_secret(self, server: str, epoch: int, current: bytes, next_key_id: bytes, now: datetime) -> None:
         """Make the next secret, `next_key_id`, the current one instead of `current`. The database must still name these two as the
         current and the next secret, and the next one must have a verified backup.
 
@@ -68,82 +71,86 @@ class RotationRepository(Repository):
             connection.execute(insert(t.master_key).values(key_id=key.key_id, canary=key.canary, created_at=key.created_at))
             connection.execute(update(t.master_key).where(t.master_key.c.key_id == current).values(retired_at=now))
             connection.execute(update(t.environment).values(current_key_id=next_key_id))
-            save_backup(connection, key.backup)
+            save_backup_record(connection, key.backup)
             connection.execute(delete(t.next_key))
 
-    def count_by_key(self) -> dict[bytes, int]:
+    def count_values_by_key_id(self) -> dict[bytes, int]:
         """How many values are encrypted with each secret. Leaves out secrets without values."""
         counts: dict[bytes, int] = {}
         with self._database.read_only_connection() as connection:
-            for table, _ in VALUE_TABLES.values():
+            for table, _ in ENCRYPTED_VALUE_TABLES.values():
                 for key_id, count in connection.execute(select(table.c.key_id, func.count()).group_by(table.c.key_id)):
                     counts[key_id] = counts.get(key_id, 0) + count
         return counts
 
-    def count_values(self, retired: Collection[bytes]) -> int:
+    def count_values_under_keys(self, retired: Collection[bytes]) -> int:
         """How many values are encrypted with these secrets. This is fast if there are few, because it uses an index."""
         if not retired:
             return 0
         with self._database.read_only_connection() as connection:
             return sum(
                 connection.execute(select(func.count()).where(table.c.key_id.in_(retired))).scalar_one()
-                for table, _ in VALUE_TABLES.values()
+                for table, _ in ENCRYPTED_VALUE_TABLES.values()
             )
 
-    def read_outdated(self, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:
+    def read_values_to_re_encrypt(self, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredCiphertext]:
         """Up to `limit` values after the place `after` that are not encrypted with the secret `key_id`."""
-        values: list[StoredValue] = []
+        values: list[StoredCiphertext] = []
         with self._database.read_only_connection() as connection:
-            for kind in VALUE_TABLES:
+            for kind in ENCRYPTED_VALUE_TABLES:
                 if after is None or kind >= after.kind:
                     condition = after if after is not None and after.kind == kind else None
-                    values += _read_outdated(connection, kind, key_id, condition, limit - len(values))
+                    values += _read_values_to_re_encrypt(connection, kind, key_id, condition, limit - len(values))
                 if len(values) == limit:
                     break
         return values
 
-    def replace(self, server: str, epoch: int, key_id: bytes, re_encrypted: Sequence[ReEncrypted]) -> int:
+    def store_re_encrypted(self, server: str, epoch: int, key_id: bytes, re_encrypted: Sequence[ReEncryptedValue]) -> int:
         """Replace values with their re-encrypted form. `key_id` must be the current secret. Returns the number of replaced values.
 
         If somebody has written a new value in the meantime, keep that one. Raises StaleEpoch, VersionConflict.
         """
         with self._database.transaction() as connection:
             environment = read_environment(connection, share=True)
-            check_epoch(environment, server, epoch)
+            require_master_of_epoch(environment, server, epoch)
             if environment.current_key_id != key_id:
                 raise VersionConflict("the master secret has been rotated once more meanwhile", next_step="run it again")
             return sum(
-                _replace(connection, kind, key_id, [each for each in re_encrypted if each[0].place.kind == kind])
-                for kind in VALUE_TABLES
+                _store_re_encrypted_values(connection, kind, key_id, [each for each in re_encrypted if each[0].place.kind == kind])
+                for kind in ENCRYPTED_VALUE_TABLES
             )
 
-    def prune(self, server: str, epoch: int, prunes: Mapping[LedgerRecord, bytes]) -> None:
+    def prune_retired_secrets(self, server: str, epoch: int, prunes: Mapping[LedgerRecord, bytes]) -> None:
         """Delete the retired secrets that these records name, and store the records with their tags. Raises StaleEpoch, and
         VersionConflict if a value is still encrypted with one of them.
         """
         with master_transaction(self._database, server, epoch) as (connection, environment):
             retired = {each: tag for each, tag in prunes.items() if bytes.fromhex(each.subject) != environment.current_key_id}
-            delete_secrets(connection, [bytes.fromhex(each.subject) for each in retired])
-            put_records(connection, retired)
+            delete_master_key_rows(connection, [bytes.fromhex(each.subject) for each in retired])
+            put_ledger_records(connection, retired)
 
 
-def delete_secrets(connection: Connection, key_ids: Collection[bytes]) -> None:
+def delete_master_key_rows(connection: Connection, key_ids: Collection[bytes]) -> None:
     connection.execute(delete(t.backup).where(t.backup.c.key_id.in_(key_ids)))
     connection.execute(delete(t.master_key).where(t.master_key.c.key_id.in_(key_ids)))
     # Let servers drop cached values that are encrypted with these secrets.
-    announce(connection, Change("config"), Change("mapping"))
+    announce_changes(connection, Change("config"), Change("mapping"))
 
 
-def _read_outdated(connection: Connection, kind: Kind, key_id: bytes, after: ValuePlace | None, limit: int) -> list[StoredValue]:
-    table, owner = VALUE_TABLES[kind]
+def _read_values_to_re_encrypt(
+    connection: Connection, kind: ValueOwnerKind, key_id: bytes, after: ValuePlace | None, limit: int
+) -> list[StoredCiphertext]:
+    table, owner = ENCRYPTED_VALUE_TABLES[kind]
     place = (table.c.application, table.c[owner], table.c.field)
     statement = select(*place, table.c.envelope).where(table.c.key_id != key_id).order_by(*place).limit(limit)
     if after is not None:
         statement = statement.where(tuple_(*place) > tuple_(after.application, after.owner, after.field))
-    return [StoredValue(ValuePlace(kind, row[0], row[1], row[2]), row[3]) for row in connection.execute(statement)]
+    return [StoredCiphertext(ValuePlace(kind, row[0], row[1], row[2]), row[3]) for row in connection.execute(statement)]
 
 
-def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Sequence[ReEncrypted]) -> int:
+def _store_re_encrypted_values(
+    connection: Connection, kind: ValueOwnerKind, key_id: bytes, re_encrypted: Sequence[ReEncryptedValue]
+) -> int:
     if not re_encrypted:
         return 0
     if connection.dialect.name == "postgresql":
@@ -155,8 +162,8 @@ def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Se
             "before": [value.envelope for value, _ in re_encrypted],
             "envelopes": [envelope for _, envelope in re_encrypted],
         }
-        return connection.exec_driver_sql(_BULK_UPDATE_SQL[kind], {"key_id": key_id, **columns}).rowcount
-    table, owner = VALUE_TABLES[kind]
+        return connection.exec_driver_sql(_BULK_ENVELOPE_UPDATE_SQL[kind], {"key_id": key_id, **columns}).rowcount
+    table, owner = ENCRYPTED_VALUE_TABLES[kind]
     condition = (
         (table.c.application == bindparam("in_application"))
         & (table.c[owner] == bindparam("of_owner"))
@@ -178,7 +185,7 @@ def _replace(connection: Connection, kind: Kind, key_id: bytes, re_encrypted: Se
     ).rowcount
 
 
-def _bulk_update_sql(table: Table, owner: str) -> str:
+def _build_envelope_update_sql(table: Table, owner: str) -> str:
     # %b sends the arrays in binary form. As text, they would take more CPU time than everything else in a rotation.
     return (
         f"UPDATE {table.name} AS v SET key_id = %(key_id)b, envelope = n.envelope FROM ("  # noqa: S608  of our own two tables
@@ -190,4 +197,6 @@ def _bulk_update_sql(table: Table, owner: str) -> str:
     )
 
 
-_BULK_UPDATE_SQL = {kind: _bulk_update_sql(table, owner) for kind, (table, owner) in VALUE_TABLES.items()}
+_BULK_ENVELOPE_UPDATE_SQL = {
+    kind: _build_envelope_update_sql(table, owner) for kind, (table, owner) in ENCRYPTED_VALUE_TABLES.items()
+}

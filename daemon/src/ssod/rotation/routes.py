@@ -12,7 +12,7 @@ from ssod.errors import (
     InvalidValue,
     MastershipUnconfirmed,
     NoKeyring,
-    NoSecret,
+    NoMasterSecret,
     NotMaster,
     RotationRefused,
     ServerNotFound,
@@ -23,10 +23,10 @@ from ssod.rotation.repository import ValuePlace
 from ssod.rotation.service import RotationService
 from ssod.schemas import secret as schemas
 from ssod.schemas.base import format_timestamp
-from ssod.secret.routes import backup_answer
+from ssod.secret.routes import verified_backup_answer
 from ssod.servers.answers import notice_answer
 
-MASTER_ERRORS = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoSecret, NoKeyring, DatabaseRolledBack)
+ROTATION_STEP_ERRORS = (NotMaster, MastershipUnconfirmed, StaleEpoch, NoMasterSecret, NoKeyring, DatabaseRolledBack)
 
 
 class RotationRoutes(RouteGroup):
@@ -44,7 +44,7 @@ class RotationRoutes(RouteGroup):
             and schemas.NextKey(
                 key_id=next_key.key_id.hex(),
                 created_at=format_timestamp(next_key.created_at),
-                backup=backup_answer(next_key.backup),
+                backup=verified_backup_answer(next_key.backup),
             ),
             values={key.hex(): count for key, count in progress.counts.items()},
             left=progress.remaining,
@@ -55,10 +55,10 @@ class RotationRoutes(RouteGroup):
         "/v1/secret/rotation/prepare",
         "Generate the next secret, if there is none yet",
         "manage secret",
-        problems=MASTER_ERRORS,
+        problems=ROTATION_STEP_ERRORS,
     )
     async def prepare(self, request: Request, _body: Empty) -> schemas.Prepared:
-        prepared = await self._rotation.prepare(request.call)
+        prepared = await self._rotation.prepare_next_secret(request.call)
         return schemas.Prepared(
             changed=prepared.changed, current_key_id=prepared.current.hex(), next_key_id=prepared.next_key_id.hex()
         )
@@ -68,10 +68,10 @@ class RotationRoutes(RouteGroup):
         "/v1/secret/rotation/switch",
         "Make the next secret the current one, if every server has it",
         "manage secret",
-        problems=(*MASTER_ERRORS, RotationRefused, ServerNotFound, VersionConflict),
+        problems=(*ROTATION_STEP_ERRORS, RotationRefused, ServerNotFound, VersionConflict),
     )
     async def switch(self, request: Request, body: SwitchBody) -> schemas.Switched:
-        switched = await self._rotation.switch(request.call, body.without, body.timeout, dry_run=body.dry_run)
+        switched = await self._rotation.switch_to_next_secret(request.call, body.without, body.timeout, dry_run=body.dry_run)
         return schemas.Switched(
             changed=switched.changed,
             current_key_id=switched.current.hex(),
@@ -83,7 +83,7 @@ class RotationRoutes(RouteGroup):
         "/v1/secret/rotation/renew",
         "Re-encrypt a batch of values with the current secret",
         "manage secret",
-        problems=(*MASTER_ERRORS, VersionConflict, InvalidValue),
+        problems=(*ROTATION_STEP_ERRORS, VersionConflict, InvalidValue),
     )
     async def re_encrypt(self, request: Request, body: RenewBody) -> schemas.RenewedValues:
         after = ValuePlace(**msgspec.structs.asdict(body.after)) if body.after else None
@@ -98,7 +98,7 @@ class RotationRoutes(RouteGroup):
         "/v1/secret/prune",
         "Remove retired secrets that nothing needs",
         "manage secret",
-        problems=(*MASTER_ERRORS, VersionConflict, InvalidValue),
+        problems=(*ROTATION_STEP_ERRORS, VersionConflict, InvalidValue),
     )
     async def prune(self, request: Request, body: PruneBody) -> schemas.Pruned:
         result = await self._rotation.prune(request.call, body.days, body.count, dry_run=body.dry_run)

@@ -5,7 +5,7 @@ continue with the next step.
 
 1. `prepare`: generates the next secret, and adds it to the keyring, which all servers then get. No value is encrypted with it yet.
 2. An administrator makes a backup that contains the next secret, and verifies it (secret/service.py).
-3. `switch`: checks that every server has the next secret, and makes it the current one in the database.
+3. `switch_to_next_secret`: checks that every server has the next secret, and makes it the current one in the database.
 4. `re_encrypt`: finds values that are still encrypted with a retired secret, and encrypts them with the current one. Each call does
    this for one batch.
 5. `prune`, much later: removes retired secrets from the keyrings if nothing needs them any more.
@@ -18,26 +18,26 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
-from ssod.common.ports import Call, NoticeResult
-from ssod.core.crypto.keyring import Keyring, generate
-from ssod.core.ha.ledger import PRUNE, Ledger, LedgerRecord, format_record_time, sign_records
-from ssod.core.ha.rollback import HINT_REPAIR
+from ssod.common.ports import Call, MasterNoticeResult
+from ssod.core.crypto.keyring import Keyring, generate_master_secret
+from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_ledger_time, sign_ledger_records
+from ssod.core.ha.rollback import HINT_REPAIR_DATABASE
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Environment, KeyRecord, NextKey
-from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoSecret, RotationRefused, ServerNotFound
-from ssod.node.context import Component, Context
-from ssod.node.keyring_store import reconcile_keyring
-from ssod.rotation.batch import BatchResult
+from ssod.db.records import Environment, MasterKeyRecord, NextKey
+from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoMasterSecret, RotationRefused, ServerNotFound
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.node.keyring_store import with_database_current_key
+from ssod.rotation.batch import ReEncryptionBatchResult
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
 from ssod.schemas.base import format_timestamp
 from ssod.system import audit_barrier
 
 # How long to wait for a server to answer which secret it uses (seconds).
-PEER_TIMEOUT = 10.0
+PEER_KEY_QUERY_TIMEOUT_SECONDS = 10.0
 
 
-class Progress(NamedTuple):
+class RotationProgress(NamedTuple):
     """The progress of a re-encryption. `counts` has the number of values under each secret."""
 
     environment: Environment
@@ -52,41 +52,45 @@ class Progress(NamedTuple):
         return sum(count for key, count in self.counts.items() if key != self.environment.current_key_id)
 
 
-class PrepareResult(NamedTuple):
+class RotationPrepareResult(NamedTuple):
     changed: bool
     current: bytes
     next_key_id: bytes
 
 
-class SwitchResult(NamedTuple):
-    """The result of `switch`. `servers` has the secrets that each server had before. It is empty if there was nothing to do."""
+class SecretSwitchResult(NamedTuple):
+    """The result of `switch_to_next_secret`. `servers` has the secrets that each server had before. It is empty if there was
+    nothing to do.
+    """
 
     changed: bool
     current: bytes
-    servers: list[NoticeResult]
+    servers: list[MasterNoticeResult]
 
 
-class RetainedSecret(NamedTuple):
+class SecretKeptFromPrune(NamedTuple):
     """A retired secret that `prune` does not remove, and the reason."""
 
     key_id: bytes
     reason: str
 
 
-class PruneResult(NamedTuple):
+class SecretPruneResult(NamedTuple):
     pruned: list[bytes]
-    kept: list[RetainedSecret]
+    kept: list[SecretKeptFromPrune]
 
 
 class ReEncryptor(Protocol):
-    async def __call__(self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int) -> BatchResult:
+    async def __call__(
+        self, keyring: Keyring, server: str, epoch: int, after: ValuePlace | None, limit: int
+    ) -> ReEncryptionBatchResult:
         """Re-encrypt one batch, like `BatchReEncryptor`. Raises StaleEpoch, VersionConflict, DatabaseUnavailable."""
 
 
-class RotationService(Component):
+class RotationService(ServiceBase):
     def __init__(
         self,
-        context: Context,
+        context: ServiceContext,
         environment: EnvironmentRepository,
         repository: RotationRepository,
         counter: ReEncryptionCounter,
@@ -101,18 +105,18 @@ class RotationService(Component):
         self._re_encryption = re_encryption
         self._lock = asyncio.Lock()
 
-    async def progress(self, call: Call) -> Progress:
+    async def progress(self, call: Call) -> RotationProgress:
         self._authorizer.authorize(call, "manage secret", audit="never")
         before = self._counter.re_encrypted
         environment = await self._executor(self._environment.read)
-        progress = Progress(
-            environment, await self._executor(self._repository.count_by_key), self._node.view.rollback.undoes_rotation
+        progress = RotationProgress(
+            environment, await self._executor(self._repository.count_values_by_key_id), self._node.view.rollback.undoes_rotation
         )
         if environment.current_key_id is not None:
             self._counter.set_remaining(environment.current_key_id, progress.remaining, before)
         return progress
 
-    async def _load_state(self) -> tuple[Environment, Keyring, bytes]:
+    async def _sync_and_require_master(self) -> tuple[Environment, Keyring, bytes]:
         """Return what each step needs: the environment, the keyring, and the id of the current secret."""
         self._node.require_master()
         await self._node_sync.sync_and_wait()
@@ -125,22 +129,22 @@ class RotationService(Component):
                 next_step=f"{self._node.health.detached_hint}. Then run this again to continue",
             )
         if keyring is None or environment.current_key_id is None:
-            raise NoSecret("there is no master secret to rotate", next_step="generate it: run site.yml")
+            raise NoMasterSecret("there is no master secret to rotate", next_step="generate it: run site.yml")
         return environment, keyring, environment.current_key_id
 
-    async def prepare(self, call: Call) -> PrepareResult:
+    async def prepare_next_secret(self, call: Call) -> RotationPrepareResult:
         """Generate the next secret, unless this master already has it. Returns whether a new one was generated. Raises NotMaster,
-        NoSecret.
+        NoMasterSecret.
         """
         async with self._lock:
             permit = self._authorizer.authorize(call, "manage secret", audit="later")
-            environment, keyring, current = await self._load_state()
-            if environment.next_key is not None and self._is_usable(environment.next_key, keyring):
-                return PrepareResult(False, current, environment.next_key.key_id)
+            environment, keyring, current = await self._sync_and_require_master()
+            if environment.next_key is not None and self._is_next_key_usable(environment.next_key, keyring):
+                return RotationPrepareResult(False, current, environment.next_key.key_id)
             # If an earlier master was lost before it distributed its next secret, generate another one. Nothing is encrypted with
             # the lost secret.
             now = self._node.clock.now().utc
-            secret = generate(self._random, format_timestamp(now))
+            secret = generate_master_secret(self._random, format_timestamp(now))
             permit.audit("prepare rotation", "", secret.id.hex())
             # First store the secret on this host's disk, then record it in the database, and then distribute it.
             try:
@@ -150,17 +154,19 @@ class RotationService(Component):
                     f"the next secret cannot be sealed on this master's disk, and nothing was changed: {error.strerror or error}",
                     next_step="make room there, then run this again",
                 ) from None
-            key = KeyRecord(secret.id, secret.make_canary(self._random), now)
-            await self._executor(self._repository.prepare, self._node.state.server, self._node.state.epoch, key)
+            key = MasterKeyRecord(secret.id, secret.make_canary(self._random), now)
+            await self._executor(self._repository.set_next_secret, self._node.state.server, self._node.state.epoch, key)
             await self._keyring_store.update_if_present(lambda in_keyring: in_keyring.with_secret(secret))
             await self._node_sync.sync()
-            return PrepareResult(True, current, secret.id)
+            return RotationPrepareResult(True, current, secret.id)
 
-    def _is_usable(self, next_key: NextKey, keyring: Keyring) -> bool:
+    def _is_next_key_usable(self, next_key: NextKey, keyring: Keyring) -> bool:
         """In a restored database, the next secret may be one that is retired by now."""
-        return next_key.key_id in keyring.keys and next_key.key_id not in self._node.ledger.retired
+        return next_key.key_id in keyring.keys and next_key.key_id not in self._node.ledger.retired_key_ids
 
-    async def switch(self, call: Call, without: Sequence[str], timeout: float, *, dry_run: bool) -> SwitchResult:
+    async def switch_to_next_secret(
+        self, call: Call, without: Sequence[str], timeout: float, *, dry_run: bool
+    ) -> SecretSwitchResult:
         """Make the next secret the current one. If there is no next secret, do nothing.
 
         If a server does not have the next secret, nothing changes, and the error lists every such server.
@@ -169,17 +175,17 @@ class RotationService(Component):
         """
         async with self._lock:
             permit = self._authorizer.authorize(call, "manage secret", audit="later")
-            environment, keyring, current = await self._load_state()
+            environment, keyring, current = await self._sync_and_require_master()
             enrolled = self._node.view.enrolled
             unknown = sorted(set(without) - enrolled.keys())
             if unknown:
                 raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="leave out only servers that are enrolled")
             next_key = environment.next_key
             if next_key is None:
-                return SwitchResult(False, current, [])
+                return SecretSwitchResult(False, current, [])
             targets = sorted(enrolled.keys() - set(without))
             replies = await self._notifier.notify_and_wait(targets, timeout)
-            failed = [*self._next_key_problems(next_key, keyring), *self._server_problems(next_key.key_id.hex(), replies)]
+            failed = [*self._next_key_problems(next_key, keyring), *self._server_readiness_problems(next_key.key_id.hex(), replies)]
             if failed:
                 raise RotationRefused(
                     f"the next secret {next_key.key_id.hex()} does not become current yet, and nothing was changed: {failed[0]}",
@@ -187,10 +193,10 @@ class RotationService(Component):
                     conditions=failed,
                 )
             if dry_run:
-                return SwitchResult(True, current, replies)
+                return SecretSwitchResult(True, current, replies)
             permit.audit("rotate secret", ",".join(without), next_key.key_id.hex())
             await self._executor(
-                self._repository.switch,
+                self._repository.switch_to_next_secret,
                 self._node.state.server,
                 self._node.state.epoch,
                 current,
@@ -200,19 +206,19 @@ class RotationService(Component):
             # This server must use the new secret before it answers, because the next step needs it. So do not wait for the next
             # regular read of the database.
             switched = await self._executor(self._environment.read)
-            await self._keyring_store.update_if_present(lambda in_keyring: reconcile_keyring(in_keyring, switched))
+            await self._keyring_store.update_if_present(lambda in_keyring: with_database_current_key(in_keyring, switched))
             await self._node_sync.sync_and_wait()
-            return SwitchResult(True, next_key.key_id, replies)
+            return SecretSwitchResult(True, next_key.key_id, replies)
 
     def _next_key_problems(self, next_key: NextKey, keyring: Keyring) -> list[str]:
-        if next_key.key_id in self._node.ledger.retired:
+        if next_key.key_id in self._node.ledger.retired_key_ids:
             return ["it is retired already: the database was rolled back. Prepare the rotation once more"]
         secret = keyring.keys.get(next_key.key_id)
         if secret is None or not secret.can_open_canary(next_key.canary):
             return ["this master does not hold it: another master made it. Prepare the rotation once more"]
         return [] if next_key.backup is not None else ["no verified backup holds it"]
 
-    def _server_problems(self, key_id: str, replies: Iterable[NoticeResult]) -> list[str]:
+    def _server_readiness_problems(self, key_id: str, replies: Iterable[MasterNoticeResult]) -> list[str]:
         """A sentence for each server that could not decrypt values under the next secret."""
         failed = []
         for each in replies:
@@ -224,83 +230,85 @@ class RotationService(Component):
                 failed.append(f"{each.name} may become master, and has no complete sealed copy of its keyring")
         return failed
 
-    async def _find_outdated_server(self, current: bytes) -> str | None:
+    async def _describe_outdated_server(self, current: bytes) -> str | None:
         """A sentence about the first server that may still use an earlier secret. None if all servers use the current one."""
-        for each in await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), PEER_TIMEOUT):
+        for each in await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), PEER_KEY_QUERY_TIMEOUT_SECONDS):
             if not each.reachable:
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
                 return f"{each.name} still uses {each.key_id or 'no secret'}: see `ssoctl status` there"
         return None
 
-    async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> BatchResult:
+    async def re_encrypt(self, call: Call, after: ValuePlace | None, limit: int) -> ReEncryptionBatchResult:
         """Re-encrypt one batch of values under the current secret. Raises NotMaster, StaleEpoch, VersionConflict."""
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
         self._node.require_master()
         keyring = self._node.keyring
         if keyring is None:
-            raise NoSecret("this master holds no keyring", next_step="see `ssoctl status`")
+            raise NoMasterSecret("this master holds no keyring", next_step="see `ssoctl status`")
         if (refusal := self._node.view.rollback.encrypt_refusal(keyring)) is not None:
             raise refusal
         permit.audit("re-encrypt values", f"up to {limit}", keyring.current.id.hex())
-        await audit_barrier.wait_written()
+        await audit_barrier.wait_for_audit_lines()
         batch = await self._re_encryption(keyring, self._node.state.server, self._node.state.epoch, after, limit)
         for place in batch.damaged:
             permit.audit("re-encrypt values", "/".join(place[1:]), outcome="ciphertext-rejected")
         self._counter.add_batch(batch.re_encrypted, len(batch.damaged), first=after is None)
         return batch
 
-    async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> PruneResult:
+    async def prune(self, call: Call, days: int, count: int, *, dry_run: bool) -> SecretPruneResult:
         """Remove retired secrets from the keyrings. Keeps the last `count` ones, those retired less than `days` days ago, and those
         that a value or a server may still use. Raises NotMaster, StaleEpoch.
         """
         async with self._lock:
             permit = self._authorizer.authorize(call, "manage secret", audit="later")
-            environment, keyring, current = await self._load_state()
+            environment, keyring, current = await self._sync_and_require_master()
             if self._node.view.rollback.undoes_rotation:
-                raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR)
-            counts, now = await self._executor(self._repository.count_by_key), self._node.clock.now().utc
-            retired_at = _retirement_times(environment, keyring, self._node.ledger)
-            pruned, kept = _select_prunable(retired_at, counts, now - timedelta(days=days), count)
-            outdated = await self._find_outdated_server(current) if pruned else None
+                raise DatabaseRolledBack("the database names a retired secret as the current one", next_step=HINT_REPAIR_DATABASE)
+            counts, now = await self._executor(self._repository.count_values_by_key_id), self._node.clock.now().utc
+            retired_at = _secret_retirement_times(environment, keyring, self._node.ledger)
+            pruned, kept = _select_prunable_secrets(retired_at, counts, now - timedelta(days=days), count)
+            outdated = await self._describe_outdated_server(current) if pruned else None
             if outdated is not None:
                 # The server that is behind may still encrypt with one of these secrets, or have a cached value under it. So keep
                 # them all.
-                pruned, kept = [], [*(RetainedSecret(key, outdated) for key in pruned), *kept]
+                pruned, kept = [], [*(SecretKeptFromPrune(key, outdated) for key in pruned), *kept]
             if pruned and not dry_run:
                 for key_id in pruned:
                     permit.audit("prune secret", "", key_id.hex())
-                tags = sign_records(
-                    [LedgerRecord(PRUNE, key_id.hex(), format_record_time(now)) for key_id in pruned], keyring, self._random
+                tags = sign_ledger_records(
+                    [LedgerRecord(LEDGER_KIND_PRUNE, key_id.hex(), format_ledger_time(now)) for key_id in pruned],
+                    keyring,
+                    self._random,
                 )
-                await self._executor(self._repository.prune, self._node.state.server, self._node.state.epoch, tags)
+                await self._executor(self._repository.prune_retired_secrets, self._node.state.server, self._node.state.epoch, tags)
                 await self._node_sync.sync_and_wait()
-            return PruneResult(pruned, kept)
+            return SecretPruneResult(pruned, kept)
 
 
-def _retirement_times(environment: Environment, keyring: Keyring, ledger: Ledger) -> dict[bytes, datetime]:
+def _secret_retirement_times(environment: Environment, keyring: Keyring, ledger: Ledger) -> dict[bytes, datetime]:
     """When each retired secret was retired, or created if that is unknown. This includes secrets that no server has any more."""
     in_use = {environment.current_key_id, environment.next_key.key_id if environment.next_key else None}
     retired = {key.key_id: key.retired_at or key.created_at for key in environment.keys}
     in_keyring = {key.id: datetime.fromisoformat(key.created_at) for key in keyring.keys.values()}
     in_ledger = {bytes.fromhex(each.key_id): each.retired_at or each.created_at for each in ledger.secrets}
-    unpruned = {key: in_ledger[key] for key in in_ledger.keys() - ledger.pruned}
+    unpruned = {key: in_ledger[key] for key in in_ledger.keys() - ledger.pruned_key_ids}
     return {key: moment for key, moment in {**in_keyring, **unpruned, **retired}.items() if key not in in_use}
 
 
-def _select_prunable(
+def _select_prunable_secrets(
     retired_at: dict[bytes, datetime], counts: dict[bytes, int], before: datetime, count: int
-) -> tuple[list[bytes], list[RetainedSecret]]:
+) -> tuple[list[bytes], list[SecretKeptFromPrune]]:
     """Sort the retired secrets: those that may be removed, and those that stay, each with the reason."""
     newest = sorted(retired_at, key=lambda key: retired_at[key], reverse=True)
     pruned, kept = [], []
     for number, key in enumerate(newest):
         if counts.get(key):
-            kept.append(RetainedSecret(key, f"{counts[key]} values are sealed under it: re-encrypt them first"))
+            kept.append(SecretKeptFromPrune(key, f"{counts[key]} values are sealed under it: re-encrypt them first"))
         elif number < count:
-            kept.append(RetainedSecret(key, f"it is one of the {count} that were retired last"))
+            kept.append(SecretKeptFromPrune(key, f"it is one of the {count} that were retired last"))
         elif retired_at[key] > before:
-            kept.append(RetainedSecret(key, f"it was retired only at {format_timestamp(retired_at[key])}"))
+            kept.append(SecretKeptFromPrune(key, f"it was retired only at {format_timestamp(retired_at[key])}"))
         else:
             pruned.append(key)
     return pruned, kept

@@ -15,13 +15,13 @@ import msgspec
 
 from ssod.core.crypto.keyring import Keyring
 from ssod.db.database import Database
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.errors import DatabaseUnavailable, SsodError, StaleEpoch, VersionConflict
 from ssod.rotation.batch import BatchReEncryptor
 from ssod.rotation.repository import RotationRepository, ValuePlace
 
 # The nice value of this process. With the lowest priority, the process would hold its database locks for too long.
-NICENESS = 10
+RE_ENCRYPTION_NICENESS = 10
 
 
 class DatabaseAddress(msgspec.Struct, frozen=True):
@@ -29,7 +29,7 @@ class DatabaseAddress(msgspec.Struct, frozen=True):
     password_file: str | None
 
 
-class BatchRequest(msgspec.Struct, frozen=True):
+class ReEncryptionRequest(msgspec.Struct, frozen=True):
     """A request to re-encrypt one batch. `keyring` is a keyring document. `server` is the master of `epoch`."""
 
     keyring: bytes
@@ -39,51 +39,53 @@ class BatchRequest(msgspec.Struct, frozen=True):
     limit: int
 
 
-class ErrorDetails(msgspec.Struct, frozen=True):
+class ReEncryptionErrorDetails(msgspec.Struct, frozen=True):
     detail: str
     next_step: str | None
 
 
-class BatchResponse(msgspec.Struct, frozen=True, omit_defaults=True):
+class ReEncryptionResponse(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result of a batch, or the error. `stale` has the arguments for the exception StaleEpoch."""
 
     re_encrypted: int = 0
     last: ValuePlace | None = None
     damaged: list[ValuePlace] = []
     stale: tuple[int, int, str | None] | None = None
-    conflict: ErrorDetails | None = None
-    unavailable: ErrorDetails | None = None
+    conflict: ReEncryptionErrorDetails | None = None
+    unavailable: ReEncryptionErrorDetails | None = None
 
 
-def _handle(repository: RotationRepository, keyring: Keyring, request: BatchRequest) -> BatchResponse:
+def _handle_re_encryption_request(
+    repository: RotationRepository, keyring: Keyring, request: ReEncryptionRequest
+) -> ReEncryptionResponse:
     re_encrypt = BatchReEncryptor(repository, os.urandom)
     try:
-        return BatchResponse(*re_encrypt(keyring, request.server, request.epoch, request.after, request.limit))
+        return ReEncryptionResponse(*re_encrypt(keyring, request.server, request.epoch, request.after, request.limit))
     except StaleEpoch as error:
-        return BatchResponse(stale=(error.ours, error.database, error.master))
+        return ReEncryptionResponse(stale=(error.ours, error.database, error.master))
     except VersionConflict as error:
-        return BatchResponse(conflict=_error_details(error))
+        return ReEncryptionResponse(conflict=_to_error_details(error))
     except DatabaseUnavailable as error:
-        return BatchResponse(unavailable=_error_details(error))
+        return ReEncryptionResponse(unavailable=_to_error_details(error))
 
 
-def _error_details(error: SsodError) -> ErrorDetails:
-    return ErrorDetails(error.detail, error.next_step)
+def _to_error_details(error: SsodError) -> ReEncryptionErrorDetails:
+    return ReEncryptionErrorDetails(error.detail, error.next_step)
 
 
 def main() -> None:
     lines = sys.stdin.buffer
     address = msgspec.json.decode(lines.readline(), type=DatabaseAddress)
-    database = Database(connect(address.url, address.password_file))
+    database = Database(create_database_engine(address.url, address.password_file))
     repository = RotationRepository(database)
     with suppress(OSError):  # if the priority cannot be changed, continue with the present one
-        os.nice(NICENESS)
+        os.nice(RE_ENCRYPTION_NICENESS)
     document, keyring = b"", None
     for line in lines:
-        request = msgspec.json.decode(line, type=BatchRequest)
+        request = msgspec.json.decode(line, type=ReEncryptionRequest)
         if keyring is None or request.keyring != document:
             document, keyring = request.keyring, Keyring.from_document(request.keyring)
-        sys.stdout.buffer.write(msgspec.json.encode(_handle(repository, keyring, request)) + b"\n")
+        sys.stdout.buffer.write(msgspec.json.encode(_handle_re_encryption_request(repository, keyring, request)) + b"\n")
         sys.stdout.buffer.flush()
     database.dispose()
     # Exit at once. A normal exit would first delete all Python modules, which takes a fifth of this process's CPU time.

@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-from ssod.schemas.base import Answer, Time
+from ssod.schemas.base import ApiAnswer, Time
 
 
 # A role. `members` have it on every server. Those in `configured` come from the configuration file of the server that answers, and
 # have the role only there.
-class Role(Answer, frozen=True, kw_only=True):
+class Role(ApiAnswer, frozen=True, kw_only=True):
     role: str
     members: list[str]
     configured: list[str]
 
 
-class Roles(Answer, frozen=True, kw_only=True):
+class Roles(ApiAnswer, frozen=True, kw_only=True):
     roles: list[Role]
 
 
-class MemberChanges(Answer, frozen=True, kw_only=True):
+class MemberChanges(ApiAnswer, frozen=True, kw_only=True):
     added: list[str]
     removed: list[str]
 
@@ -26,6 +26,6 @@ class RoleWritten(Role, frozen=True, kw_only=True):
     changes: MemberChanges
 
 
-class Sso(Answer, frozen=True, kw_only=True):
+class Sso(ApiAnswer, frozen=True, kw_only=True):
     enabled: bool
     disabled_at: Time | None = None

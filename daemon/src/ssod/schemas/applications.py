@@ -7,8 +7,8 @@ from typing import Annotated, Literal
 
 import msgspec
 
-from ssod.core.limits import LABEL_CHARACTERS, TICKET_SECONDS
-from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, Time
+from ssod.core.limits import MAX_FIELD_LABEL_LENGTH, MAX_TICKET_LIFETIME_SECONDS
+from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Bytes, Time
 
 ChangeKind = Literal["application", "config", "mapping", "unit-credential", "role", "sso", "certificate", "environment"]
 
@@ -18,7 +18,7 @@ class Field(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     name: str
     masked: bool = False
-    label: Annotated[str, msgspec.Meta(max_length=LABEL_CHARACTERS)] = ""
+    label: Annotated[str, msgspec.Meta(max_length=MAX_FIELD_LABEL_LENGTH)] = ""
 
 
 class ApplicationType(StrEnum):
@@ -32,7 +32,7 @@ class ApplicationType(StrEnum):
 
 # How long a ticket is valid (seconds). The limit is a day, because a ticket keeps the groups that the user had when it was
 # issued, even if they have changed since.
-TicketTimeout = Annotated[int, msgspec.Meta(ge=1, le=TICKET_SECONDS)]
+TicketTimeout = Annotated[int, msgspec.Meta(ge=1, le=MAX_TICKET_LIFETIME_SECONDS)]
 
 
 class Flags(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -45,7 +45,7 @@ class Flags(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     credential_cache: bool = True
 
 
-class Application(Answer, frozen=True, kw_only=True):
+class Application(ApiAnswer, frozen=True, kw_only=True):
     name: str
     description: str = ""
     contact: str = ""
@@ -54,17 +54,17 @@ class Application(Answer, frozen=True, kw_only=True):
     users: list[str]
     fields: list[Field]
     version: int
-    type: Annotated[ApplicationType, EXTENSIBLE] = ApplicationType.CONFIG_STORE
+    type: Annotated[ApplicationType, EXTENSIBLE_ENUM_MARKER] = ApplicationType.CONFIG_STORE
     flags: Flags = Flags()
 
 
-class Applications(Answer, frozen=True, kw_only=True):
+class Applications(ApiAnswer, frozen=True, kw_only=True):
     applications: list[Application]
 
 
 # What a change of an application does, as two lists of sentences: `changes` says what changes, and `destroys` says which stored
 # data is lost.
-class Plan(Answer, frozen=True, kw_only=True):
+class Plan(ApiAnswer, frozen=True, kw_only=True):
     changes: list[str]
     destroys: list[str]
 
@@ -73,22 +73,22 @@ class ApplicationWritten(Application, frozen=True, kw_only=True):
     plan: Plan
 
 
-class ApplicationDeleted(Answer, frozen=True, kw_only=True):
+class ApplicationDeleted(ApiAnswer, frozen=True, kw_only=True):
     destroys: list[str] = []
 
 
-class ConfigLine(Answer, frozen=True, kw_only=True):
+class ConfigLine(ApiAnswer, frozen=True, kw_only=True):
     name: str
     version: int
     updated_at: Time
     fields: list[str]
 
 
-class Configs(Answer, frozen=True, kw_only=True):
+class Configs(ApiAnswer, frozen=True, kw_only=True):
     configs: list[ConfigLine]
 
 
-class Config(Answer, frozen=True, kw_only=True):
+class Config(ApiAnswer, frozen=True, kw_only=True):
     application: str
     name: str
     version: int
@@ -99,18 +99,18 @@ class Config(Answer, frozen=True, kw_only=True):
     cached_at: Time | None = None
 
 
-class Changes(Answer, frozen=True, kw_only=True):
+class Changes(ApiAnswer, frozen=True, kw_only=True):
     added: list[str]
     changed: list[str]
     removed: list[str]
 
 
-class ConfigWritten(Answer, frozen=True, kw_only=True):
+class ConfigWritten(ApiAnswer, frozen=True, kw_only=True):
     version: int
     changes: Changes
 
 
-class UnitCredential(Answer, frozen=True, kw_only=True):
+class UnitCredential(ApiAnswer, frozen=True, kw_only=True):
     unit: str
     credential: str
     application: str
@@ -122,17 +122,17 @@ class UnitCredentialWritten(UnitCredential, frozen=True, kw_only=True):
     changed: bool
 
 
-class UnitCredentials(Answer, frozen=True, kw_only=True):
+class UnitCredentials(ApiAnswer, frozen=True, kw_only=True):
     unit_credentials: list[UnitCredential]
 
 
-class Change(Answer, frozen=True):
-    kind: Annotated[ChangeKind, EXTENSIBLE]
+class Change(ApiAnswer, frozen=True):
+    kind: Annotated[ChangeKind, EXTENSIBLE_ENUM_MARKER]
     application: str
     name: str
 
 
-class Watched(Answer, frozen=True):
+class Watched(ApiAnswer, frozen=True):
     cursor: str
     changes: list[Change]
     lost: bool

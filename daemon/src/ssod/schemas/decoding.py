@@ -9,7 +9,7 @@ from typing import Annotated, Any, TypeVar, Union, get_args, get_origin
 
 import msgspec
 
-from ssod.schemas.base import EXTENSIBLE
+from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER
 
 T = TypeVar("T")
 
@@ -20,30 +20,32 @@ def decode_answer(content: bytes, answer_type: type[T]) -> T:
         return msgspec.json.decode(content, type=answer_type)
     except msgspec.ValidationError:
         # Deriving the lenient type takes time, and only the answers of a newer ssod need it.
-        answer: T = msgspec.json.decode(content, type=_lenient(answer_type))
+        answer: T = msgspec.json.decode(content, type=_make_lenient_type(answer_type))
         return answer
 
 
-def decode_partial(content: bytes | str, answer_type: type[T], **defaults: object) -> T:
+def decode_answer_with_defaults(content: bytes | str, answer_type: type[T], **defaults: object) -> T:
     """Uses `defaults` for members that are missing or null. Raises an exception in UNREADABLE."""
     members = msgspec.json.decode(content, type=dict[str, object])
     return msgspec.convert(defaults | {name: value for name, value in members.items() if value is not None}, answer_type)
 
 
-def _lenient(hint: Any) -> Any:
+def _make_lenient_type(hint: Any) -> Any:
     """The same type without limits, with structs that ignore unknown members, and with any text for EXTENSIBLE words."""
     origin, arguments = get_origin(hint), get_args(hint)
     if origin is Annotated:
-        return str if EXTENSIBLE in arguments else _lenient(arguments[0])
+        return str if EXTENSIBLE_ENUM_MARKER in arguments else _make_lenient_type(arguments[0])
     if origin is list:
-        return origin[_lenient(arguments[0])]
+        return origin[_make_lenient_type(arguments[0])]
     if origin in {Union, UnionType}:
-        return reduce(or_, map(_lenient, arguments))
+        return reduce(or_, map(_make_lenient_type, arguments))
     if isinstance(hint, type) and issubclass(hint, msgspec.Struct):
-        fields = [(field.name, _lenient(field.type), _default(field)) for field in msgspec.structs.fields(hint)]
+        fields = [
+            (field.name, _make_lenient_type(field.type), _struct_field_default(field)) for field in msgspec.structs.fields(hint)
+        ]
         return msgspec.defstruct(hint.__name__, fields, bases=(hint,), kw_only=True, forbid_unknown_fields=False)
     return hint
 
 
-def _default(field: msgspec.structs.FieldInfo) -> object:
+def _struct_field_default(field: msgspec.structs.FieldInfo) -> object:
     return field.default if field.default_factory is msgspec.NODEFAULT else msgspec.field(default_factory=field.default_factory)

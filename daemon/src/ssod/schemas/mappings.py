@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from ssod.schemas.applications import Changes
-from ssod.schemas.base import Answer, Time
+from ssod.schemas.base import ApiAnswer, Time
 
 
-class Mapping(Answer, frozen=True, kw_only=True):
+class Mapping(ApiAnswer, frozen=True, kw_only=True):
     principal: str
     external_id: str
     position: int
@@ -19,7 +19,7 @@ class Mapping(Answer, frozen=True, kw_only=True):
     updated_at: Time | None = None
 
 
-class Mappings(Answer, frozen=True, kw_only=True):
+class Mappings(ApiAnswer, frozen=True, kw_only=True):
     mappings: list[Mapping]
     next: str | None = None
 
@@ -32,13 +32,13 @@ class MappingWritten(Mapping, frozen=True, kw_only=True):
     changes: MappingChanges
 
 
-class Loaded(Answer, frozen=True, kw_only=True):
+class Loaded(ApiAnswer, frozen=True, kw_only=True):
     created: int
     changed: int
     unchanged: int
 
 
-class Credentials(Answer, frozen=True, kw_only=True):
+class Credentials(ApiAnswer, frozen=True, kw_only=True):
     application: str
     principal: str
     external_id: str
@@ -47,6 +47,6 @@ class Credentials(Answer, frozen=True, kw_only=True):
     cached_at: Time | None = None
 
 
-class Ticket(Answer, frozen=True, kw_only=True):
+class Ticket(ApiAnswer, frozen=True, kw_only=True):
     ticket: str
     expires_at: Time

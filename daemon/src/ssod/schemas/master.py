@@ -5,25 +5,25 @@ from __future__ import annotations
 from typing import Literal
 
 from ssod.core.ha.state import Mastership
-from ssod.schemas.base import Answer, Time
+from ssod.schemas.base import ApiAnswer, Time
 from ssod.schemas.servers import Noticed
 
-ManagedBy = Literal["operator", "cluster"]
-Promotion = Literal["manual", "automatic"]
+MastershipManagedBy = Literal["operator", "cluster"]
+PromotionMode = Literal["manual", "automatic"]
 
 
-class Master(Answer, frozen=True, kw_only=True):
+class Master(ApiAnswer, frozen=True, kw_only=True):
     this_server: str
     master: str | None = None
     epoch: int
     mastership: Mastership
-    managed_by: ManagedBy = "operator"
-    promotion: Promotion = "manual"
+    managed_by: MastershipManagedBy = "operator"
+    promotion: PromotionMode = "manual"
     may_become_master: bool
     sentence: str
 
 
-class Fitness(Answer, frozen=True, kw_only=True):
+class Fitness(ApiAnswer, frozen=True, kw_only=True):
     mastership: Mastership
     mandate: bool
     score: int
@@ -31,39 +31,39 @@ class Fitness(Answer, frozen=True, kw_only=True):
 
 
 # The result of an activation. After a dry run, `master` and `epoch` are the present ones.
-class Activated(Answer, frozen=True, kw_only=True):
+class Activated(ApiAnswer, frozen=True, kw_only=True):
     changed: bool
     master: str | None = None
     epoch: int
     servers: list[Noticed] = []
 
 
-class Deactivated(Answer, frozen=True, kw_only=True):
+class Deactivated(ApiAnswer, frozen=True, kw_only=True):
     changed: bool
     epoch: int
     recorded: bool = True
 
 
-class Pause(Answer, frozen=True, kw_only=True):
+class Pause(ApiAnswer, frozen=True, kw_only=True):
     reason: str = ""
     by: str
     since: Time
     until: Time | None = None
 
 
-class Candidate(Answer, frozen=True, kw_only=True):
+class Candidate(ApiAnswer, frozen=True, kw_only=True):
     name: str
     fit: bool
     after: float | None = None
     reasons: list[str] = []
 
 
-class Candidates(Answer, frozen=True, kw_only=True):
+class Candidates(ApiAnswer, frozen=True, kw_only=True):
     master: str | None = None
     epoch: int
     prevented: list[str] = []
     candidates: list[Candidate]
 
 
-class Resumed(Answer, frozen=True, kw_only=True):
+class Resumed(ApiAnswer, frozen=True, kw_only=True):
     ended: list[Pause]

@@ -4,35 +4,35 @@ from __future__ import annotations
 
 from typing import Literal
 
-from ssod.core.ha.staleness import ServerCondition
-from ssod.schemas.base import Answer, Time
+from ssod.core.ha.staleness import ServerStanding
+from ssod.schemas.base import ApiAnswer, Time
 from ssod.schemas.servers import Server
 from ssod.schemas.status import Environment, Status
 
-Position = Literal["master", "standby", "server"]
-Level = Literal["well", "warning", "alarm"]
+ServerRoleName = Literal["master", "standby", "server"]
+HealthLevel = Literal["well", "warning", "alarm"]
 
 
-class Standing(Answer, frozen=True):
+class Standing(ApiAnswer, frozen=True):
     name: str
-    position: Position
-    state: ServerCondition
+    position: ServerRoleName
+    state: ServerStanding
     reason: str
     since: Time | None
 
 
-class Remembered(Answer, frozen=True):
+class Remembered(ApiAnswer, frozen=True):
     at: Time
     environment: Environment
     servers: list[Server]
 
 
-class Reader(Answer, frozen=True):
+class Reader(ApiAnswer, frozen=True):
     name: str
     refusal: str | None
 
 
-class Act(Answer, frozen=True):
+class Act(ApiAnswer, frozen=True):
     time: Time
     caller: str
     act: str
@@ -40,9 +40,9 @@ class Act(Answer, frozen=True):
     outcome: str
 
 
-class Page(Answer, frozen=True):
+class Page(ApiAnswer, frozen=True):
     now: Time
-    level: Level
+    level: HealthLevel
     status: Status
     remembered: Remembered | None
     standings: list[Standing]

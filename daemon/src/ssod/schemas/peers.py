@@ -6,14 +6,14 @@ from typing import Annotated, Literal
 
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Attachment, Mastership
-from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, KeyId, Time
+from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Bytes, KeyId, Time
 
 
-class PeerLook(Answer, frozen=True):
+class PeerLook(ApiAnswer, frozen=True):
     """What a server reports about itself to another server."""
 
-    state: Annotated[Attachment, EXTENSIBLE]
-    mastership: Annotated[Mastership, EXTENSIBLE]
+    state: Annotated[Attachment, EXTENSIBLE_ENUM_MARKER]
+    mastership: Annotated[Mastership, EXTENSIBLE_ENUM_MARKER]
     epoch: int
     key_id: KeyId | None
     version: str
@@ -22,7 +22,7 @@ class PeerLook(Answer, frozen=True):
     problem: str
 
 
-class Looked(Answer, frozen=True):
+class Looked(ApiAnswer, frozen=True):
     """`proved`: whether the server encrypted and decrypted a test value; null if this was not tested. `problem`: why the test
     failed, or why the server does not answer.
     """
@@ -39,17 +39,17 @@ class Looked(Answer, frozen=True):
     problem: str = ""
 
 
-class Looks(Answer, frozen=True):
+class Looks(ApiAnswer, frozen=True):
     servers: list[Looked]
 
 
-class KeptKey(Answer, frozen=True):
+class KeptKey(ApiAnswer, frozen=True):
     id: KeyId
     secret: Bytes
     created_at: Time
 
 
-class Keyring(Answer, frozen=True):
+class Keyring(ApiAnswer, frozen=True):
     format: Literal["holdfast keyring 1"]
     environment: str
     epoch: int
@@ -58,6 +58,6 @@ class Keyring(Answer, frozen=True):
     keys: list[KeptKey]
 
 
-class PeerLedger(Answer, frozen=True):
+class PeerLedger(ApiAnswer, frozen=True):
     ledger: Ledger
     keyring: Keyring | None

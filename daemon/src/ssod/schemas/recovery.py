@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 
-class ApplicationReport(msgspec.Struct, frozen=True):
+class ApplicationDecryptionReport(msgspec.Struct, frozen=True):
     """How many values an application has in the database, and how many of them were decrypted for this check."""
 
     name: str
@@ -27,7 +27,7 @@ class VerificationReport(msgspec.Struct, frozen=True):
     canaries: int
     values: int
     opened: int
-    applications: list[ApplicationReport]
+    applications: list[ApplicationDecryptionReport]
     servers: int
     principals: list[str]
 
@@ -39,7 +39,7 @@ class TakeOverReport(msgspec.Struct, frozen=True):
     moved_mappings: int
 
 
-class ErrorDetails(msgspec.Struct, frozen=True):
+class RecoveryErrorDetails(msgspec.Struct, frozen=True):
     problem: str
     detail: str
     next_step: str | None
@@ -51,4 +51,4 @@ class RecoveryResponse(msgspec.Struct, omit_defaults=True):
 
     proof: VerificationReport | None = None
     taken: TakeOverReport | None = None
-    refusal: ErrorDetails | None = None
+    refusal: RecoveryErrorDetails | None = None

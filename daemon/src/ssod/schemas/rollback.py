@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from ssod.schemas.base import Answer, KeyId
+from ssod.schemas.base import ApiAnswer, KeyId
 
 
 # `lost` is what the database has lost. `missing_key_ids` are the secrets that this server lacks.
-class Rollback(Answer, frozen=True, kw_only=True):
+class Rollback(ApiAnswer, frozen=True, kw_only=True):
     lost: list[str] = []
     missing_key_ids: list[KeyId] = []
     sentence: str = ""
 
 
-class Repaired(Answer, frozen=True, kw_only=True):
+class Repaired(ApiAnswer, frozen=True, kw_only=True):
     changed: bool
     repaired: list[str]
     lost: list[str]

@@ -6,28 +6,28 @@ from typing import Annotated, Literal
 
 import msgspec
 
-from ssod.schemas.base import EXTENSIBLE, Answer, Bytes, KeyId, Name, Principal, Time
+from ssod.schemas.base import EXTENSIBLE_ENUM_MARKER, ApiAnswer, Bytes, KeyId, Name, Principal, Time
 from ssod.schemas.servers import Noticed
 
-Protection = Literal["passphrase", "recipients"]
+BackupProtection = Literal["passphrase", "recipients"]
 
 
-class Key(Answer, frozen=True, kw_only=True):
+class Key(ApiAnswer, frozen=True, kw_only=True):
     key_id: KeyId
     created_at: Time
     retired_at: Time | None = None
     state: Literal["current", "next", "retired"]
 
 
-class VerifiedBackup(Answer, frozen=True, kw_only=True):
+class VerifiedBackup(ApiAnswer, frozen=True, kw_only=True):
     key_id: KeyId
     verified_at: Time
     place: str
     sha256: str
-    protection: Protection
+    protection: BackupProtection
 
 
-class Secret(Answer, frozen=True, kw_only=True):
+class Secret(ApiAnswer, frozen=True, kw_only=True):
     environment_id: str
     current_key_id: KeyId | None = None
     epoch: int
@@ -52,19 +52,19 @@ class About(msgspec.Struct, frozen=True):
     sha256: str
 
 
-class Backup(Answer, frozen=True):
+class Backup(ApiAnswer, frozen=True):
     backup: Bytes
     about: About
 
 
-class BackupVerified(Answer, frozen=True, kw_only=True):
+class BackupVerified(ApiAnswer, frozen=True, kw_only=True):
     environment_id: str
     current_key_id: KeyId
     key_ids: list[KeyId]
     sha256: str
 
 
-class BackupCompared(Answer, frozen=True, kw_only=True):
+class BackupCompared(ApiAnswer, frozen=True, kw_only=True):
     environment_id: str
     current_key_id: KeyId
     key_ids: list[KeyId]
@@ -74,39 +74,39 @@ class BackupCompared(Answer, frozen=True, kw_only=True):
     reasons: list[str]
 
 
-class Restored(Answer, frozen=True, kw_only=True):
+class Restored(ApiAnswer, frozen=True, kw_only=True):
     changed: bool
     current_key_id: KeyId
     key_ids: list[KeyId]
 
 
-class Distributed(Answer, frozen=True, kw_only=True):
+class Distributed(ApiAnswer, frozen=True, kw_only=True):
     key_id: KeyId | None = None
     next_key_id: KeyId | None = None
     servers: list[Noticed]
 
 
-class NextKey(Answer, frozen=True, kw_only=True):
+class NextKey(ApiAnswer, frozen=True, kw_only=True):
     key_id: KeyId
     created_at: Time
     backup: VerifiedBackup | None = None
 
 
 # The progress of a rotation. `values` has the number of values that are encrypted with each master secret, by key id.
-class Rotation(Answer, frozen=True, kw_only=True):
+class Rotation(ApiAnswer, frozen=True, kw_only=True):
     current_key_id: KeyId | None = None
     next: NextKey | None = None
     values: dict[KeyId, int]
     left: int
 
 
-class Prepared(Answer, frozen=True, kw_only=True):
+class Prepared(ApiAnswer, frozen=True, kw_only=True):
     changed: bool
     current_key_id: KeyId
     next_key_id: KeyId
 
 
-class Switched(Answer, frozen=True, kw_only=True):
+class Switched(ApiAnswer, frozen=True, kw_only=True):
     changed: bool
     current_key_id: KeyId
     servers: list[Noticed]
@@ -115,23 +115,23 @@ class Switched(Answer, frozen=True, kw_only=True):
 class ValuePlace(msgspec.Struct, forbid_unknown_fields=True):
     """`owner` is the name of a configuration, or the principal of a mapping."""
 
-    kind: Annotated[Literal["config", "mapping"], EXTENSIBLE]
+    kind: Annotated[Literal["config", "mapping"], EXTENSIBLE_ENUM_MARKER]
     application: Name
     owner: Principal
     field: Name
 
 
-class RenewedValues(Answer, frozen=True, kw_only=True):
+class RenewedValues(ApiAnswer, frozen=True, kw_only=True):
     renewed: int
     last: ValuePlace | None = None
     damaged: list[ValuePlace]
 
 
-class KeptKeyId(Answer, frozen=True, kw_only=True):
+class KeptKeyId(ApiAnswer, frozen=True, kw_only=True):
     key_id: KeyId
     reason: str
 
 
-class Pruned(Answer, frozen=True, kw_only=True):
+class Pruned(ApiAnswer, frozen=True, kw_only=True):
     pruned: list[KeyId]
     kept: list[KeptKeyId]

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from ssod.core.ha.staleness import ServerCondition
-from ssod.schemas.base import Answer, Hash, KeyId, Time
+from ssod.core.ha.staleness import ServerStanding
+from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
 
 
-class Server(Answer, frozen=True, kw_only=True):
+class Server(ApiAnswer, frozen=True, kw_only=True):
     name: str
     address: str
     may_become_master: bool
     attached: bool | None = None
-    standing: ServerCondition | None = None
+    standing: ServerStanding | None = None
     key_id: KeyId | None = None
     sealed_key_id: KeyId | None = None
     epoch: int | None = None
@@ -21,11 +21,11 @@ class Server(Answer, frozen=True, kw_only=True):
     audit_head: str | None = None
 
 
-class Servers(Answer, frozen=True, kw_only=True):
+class Servers(ApiAnswer, frozen=True, kw_only=True):
     servers: list[Server]
 
 
-class Noticed(Answer, frozen=True, kw_only=True):
+class Noticed(ApiAnswer, frozen=True, kw_only=True):
     name: str
     reachable: bool
     attached: bool
@@ -37,7 +37,7 @@ class Noticed(Answer, frozen=True, kw_only=True):
     sealed_key_id: KeyId | None = None
 
 
-class NoticeTaken(Answer, frozen=True, kw_only=True):
+class NoticeTaken(ApiAnswer, frozen=True, kw_only=True):
     name: str
     attached: bool
     key_id: KeyId | None = None
@@ -47,17 +47,17 @@ class NoticeTaken(Answer, frozen=True, kw_only=True):
     sealed_key_id: KeyId | None = None
 
 
-class Revocation(Answer, frozen=True, kw_only=True):
+class Revocation(ApiAnswer, frozen=True, kw_only=True):
     name: str
-    key: Hash
+    key: Sha256Hex
     serial: str
     expires_at: Time
     revoked_at: Time
 
 
-class Revocations(Answer, frozen=True, kw_only=True):
+class Revocations(ApiAnswer, frozen=True, kw_only=True):
     revocations: list[Revocation]
 
 
-class ServerRemoved(Answer, frozen=True, kw_only=True):
+class ServerRemoved(ApiAnswer, frozen=True, kw_only=True):
     revoked: list[Revocation] = []

@@ -5,42 +5,42 @@ from __future__ import annotations
 from typing import Literal
 
 from ssod.core.ha.state import Attachment, Mastership
-from ssod.schemas.base import Answer, Hash, KeyId, Time
-from ssod.schemas.master import Candidate, ManagedBy, Pause, Promotion
+from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
+from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
 from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 
 DatabaseKind = Literal["postgresql", "sqlite"]
 
 
-class Health(Answer, frozen=True, kw_only=True):
+class Health(ApiAnswer, frozen=True, kw_only=True):
     state: Attachment
     sentence: str
 
 
-class SelfTest(Answer, frozen=True, kw_only=True):
+class SelfTest(ApiAnswer, frozen=True, kw_only=True):
     ok: bool
     key_id: KeyId
     micros: int
 
 
-class AuditHead(Answer, frozen=True, kw_only=True):
+class AuditHead(ApiAnswer, frozen=True, kw_only=True):
     sequence: int
     head: str
 
 
-class Certificate(Answer, frozen=True, kw_only=True):
-    key: Hash = ""
+class Certificate(ApiAnswer, frozen=True, kw_only=True):
+    key: Sha256Hex = ""
     serial: str = ""
     expires_at: Time = ""
     days_left: int
     expiring_authority: str = ""
-    issuer: Hash | None = None
-    authorities: list[Hash] = []
+    issuer: Sha256Hex | None = None
+    authorities: list[Sha256Hex] = []
     revoked: bool = False
 
 
-class Cache(Answer, frozen=True, kw_only=True):
+class Cache(ApiAnswer, frozen=True, kw_only=True):
     max_age_seconds: float
     vouched_at: Time | None = None
     used_until: Time | None = None
@@ -48,14 +48,14 @@ class Cache(Answer, frozen=True, kw_only=True):
 
 
 # The sealed copy of the keyring. `key` names the key for new copies. `sealed_under` names the key of the present copy.
-class Sealing(Answer, frozen=True, kw_only=True):
+class Sealing(ApiAnswer, frozen=True, kw_only=True):
     key: str | None = None
     sealed_under: str | None = None
     problem: str | None = None
     cache: Cache | None = None
 
 
-class ThisServer(Answer, frozen=True, kw_only=True):
+class ThisServer(ApiAnswer, frozen=True, kw_only=True):
     name: str
     version: str
     state: Attachment
@@ -69,8 +69,8 @@ class ThisServer(Answer, frozen=True, kw_only=True):
     epoch: int
     master: str | None = None
     mastership: Mastership
-    managed_by: ManagedBy = "operator"
-    promotion: Promotion = "manual"
+    managed_by: MastershipManagedBy = "operator"
+    promotion: PromotionMode = "manual"
     mandate: bool = True
     may_become_master: bool
     unfit: list[str] = []
@@ -82,13 +82,13 @@ class ThisServer(Answer, frozen=True, kw_only=True):
     uptime_seconds: int = 0
 
 
-class Database(Answer, frozen=True, kw_only=True):
+class Database(ApiAnswer, frozen=True, kw_only=True):
     reachable: bool
     kind: DatabaseKind
     detail: str | None = None
 
 
-class Environment(Answer, frozen=True, kw_only=True):
+class Environment(ApiAnswer, frozen=True, kw_only=True):
     id: str
     master: str | None = None
     epoch: int
@@ -100,7 +100,7 @@ class Environment(Answer, frozen=True, kw_only=True):
     disabled_at: Time | None = None
 
 
-class Takeover(Answer, frozen=True, kw_only=True):
+class Takeover(ApiAnswer, frozen=True, kw_only=True):
     epoch: int
     server: str
     earlier: str
@@ -111,14 +111,14 @@ class Takeover(Answer, frozen=True, kw_only=True):
     seconds: float | None = None
 
 
-class Takeovers(Answer, frozen=True, kw_only=True):
+class Takeovers(ApiAnswer, frozen=True, kw_only=True):
     after: float
     prevented: list[str] = []
     pauses: list[Pause] = []
     last: Takeover | None = None
 
 
-class Status(Answer, frozen=True, kw_only=True):
+class Status(ApiAnswer, frozen=True, kw_only=True):
     server: ThisServer
     database: Database
     environment: Environment | None = None

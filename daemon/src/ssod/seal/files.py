@@ -22,7 +22,7 @@ def write_atomically(path: Path, content: bytes) -> None:
     _sync_directory(path.parent)
 
 
-def destroy(path: Path) -> None:
+def shred_file(path: Path) -> None:
     """Overwrite and delete a file, if it exists. Some file systems still keep the old content. Raises OSError."""
     try:
         descriptor = os.open(path, os.O_WRONLY | os.O_NOFOLLOW)

@@ -10,19 +10,19 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final, Protocol
 
-from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
-from ssod.core.crypto.keyring import RandomBytes
+from ssod.core.crypto.aead import AES_KEY_BYTES, NONCE_BYTES, Xaes256Gcm
+from ssod.core.crypto.keyring import RandomBytesSource
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.errors import ConfigurationRefused
 from ssod.seal.files import write_atomically
 
-CREDENTIAL: Final = "sealing-key"
-PIN_CREDENTIAL: Final = "sealing-pin"
+SEALING_KEY_CREDENTIAL: Final = "sealing-key"
+PKCS11_PIN_CREDENTIAL: Final = "sealing-pin"
 FILE: Final = "file"
-TOKEN: Final = "pkcs11"  # noqa: S105  the name of a key
+PKCS11_SEALING_KEY_NAME: Final = "pkcs11"
 
 
-class SealUnavailable(OSError):
+class SealingKeyUnavailable(OSError):
     """A sealing key cannot be used now, for example because its token is missing, or has refused the PIN. The message says why."""
 
 
@@ -31,13 +31,13 @@ class SealingKey(Protocol):
     def name(self) -> str: ...
 
     def seal(self, plaintext: bytes, associated: bytes) -> bytes:
-        """Encrypt `plaintext`. Raises SealUnavailable."""
+        """Encrypt `plaintext`. Raises SealingKeyUnavailable."""
 
     def open(self, sealed: bytes, associated: bytes) -> bytes:
-        """Decrypt what `seal` has returned. Raises DoesNotOpen, SealUnavailable."""
+        """Decrypt what `seal` has returned. Raises DoesNotOpen, SealingKeyUnavailable."""
 
 
-def seal_with_key(key: SecretBytes, plaintext: bytes, associated: bytes, random: RandomBytes) -> bytes:
+def seal_with_key(key: SecretBytes, plaintext: bytes, associated: bytes, random: RandomBytesSource) -> bytes:
     nonce = random(NONCE_BYTES)
     return nonce + Xaes256Gcm(key.reveal()).seal(nonce, plaintext, associated)
 
@@ -46,10 +46,10 @@ def open_with_key(key: SecretBytes, sealed: bytes, associated: bytes) -> bytes:
     return Xaes256Gcm(key.reveal()).open(sealed[:NONCE_BYTES], sealed[NONCE_BYTES:], associated)
 
 
-class InMemoryKey:
+class InMemorySealingKey:
     """A sealing key whose bytes ssod has in memory: from systemd or from a file."""
 
-    def __init__(self, name: str, key: SecretBytes, random: RandomBytes) -> None:
+    def __init__(self, name: str, key: SecretBytes, random: RandomBytesSource) -> None:
         self.name = name
         self._key = key
         self._random = random
@@ -61,7 +61,7 @@ class InMemoryKey:
         return open_with_key(self._key, sealed, associated)
 
 
-def keys_from_credentials(directory: str | None, required: str | None, random: RandomBytes) -> list[SealingKey]:
+def load_systemd_sealing_keys(directory: str | None, required: str | None, random: RandomBytesSource) -> list[SealingKey]:
     """All sealing keys that systemd gives to this service. `directory` is the value of CREDENTIALS_DIRECTORY. The key `required`
     must be among them.
     """
@@ -74,24 +74,24 @@ def keys_from_credentials(directory: str | None, required: str | None, random: R
                 f"sealing.provider is systemd-creds, and there is no credential {required}", conditions=[missing]
             )
     keys: list[SealingKey] = []
-    for path in sorted(Path(directory).glob(f"{CREDENTIAL}*")) if directory is not None else []:
+    for path in sorted(Path(directory).glob(f"{SEALING_KEY_CREDENTIAL}*")) if directory is not None else []:
         key = path.read_bytes()
-        if len(key) == KEY_BYTES:
-            keys.append(InMemoryKey(path.name, SecretBytes(key), random))
+        if len(key) == AES_KEY_BYTES:
+            keys.append(InMemorySealingKey(path.name, SecretBytes(key), random))
         elif path.name == required:
             raise ConfigurationRefused(
-                f"the credential {required} is not {KEY_BYTES} bytes long",
+                f"the credential {required} is not {AES_KEY_BYTES} bytes long",
                 conditions=["make it with `ssoctl sealing create`, which the server role does"],
             )
     return keys
 
 
-def key_from_file(path: Path, random: RandomBytes, *, create: bool) -> SealingKey | None:
+def load_file_sealing_key(path: Path, random: RandomBytesSource, *, create: bool) -> SealingKey | None:
     """The sealing key in a file with mode 0600, for tests and containers. If there is no such file, create it if `create` is true,
     otherwise return None.
     """
     if not path.exists():
         if not create:
             return None
-        write_atomically(path, random(KEY_BYTES))
-    return InMemoryKey(FILE, SecretBytes(path.read_bytes()), random)
+        write_atomically(path, random(AES_KEY_BYTES))
+    return InMemorySealingKey(FILE, SecretBytes(path.read_bytes()), random)

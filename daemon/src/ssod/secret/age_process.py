@@ -20,12 +20,12 @@ from ssod.errors import SharesRefused
 
 # `age` refuses a file if it estimates that decryption takes too long. On a busy machine, this estimate can be far too high, so try
 # this many times.
-DECRYPT_ATTEMPTS = 20
-EXCESSIVE_WORK_ERROR = "Excessive work parameter"
+MAX_AGE_DECRYPT_ATTEMPTS = 20
+SCRYPT_EXCESSIVE_WORK_MESSAGE = "Excessive work parameter"
 # `age` chooses the work factor of scrypt from the same estimate, so a busy machine can make a file whose passphrase is easier to
 # guess. This is the lowest work factor that OWASP's Password Storage Cheat Sheet recommends. A slow machine never reaches it.
-MIN_WORK_FACTOR = 17
-ENCRYPT_ATTEMPTS = 5
+MIN_SCRYPT_WORK_FACTOR = 17
+MAX_AGE_ENCRYPT_ATTEMPTS = 5
 
 
 class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -53,24 +53,24 @@ class AgeResponse(msgspec.Struct, forbid_unknown_fields=True):
     next_step: str | None = None
 
 
-def _work_factor(sealed: bytes) -> int:
+def _scrypt_work_factor(sealed: bytes) -> int:
     """The second line of the file is `-> scrypt SALT WORK-FACTOR`."""
     return int(sealed.split(b"\n", 2)[1].split()[3])
 
 
-def encrypt_strongest(encrypt: Callable[[], bytes]) -> bytes:
+def encrypt_until_min_work_factor(encrypt: Callable[[], bytes]) -> bytes:
     """Encrypt until the work factor is high enough. If it stays lower, return the file with the highest one."""
     files = [encrypt()]
-    while _work_factor(files[-1]) < MIN_WORK_FACTOR and len(files) < ENCRYPT_ATTEMPTS:
+    while _scrypt_work_factor(files[-1]) < MIN_SCRYPT_WORK_FACTOR and len(files) < MAX_AGE_ENCRYPT_ATTEMPTS:
         files.append(encrypt())
-    return max(files, key=_work_factor)
+    return max(files, key=_scrypt_work_factor)
 
 
-def _encrypt(request: AgeRequest) -> AgeResponse:
+def _encrypt_age_file(request: AgeRequest) -> AgeResponse:
     import pyrage
 
     if request.passphrase is not None:
-        return AgeResponse(encrypt_strongest(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
+        return AgeResponse(encrypt_until_min_work_factor(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
     try:
         recipients = [pyrage.x25519.Recipient.from_str(text) for text in request.recipients]
     except pyrage.RecipientError:
@@ -83,23 +83,23 @@ def _encrypt(request: AgeRequest) -> AgeResponse:
 def _decrypt_with_passphrase(content: bytes, passphrase: str) -> AgeResponse:
     import pyrage
 
-    for _try in range(DECRYPT_ATTEMPTS):
+    for _try in range(MAX_AGE_DECRYPT_ATTEMPTS):
         try:
             return AgeResponse(pyrage.passphrase.decrypt(content, passphrase))
         except pyrage.DecryptError as error:
-            if not str(error).startswith(EXCESSIVE_WORK_ERROR):
+            if not str(error).startswith(SCRYPT_EXCESSIVE_WORK_MESSAGE):
                 raise
     return AgeResponse(failure="too-slow")
 
 
-def _decrypt(request: AgeRequest) -> AgeResponse:
+def _decrypt_age_file(request: AgeRequest) -> AgeResponse:
     import pyrage
 
     try:
         if request.passphrase is not None:
             return _decrypt_with_passphrase(request.content, request.passphrase)
         try:
-            text = shares.join(request.shares).decode() if request.shares else request.identity or ""
+            text = shares.combine_shares(request.shares).decode() if request.shares else request.identity or ""
             identity = pyrage.x25519.Identity.from_str(text.strip())
         except SharesRefused as refusal:
             return AgeResponse(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
@@ -114,7 +114,7 @@ def _decrypt(request: AgeRequest) -> AgeResponse:
 
 def main() -> None:
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=AgeRequest)
-    response = _encrypt(request) if request.act == "seal" else _decrypt(request)
+    response = _encrypt_age_file(request) if request.act == "seal" else _decrypt_age_file(request)
     sys.stdout.buffer.write(msgspec.json.encode(response))
     sys.stdout.buffer.flush()
     # Exit at once. A normal exit would first delete all Python modules, which takes a tenth of this process's CPU time.

@@ -11,16 +11,16 @@ import sys
 import msgspec
 
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
-from ssod.core.limits import BACKUP_BYTES
+from ssod.core.limits import MAX_SECRET_BACKUP_BYTES
 from ssod.core.text import NotText, decode_file
 from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
 from ssod.secret.age_process import AgeRequest, AgeResponse
 
-FORMAT = "holdfast backup 1"
-BINARY_HEADER, ARMOR_HEADER = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
+KEYRING_BACKUP_FORMAT = "holdfast backup 1"
+AGE_BINARY_HEADER, AGE_ARMOR_HEADER = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
 
 
-class BackupKey(msgspec.Struct, frozen=True):
+class BackupDecryptionKey(msgspec.Struct, frozen=True):
     """What decrypts a backup: a passphrase, an age identity (a private key), or enough decrypted shares of an identity."""
 
     passphrase: str | None = None
@@ -56,9 +56,9 @@ async def encrypt_backup(keyring: Keyring, passphrase: str | None, recipients: l
     return answer.content, answer.identity
 
 
-def _normalize_armor(content: bytes) -> bytes:
+def _normalize_age_armor(content: bytes) -> bytes:
     """Remove what an editor or a mail program may have added to an age file in text form. Do not change a binary file."""
-    if content.startswith(BINARY_HEADER) or len(content) > 4 * BACKUP_BYTES:
+    if content.startswith(AGE_BINARY_HEADER) or len(content) > 4 * MAX_SECRET_BACKUP_BYTES:
         return content
     try:
         return "\n".join(line.strip() for line in decode_file(content).strip().splitlines()).encode()
@@ -66,15 +66,15 @@ def _normalize_armor(content: bytes) -> bytes:
         return content
 
 
-async def decrypt_backup(content: bytes, opener: BackupKey) -> Keyring:
+async def decrypt_backup(content: bytes, opener: BackupDecryptionKey) -> Keyring:
     """Decrypt an age file, and return its keyring. Raises WrongPassphrase, SharesRefused, BackupDamaged, InvalidValue."""
     if [opener.passphrase is not None, opener.identity is not None, bool(opener.shares)].count(True) != 1:
         raise InvalidValue("a backup is opened with a passphrase, an identity or shares", next_step="give exactly one of the three")
-    content = _normalize_armor(content)
-    if len(content) > BACKUP_BYTES:
-        too_long = f"the file has {len(content):,} bytes, and a backup has at most {BACKUP_BYTES:,}"
+    content = _normalize_age_armor(content)
+    if len(content) > MAX_SECRET_BACKUP_BYTES:
+        too_long = f"the file has {len(content):,} bytes, and a backup has at most {MAX_SECRET_BACKUP_BYTES:,}"
         raise BackupDamaged(too_long, next_step="name the backup itself")
-    if not content.startswith((BINARY_HEADER, ARMOR_HEADER)):
+    if not content.startswith((AGE_BINARY_HEADER, AGE_ARMOR_HEADER)):
         raise BackupDamaged("the file is not an age file", next_step="take another copy of the backup")
     answer = await _run_age(AgeRequest("open", content, opener.passphrase, [], opener.identity, opener.shares))
     if answer.failure == "bad-shares":
@@ -101,5 +101,5 @@ async def decrypt_backup(content: bytes, opener: BackupKey) -> Keyring:
         raise BackupDamaged(f"the backup opens, and {error}", next_step="take another backup") from None
 
 
-def sha256(content: bytes) -> str:
+def sha256_hex(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()

@@ -14,20 +14,20 @@ from ssod.errors import (
     BackupTooOld,
     DatabaseRolledBack,
     InvalidValue,
+    MasterSecretExists,
     MastershipUnconfirmed,
-    NoSecret,
+    NoMasterSecret,
     NotMaster,
     RestoreRefused,
-    SecretExists,
     ServerNotFound,
     SharesRefused,
     StaleEpoch,
     WrongPassphrase,
 )
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import secret as schemas
 from ssod.schemas.base import format_timestamp
-from ssod.secret.backup import BackupKey
+from ssod.secret.backup import BackupDecryptionKey
 from ssod.secret.service import SecretService
 from ssod.servers.answers import notice_answer
 
@@ -35,12 +35,12 @@ UNREADABLE_BACKUP_ERRORS = (InvalidValue, WrongPassphrase, SharesRefused, Backup
 BAD_BACKUP_ERRORS = (*UNREADABLE_BACKUP_ERRORS, BackupOfAnotherEnvironment, BackupTooOld)
 
 
-def _backup_key(body: CompareBody) -> BackupKey:
-    return BackupKey(body.passphrase, body.identity, body.shares)
+def _backup_key_from_body(body: CompareBody) -> BackupDecryptionKey:
+    return BackupDecryptionKey(body.passphrase, body.identity, body.shares)
 
 
-class SecretRoutes(Component, RouteGroup):
-    def __init__(self, context: Context, secret: SecretService) -> None:
+class SecretRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, secret: SecretService) -> None:
         super().__init__(context)
         self._secret = secret
 
@@ -67,7 +67,7 @@ class SecretRoutes(Component, RouteGroup):
             keys=keys,
             held_key_ids=sorted(key.hex() for key in keyring.keys) if keyring else [],
             sealed_key_id=self._node.seal.key_id,
-            backup=backup_answer(backup),
+            backup=verified_backup_answer(backup),
         )
 
     @route("GET", "/v1/secret", "Show the key ids and the backup, never the secret", "manage secret")
@@ -79,12 +79,12 @@ class SecretRoutes(Component, RouteGroup):
         "/v1/secret/generate",
         "Generate the first master secret",
         "manage secret",
-        problems=(NotMaster, SecretExists, StaleEpoch, MastershipUnconfirmed, DatabaseRolledBack),
+        problems=(NotMaster, MasterSecretExists, StaleEpoch, MastershipUnconfirmed, DatabaseRolledBack),
     )
     async def generate(self, request: Request, _body: Empty) -> schemas.Secret:
         return self._secret_answer(await self._secret.generate(request.call))
 
-    @route("POST", "/v1/secret/backup", "Make a backup of the keyring", "manage secret", problems=(NoSecret, InvalidValue))
+    @route("POST", "/v1/secret/backup", "Make a backup of the keyring", "manage secret", problems=(NoMasterSecret, InvalidValue))
     async def backup(self, request: Request, body: BackupBody) -> schemas.Backup:
         content, about = await self._secret.backup(request.call, body.passphrase, body.recipients, body.reminder)
         return schemas.Backup(backup=content, about=about)
@@ -94,10 +94,12 @@ class SecretRoutes(Component, RouteGroup):
         "/v1/secret/backup/verify",
         "Decrypt a backup, and compare its key ids",
         "manage secret",
-        problems=(NoSecret, *BAD_BACKUP_ERRORS, NotMaster, StaleEpoch, MastershipUnconfirmed, DatabaseRolledBack),
+        problems=(NoMasterSecret, *BAD_BACKUP_ERRORS, NotMaster, StaleEpoch, MastershipUnconfirmed, DatabaseRolledBack),
     )
-    async def verify(self, request: Request, body: VerifyBody) -> schemas.BackupVerified:
-        result = await self._secret.verify(request.call, body.backup, _backup_key(body), body.place, record=body.record)
+    async def verify_backup(self, request: Request, body: VerifyBody) -> schemas.BackupVerified:
+        result = await self._secret.verify_backup(
+            request.call, body.backup, _backup_key_from_body(body), body.place, record=body.record
+        )
         return schemas.BackupVerified(
             environment_id=result.keyring.environment,
             current_key_id=result.keyring.current.id.hex(),
@@ -112,8 +114,8 @@ class SecretRoutes(Component, RouteGroup):
         "manage secret",
         problems=UNREADABLE_BACKUP_ERRORS,
     )
-    async def compare(self, request: Request, body: CompareBody) -> schemas.BackupCompared:
-        result = await self._secret.compare(request.call, body.backup, _backup_key(body))
+    async def compare_backup(self, request: Request, body: CompareBody) -> schemas.BackupCompared:
+        result = await self._secret.compare_backup_to_database(request.call, body.backup, _backup_key_from_body(body))
         return schemas.BackupCompared(
             environment_id=result.keyring.environment,
             current_key_id=result.keyring.current.id.hex(),
@@ -132,7 +134,7 @@ class SecretRoutes(Component, RouteGroup):
         problems=(RestoreRefused, *BAD_BACKUP_ERRORS),
     )
     async def restore(self, request: Request, body: RestoreBody) -> schemas.Restored:
-        changed, keyring = await self._secret.restore(request.call, body.backup, _backup_key(body), dry_run=body.dry_run)
+        changed, keyring = await self._secret.restore(request.call, body.backup, _backup_key_from_body(body), dry_run=body.dry_run)
         return schemas.Restored(
             changed=changed, current_key_id=keyring.current.id.hex(), key_ids=sorted(key.hex() for key in keyring.keys)
         )
@@ -155,11 +157,11 @@ class SecretRoutes(Component, RouteGroup):
         )
 
 
-def backup_answer(backup: BackupRecord | None) -> schemas.VerifiedBackup | None:
+def verified_backup_answer(backup: BackupRecord | None) -> schemas.VerifiedBackup | None:
     return backup and schemas.VerifiedBackup(
         key_id=backup.key_id.hex(),
         verified_at=format_timestamp(backup.verified_at),
         place=backup.place,
         sha256=backup.sha256,
-        protection=cast("schemas.Protection", backup.protection),
+        protection=cast("schemas.BackupProtection", backup.protection),
     )

@@ -9,38 +9,38 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ssod.common.ports import Call, NoticeResult
-from ssod.core.crypto.keyring import Keyring, generate
-from ssod.core.ha.ledger import CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_records
+from ssod.common.ports import Call, MasterNoticeResult
+from ssod.core.crypto.keyring import Keyring, generate_master_secret
+from ssod.core.ha.ledger import LEDGER_KIND_CANCEL_PRUNE, Ledger, LedgerBackup, LedgerRecord, sign_ledger_records
 from ssod.core.ha.rollback import ledger_from_keyring
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import BackupRecord, Environment, KeyRecord
+from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import (
     BackupOfAnotherEnvironment,
     BackupTooOld,
     InvalidValue,
-    NoSecret,
+    MasterSecretExists,
+    NoMasterSecret,
     RestoreRefused,
-    SecretExists,
     ServerNotFound,
 )
-from ssod.node.context import Component, Context
-from ssod.node.keyring_store import reconcile_keyring
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.node.keyring_store import with_database_current_key
 from ssod.schemas.base import format_timestamp
 from ssod.schemas.secret import About
 from ssod.secret import backup as backups
-from ssod.secret.backup import BackupKey
+from ssod.secret.backup import BackupDecryptionKey
 from ssod.system import audit_barrier
 
-MAX_TEST_IDENTITIES = 8
+MAX_BACKUP_TEST_IDENTITIES = 8
 
 
-class VerifyResult(NamedTuple):
+class BackupVerification(NamedTuple):
     keyring: Keyring
     sha256: str
 
 
-class CompareResult(NamedTuple):
+class BackupComparison(NamedTuple):
     """The result of comparing a backup with the database. `reasons` say why the backup does not fit. `recorded`: the database names
     this file as its verified backup.
     """
@@ -51,7 +51,7 @@ class CompareResult(NamedTuple):
     reasons: list[str]
 
 
-def _missing_secrets(keyring: Keyring, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
+def _describe_missing_secrets(keyring: Keyring, environment: Environment, pruned: Collection[bytes] = ()) -> list[str]:
     """A sentence for each secret that the database needs and this keyring lacks."""
     if failed := keyring.failed_canaries(environment.canaries, pruned):
         return failed
@@ -59,8 +59,8 @@ def _missing_secrets(keyring: Keyring, environment: Environment, pruned: Collect
     return [] if is_current else ["its current key is not the database's current key"]
 
 
-class SecretService(Component):
-    def __init__(self, context: Context, repository: EnvironmentRepository) -> None:
+class SecretService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: EnvironmentRepository) -> None:
         super().__init__(context)
         self._fetcher = context.ha.fetcher
         self._keyring_store = context.ha.keyring_store
@@ -75,7 +75,7 @@ class SecretService(Component):
         return await self._executor(self._repository.read)
 
     async def generate(self, call: Call) -> Environment:
-        """Generate the first master secret of the environment. Raises NotMaster, SecretExists."""
+        """Generate the first master secret of the environment. Raises NotMaster, MasterSecretExists."""
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
         async with self._lock:
             self._node.require_master()
@@ -83,12 +83,12 @@ class SecretService(Component):
             self._node.view.rollback.raise_if_repair_needed(self._node.keyring)
             environment = await self._executor(self._repository.read)
             if environment.current_key_id is not None:
-                raise SecretExists(
+                raise MasterSecretExists(
                     f"the environment has the master secret {environment.current_key_id.hex()}",
                     next_step="nothing to do; to change it, rotate it",
                 )
             now = self._node.clock.now().utc
-            secret = generate(self._random, format_timestamp(now))
+            secret = generate_master_secret(self._random, format_timestamp(now))
             permit.audit("generate secret", "", secret.id.hex())
             # An earlier, interrupted attempt to generate a secret may have left one in the sealed copy. Keep that secret, because
             # the database may record it later.
@@ -98,15 +98,15 @@ class SecretService(Component):
             # First store the secret on this host's disk, then record it in the database, and then distribute it. So a crash in
             # between loses no secret that the database names.
             await self._keyring_store.seal(keyring)
-            key = KeyRecord(secret.id, secret.make_canary(self._random), now)
+            key = MasterKeyRecord(secret.id, secret.make_canary(self._random), now)
             await self._executor(self._repository.add_first_secret, self._node.state.server, self._node.state.epoch, key)
-            self._node.keyring_holder.use(keyring)
+            self._node.keyring_holder.set_keyring(keyring)
             await self._node_sync.sync()
             return await self._executor(self._repository.read)
 
     def _require_keyring(self) -> Keyring:
         if self._node.keyring is None:
-            raise NoSecret("this server holds no keyring", next_step="generate the secret first, or restore a backup")
+            raise NoMasterSecret("this server holds no keyring", next_step="generate the secret first, or restore a backup")
         return self._node.keyring
 
     async def backup(self, call: Call, passphrase: str | None, recipients: list[str], reminder: str | None) -> tuple[bytes, About]:
@@ -119,13 +119,13 @@ class SecretService(Component):
             )
         permit.audit("backup secret", "", keyring.current.id.hex())
         content, identity = await backups.encrypt_backup(keyring, passphrase, recipients)
-        digest = backups.sha256(content)
+        digest = backups.sha256_hex(content)
         if identity is not None:
             self._test_identities[digest] = identity
-            while len(self._test_identities) > MAX_TEST_IDENTITIES:
+            while len(self._test_identities) > MAX_BACKUP_TEST_IDENTITIES:
                 self._test_identities.popitem(last=False)
         return content, About(
-            backups.FORMAT,
+            backups.KEYRING_BACKUP_FORMAT,
             keyring.environment,
             keyring.current.id.hex(),
             sorted(key.hex() for key in keyring.keys),
@@ -136,16 +136,18 @@ class SecretService(Component):
             digest,
         )
 
-    async def verify(self, call: Call, content: bytes, opener: BackupKey, place: str, *, record: bool) -> VerifyResult:
+    async def verify_backup(
+        self, call: Call, content: bytes, opener: BackupDecryptionKey, place: str, *, record: bool
+    ) -> BackupVerification:
         """Verify a backup that was read back: decrypt it, and check that it has all secrets. With `record`, the database then
         counts it as verified.
         """
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
         own_keyring = self._require_keyring()
-        digest = backups.sha256(content)
+        digest = backups.sha256_hex(content)
         protection = "passphrase" if opener.passphrase is not None else "recipients"
-        if opener == BackupKey() and digest in self._test_identities:
-            opener = BackupKey(identity=self._test_identities[digest])
+        if opener == BackupDecryptionKey() and digest in self._test_identities:
+            opener = BackupDecryptionKey(identity=self._test_identities[digest])
         permit.audit("verify backup", place, own_keyring.current.id.hex())
         keyring = await backups.decrypt_backup(content, opener)
         if keyring.environment != own_keyring.environment:
@@ -168,9 +170,9 @@ class SecretService(Component):
                 self._repository.record_backup, self._node.state.server, self._node.state.epoch, entry, frozenset(keyring.keys)
             )
             await self._node_sync.sync()
-        return VerifyResult(keyring, digest)
+        return BackupVerification(keyring, digest)
 
-    async def compare(self, call: Call, content: bytes, opener: BackupKey) -> CompareResult:
+    async def compare_backup_to_database(self, call: Call, content: bytes, opener: BackupDecryptionKey) -> BackupComparison:
         """Decrypt a backup, and check whether it has the secrets that this database needs. Raises the errors of
         `decrypt_backup`.
         """
@@ -178,15 +180,15 @@ class SecretService(Component):
         environment = await self._executor(self._repository.read)
         permit.audit("compare backup")
         keyring = await backups.decrypt_backup(content, opener)
-        digest = backups.sha256(content)
+        digest = backups.sha256_hex(content)
         reasons = [f"it is of environment {keyring.environment}, and this is {environment.id}"]
         if keyring.environment == environment.id:
-            keyring = reconcile_keyring(keyring, environment)
-            reasons = _missing_secrets(keyring, environment)
+            keyring = with_database_current_key(keyring, environment)
+            reasons = _describe_missing_secrets(keyring, environment)
         recorded = environment.backup is not None and environment.backup.sha256 == digest
-        return CompareResult(keyring, digest, recorded, reasons)
+        return BackupComparison(keyring, digest, recorded, reasons)
 
-    async def restore(self, call: Call, content: bytes, opener: BackupKey, *, dry_run: bool) -> tuple[bool, Keyring]:
+    async def restore(self, call: Call, content: bytes, opener: BackupDecryptionKey, *, dry_run: bool) -> tuple[bool, Keyring]:
         """Let this server use the keyring from a backup, if it fits the database. Returns whether anything changed, and the
         keyring.
 
@@ -208,40 +210,44 @@ class SecretService(Component):
             )
         protection = "passphrase" if opener.passphrase is not None else "recipients"
         verified = LedgerBackup(
-            self._node.clock.now().utc, backups.sha256(content), f"restored on {self._node.state.server}", protection
+            self._node.clock.now().utc, backups.sha256_hex(content), f"restored on {self._node.state.server}", protection
         )
         rotation = ledger_from_keyring(
-            keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired}
+            keyring, verified, environment.current_key_id, {*environment.canaries, *self._node.ledger.retired_key_ids}
         )
-        keyring, own_keyring = reconcile_keyring(keyring, environment), self._node.keyring
+        keyring, own_keyring = with_database_current_key(keyring, environment), self._node.keyring
         new = keyring.keys.keys() - (own_keyring.keys.keys() if own_keyring is not None else set())
-        merged, changed = reconcile_keyring(keyring.with_secrets_of(own_keyring), environment), bool(new)
+        merged, changed = with_database_current_key(keyring.with_secrets_of(own_keyring), environment), bool(new)
         # An older backup is of use too, if it has a lost or pruned secret, and this server has the rest.
-        recovered = new & (self._node.view.rollback.needed | self._node.ledger.pruned)
-        if missing_secrets := _missing_secrets(merged if recovered else keyring, environment, self._node.ledger.pruned):
+        recovered = new & (self._node.view.rollback.needed | self._node.ledger.pruned_key_ids)
+        if missing_secrets := _describe_missing_secrets(
+            merged if recovered else keyring, environment, self._node.ledger.pruned_key_ids
+        ):
             raise BackupTooOld(
                 f"the backup was made on {keyring.current.created_at} or later, and lacks a key that the database needs",
                 next_step="restore a newer backup",
                 conditions=missing_secrets,
             )
         if changed and not dry_run:
-            await self._adopt(
-                merged.with_epoch(environment.epoch).with_backup(environment.backup is not None), keyring.keys, rotation
+            await self._adopt_restored_keyring(
+                merged.with_epoch(environment.epoch).with_backed_up_flag(environment.backup is not None), keyring.keys, rotation
             )
         return changed, keyring
 
-    async def _adopt(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
+    async def _adopt_restored_keyring(self, keyring: Keyring, restored: Collection[bytes], rotation: Ledger) -> None:
         """Use the keyring. If one of the `restored` secrets was pruned, cancel the prune, so that no server drops it again."""
         await self._keyring_store.update(keyring.with_secrets_of)
         await self._node_sync.sync_and_wait()  # with the keyring, this server can check the records of prunes
-        prunes = [each for each in self._node.ledger.prunes if bytes.fromhex(each.subject) in restored]
-        if records := [LedgerRecord(CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
-            await self._executor(self._repository.add_records, sign_records(records, self._require_keyring(), self._random))
-        await self._ledger_sync.add(replace(rotation, records=tuple(records)))
+        prunes = [each for each in self._node.ledger.active_prunes if bytes.fromhex(each.subject) in restored]
+        if records := [LedgerRecord(LEDGER_KIND_CANCEL_PRUNE, each.subject, each.at) for each in prunes]:
+            await self._executor(
+                self._repository.add_ledger_records, sign_ledger_records(records, self._require_keyring(), self._random)
+            )
+        await self._ledger_sync.add_and_sync(replace(rotation, records=tuple(records)))
         await self._keyring_store.update(keyring.with_secrets_of)
         await self._fetcher.refresh()
 
-    async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[NoticeResult]:
+    async def distribute(self, call: Call, names: list[str] | None, timeout: float) -> list[MasterNoticeResult]:
         """Ask servers to fetch the keyring again. Returns which secrets each one has afterwards, including this server."""
         permit = self._authorizer.authorize(call, "manage secret", audit="later")
         self._node.require_master()
@@ -251,6 +257,6 @@ class SecretService(Component):
         if unknown:
             raise ServerNotFound(f"not enrolled: {', '.join(unknown)}", next_step="enrol them, or name only enrolled servers")
         permit.audit("distribute secret", ",".join(names or ["all"]), self._node.key_id or "")
-        await audit_barrier.wait_written()
+        await audit_barrier.wait_for_audit_lines()
         targets = names or sorted(enrolled)
         return await self._notifier.notify_and_wait(targets, timeout)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from ssod.common.ports import NoticeResult
+from ssod.common.ports import MasterNoticeResult
 from ssod.db.records import Revocation, ServerRecord
 from ssod.schemas import servers as schemas
 from ssod.schemas.base import format_timestamp
@@ -40,7 +40,7 @@ def revocation_answer(revocation: Revocation) -> schemas.Revocation:
     )
 
 
-def notice_answer(result: NoticeResult) -> schemas.Noticed:
+def notice_answer(result: MasterNoticeResult) -> schemas.Noticed:
     return schemas.Noticed(
         name=result.name,
         reachable=result.reachable,

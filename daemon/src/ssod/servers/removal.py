@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ssod.core.ha.ledger import Ledger, removal_record, sign_records
-from ssod.node.context import Context
+from ssod.core.ha.ledger import Ledger, server_removal_record, sign_ledger_records
+from ssod.node.context import ServiceContext
 
 
-async def remove_server(context: Context, name: str) -> None:
+async def remove_server(context: ServiceContext, name: str) -> None:
     """Revoke the server's certificates, and record the end of its enrolment. The record also covers a certificate that the server
     gets later. Raises ServerIsMaster, ServerNotFound.
     """
@@ -14,7 +14,7 @@ async def remove_server(context: Context, name: str) -> None:
     await ha.node_sync.sync_and_wait()
     enrolment_times = [each.enrolled_at for each in await executor(ha.servers.all) if each.name == name]
     # Before the first secret, nobody could sign the record, and there is nothing to protect.
-    records = tuple(removal_record(name, at) for at in enrolment_times if at is not None and node.ledger.secrets)
-    tags = sign_records(records, node.keyring, context.random)
+    records = tuple(server_removal_record(name, at) for at in enrolment_times if at is not None and node.ledger.secrets)
+    tags = sign_ledger_records(records, node.keyring, context.random)
     await executor(ha.servers.remove, name, node.clock.now().utc, tags)
-    await ha.ledger_sync.add(Ledger(node.ledger.environment, records=records))
+    await ha.ledger_sync.add_and_sync(Ledger(node.ledger.environment, records=records))

@@ -6,7 +6,7 @@ from ssod.api.app import Request
 from ssod.api.requests import RevocationBody
 from ssod.api.routing import RouteGroup, route
 from ssod.db.records import Certificate
-from ssod.errors import InvalidValue, LastCertificate, RevocationNotFound, VersionConflict
+from ssod.errors import InvalidValue, LastCertificateOfServer, RevocationNotFound, VersionConflict
 from ssod.schemas.base import Nothing
 from ssod.schemas.servers import Revocations
 from ssod.servers.answers import revocation_answer
@@ -26,7 +26,7 @@ class RevocationRoutes(RouteGroup):
         "/v1/revocations/{key}",
         "Revoke a certificate on every server",
         "manage servers",
-        problems=(LastCertificate, InvalidValue, VersionConflict),
+        problems=(LastCertificateOfServer, InvalidValue, VersionConflict),
     )
     async def revoke(self, request: Request, body: RevocationBody) -> Nothing:
         certificate = Certificate(body.name, request.path[0], body.serial, body.expires_at)
@@ -35,5 +35,5 @@ class RevocationRoutes(RouteGroup):
 
     @route("DELETE", "/v1/revocations/{key}", "Undo a revocation", "manage servers", problems=(RevocationNotFound,))
     async def restore(self, request: Request) -> Nothing:
-        await self._revocations.restore(request.call, request.path[0])
+        await self._revocations.undo_revocation(request.call, request.path[0])
         return Nothing()

@@ -7,15 +7,15 @@ from datetime import UTC, datetime
 
 from ssod.access.revocation_repository import CertificateRepository
 from ssod.common.ports import Call
-from ssod.core.ha.ledger import Ledger, LedgerRevocation, cancellation_record, sign_records
-from ssod.core.names import check_name
+from ssod.core.ha.ledger import Ledger, LedgerRevocation, cancel_revocation_record, sign_ledger_records
+from ssod.core.names import require_valid_name
 from ssod.db.records import Certificate, Revocation
 from ssod.errors import InvalidValue, RevocationNotFound
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 
 
-class RevocationService(Component):
-    def __init__(self, context: Context, repository: CertificateRepository) -> None:
+class RevocationService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: CertificateRepository) -> None:
         super().__init__(context)
         self._ledger_sync = context.ha.ledger_sync
         self._repository = repository
@@ -26,16 +26,16 @@ class RevocationService(Component):
         return self._authorizer.revocations
 
     async def revoke(self, call: Call, certificate: Certificate) -> None:
-        """Revoke a certificate. Raises InvalidValue, and LastCertificate if an enrolled server has no other one."""
+        """Revoke a certificate. Raises InvalidValue, and LastCertificateOfServer if an enrolled server has no other one."""
         permit = self._authorizer.authorize(call, "manage servers", audit="later")
         now = self._node.clock.now().utc
-        checked = _validate(certificate, now)
+        checked = _validate_revocable_certificate(certificate, now)
         permit.audit("revoke certificate", f"{checked.name} {checked.key}")
         await self._executor(self._repository.revoke, checked, now)
         await self._node_sync.sync_and_wait()
         await self._authorizer.reload([])
 
-    async def restore(self, call: Call, key: str) -> None:
+    async def undo_revocation(self, call: Call, key: str) -> None:
         """Remove a certificate from the list. Raises RevocationNotFound."""
         self._authorizer.authorize(call, "manage servers", audit=("restore certificate", key))
         await self._node_sync.sync_and_wait()
@@ -46,14 +46,14 @@ class RevocationService(Component):
         node = self._node
         if node.certificate.removal_message is not None:
             node.keyring_for_decryption()  # no other server listens to this one, so it must sign
-        records = {cancellation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
-        tags = sign_records(records, node.keyring, self._random)
-        await self._executor(self._repository.restore, revocations[0].name, key, tags)
-        await self._ledger_sync.add(Ledger(node.ledger.environment, records=tuple(records)))
+        records = {cancel_revocation_record(each) for each in (*revocations, *node.ledger.revocations) if each.key == key}
+        tags = sign_ledger_records(records, node.keyring, self._random)
+        await self._executor(self._repository.cancel_revocation, revocations[0].name, key, tags)
+        await self._ledger_sync.add_and_sync(Ledger(node.ledger.environment, records=tuple(records)))
         await self._authorizer.reload([])
 
 
-def _validate(certificate: Certificate, now: datetime) -> Certificate:
+def _validate_revocable_certificate(certificate: Certificate, now: datetime) -> Certificate:
     if not re.fullmatch("[0-9a-f]{64}", certificate.key):
         raise InvalidValue("the key is not the SHA-256 of a public key in hex", next_step="use `ssoctl servers revoke FILE`")
     try:
@@ -62,4 +62,4 @@ def _validate(certificate: Certificate, now: datetime) -> Certificate:
         raise InvalidValue("the expiry time is out of range", next_step="give the time that the certificate names") from None
     if expires_at <= now:
         raise InvalidValue("the certificate has expired", next_step="nothing needs to be done: TLS refuses it by itself")
-    return certificate._replace(name=check_name("certificate", certificate.name), expires_at=expires_at)
+    return certificate._replace(name=require_valid_name("certificate", certificate.name), expires_at=expires_at)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ssod.api.app import Request
 from ssod.api.requests import ServerBody
 from ssod.api.routing import RouteGroup, route
-from ssod.core.names import check_name
+from ssod.core.names import require_valid_name
 from ssod.db.environment import ServerRepository
 from ssod.db.records import ServerRecord
 from ssod.errors import (
@@ -14,15 +14,15 @@ from ssod.errors import (
     ServerNotFound,
     VersionConflict,
 )
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.servers import Server, ServerRemoved, Servers
 from ssod.servers.answers import revocation_answer, server_answer
 from ssod.servers.removal import remove_server
 from ssod.servers.states import ServerStates
 
 
-class ServerRoutes(Component, RouteGroup):
-    def __init__(self, context: Context, servers: ServerRepository) -> None:
+class ServerRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext, servers: ServerRepository) -> None:
         super().__init__(context)
         self._servers = servers
         self._context = context
@@ -46,7 +46,7 @@ class ServerRoutes(Component, RouteGroup):
     )
     async def enrol(self, request: Request) -> Server:
         permit = self._authorizer.authorize(request.call, "manage servers", audit="later")
-        body, name = request.decode(ServerBody), check_name("server", request.path[0])
+        body, name = request.decode_body(ServerBody), require_valid_name("server", request.path[0])
         permit.audit("enrol server", name)
         server = await self._executor(self._servers.enrol, name, body.address, body.may_become_master, self._node.clock.now().utc)
         await self._heartbeat.force_report()
@@ -71,5 +71,5 @@ class ServerRoutes(Component, RouteGroup):
 
     def _server_answer(self, server: ServerRecord) -> Server:
         return server_answer(
-            self._node.view.to_local_time(server), ServerStates(self._node, self._followers), self._node.clock.now().utc
+            self._node.view.with_local_last_seen(server), ServerStates(self._node, self._followers), self._node.clock.now().utc
         )

@@ -8,7 +8,7 @@ from importlib.resources import files
 from typing import Final
 
 
-def _read_asset(name: str) -> str:
+def _read_status_page_asset(name: str) -> str:
     return files("ssod.status").joinpath(name).read_text("utf-8")
 
 
@@ -16,17 +16,22 @@ def _csp_hash(text: str) -> str:
     return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"
 
 
-_STYLE, _SCRIPT = _read_asset("page.css"), _read_asset("page.js")
+_STATUS_PAGE_CSS, _STATUS_PAGE_SCRIPT = _read_status_page_asset("page.css"), _read_status_page_asset("page.js")
 
-PAGE: Final = _read_asset("page.html").replace("/* page.css */", _STYLE).replace("/* page.js */", _SCRIPT).encode()
+STATUS_PAGE_HTML: Final = (
+    _read_status_page_asset("page.html")
+    .replace("/* page.css */", _STATUS_PAGE_CSS)
+    .replace("/* page.js */", _STATUS_PAGE_SCRIPT)
+    .encode()
+)
 
 # The browser may use only this style sheet and this script. Data may come only from this server, and scripts cannot insert a string
 # as HTML.
 _CONTENT_SECURITY_POLICY: Final = "; ".join(
     [
         "default-src 'none'",
-        f"style-src {_csp_hash(_STYLE)}",
-        f"script-src {_csp_hash(_SCRIPT)}",
+        f"style-src {_csp_hash(_STATUS_PAGE_CSS)}",
+        f"script-src {_csp_hash(_STATUS_PAGE_SCRIPT)}",
         "connect-src 'self'",
         "img-src data:",
         "base-uri 'none'",
@@ -37,7 +42,7 @@ _CONTENT_SECURITY_POLICY: Final = "; ".join(
     ]
 )
 
-HEADERS: Final = (
+STATUS_PAGE_HEADERS: Final = (
     (b"content-security-policy", _CONTENT_SECURITY_POLICY.encode()),
     (b"x-frame-options", b"DENY"),
     (b"x-content-type-options", b"nosniff"),

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from ssod.api.app import Request
 from ssod.api.routing import RouteGroup, route
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.status import AuditHead
 
 
-class AuditRoutes(Component, RouteGroup):
-    def __init__(self, context: Context) -> None:
+class AuditRoutes(ServiceBase, RouteGroup):
+    def __init__(self, context: ServiceContext) -> None:
         super().__init__(context)
         self._audit = context.audit
 

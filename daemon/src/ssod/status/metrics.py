@@ -12,14 +12,14 @@ from prometheus_client.openmetrics import exposition as openmetrics
 from prometheus_client.registry import Collector
 
 from ssod import __version__
-from ssod.core.ha.health_messages import days_left
+from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.takeover import summarize_takeovers
 from ssod.errors import SsodError
 from ssod.node.state import Node
-from ssod.rotation.progress import PHASES, ReEncryptionCounter
+from ssod.rotation.progress import ROTATION_PHASES, ReEncryptionCounter
 
 
-class _NodeCollector(Collector):
+class _NodeMetricsCollector(Collector):
     def __init__(self, node: Node, certificate_expires: Callable[[], float]) -> None:
         self._node = node
         self._certificate_expires = certificate_expires
@@ -69,7 +69,7 @@ class _NodeCollector(Collector):
             (
                 "ssod_certificate_days_left",
                 "Whole days until this server's certificate expires, or a CA above it that expires earlier; negative when it has.",
-                days_left(datetime.fromtimestamp(self._certificate_expires(), UTC), node.clock.now()),
+                days_until_expiry(datetime.fromtimestamp(self._certificate_expires(), UTC), node.clock.now()),
             ),
             (
                 "ssod_certificate_expires_soon",
@@ -118,12 +118,12 @@ def _takeover_metrics(node: Node) -> Iterator[GaugeMetricFamily]:
         ("ssod_takeover_stopped", "Whether there were too many takeovers, so that a person has to look first.", takeovers.stopped),
         ("ssod_takeover_timestamp_seconds", "When a standby last took over; 0 if none did.", last.at if last else 0),
         ("ssod_took_over", "Whether this server was the last one that took over.", took_over),
-        ("ssod_takeover_duration_seconds", "For how long no master acted then.", (last.seconds or 0) if last else 0),
+        ("ssod_takeover_duration_seconds", "For how long no master acted then.", (last.seconds_without_master or 0) if last else 0),
     ):
         yield GaugeMetricFamily(name, text, value=float(value))
 
 
-class _ValuesCollector(Collector):
+class _CryptoOperationsCollector(Collector):
     def __init__(self, values: dict[str, int]) -> None:
         self._values = values
 
@@ -134,7 +134,7 @@ class _ValuesCollector(Collector):
         yield family
 
 
-class _RotationCollector(Collector):
+class _RotationMetricsCollector(Collector):
     def __init__(self, counter: ReEncryptionCounter) -> None:
         self._counter = counter
 
@@ -144,7 +144,7 @@ class _RotationCollector(Collector):
         yield CounterMetricFamily("ssod_rotation_values_renewed", re_encrypted, value=counter.re_encrypted)
         if counter.phase is not None:
             phase = GaugeMetricFamily("ssod_rotation_phase", "Which step a rotation is in: 1 for that one.", labels=["phase"])
-            for each in PHASES:
+            for each in ROTATION_PHASES:
                 phase.add_metric([each], float(each == counter.phase))
             yield phase
         if counter.remaining is not None:
@@ -158,25 +158,25 @@ class _RotationCollector(Collector):
 class Metrics:
     def __init__(self, node: Node, certificate_expires: Callable[[], float], counter: ReEncryptionCounter) -> None:
         self._registry = CollectorRegistry()
-        self._registry.register(_NodeCollector(node, certificate_expires))
-        self._registry.register(_RotationCollector(counter))
+        self._registry.register(_NodeMetricsCollector(node, certificate_expires))
+        self._registry.register(_RotationMetricsCollector(counter))
         # Use plain numbers, because only one thread counts. A Counter has a lock, and takes ten times as long.
         self._values = {"encrypt": 0, "decrypt": 0}
-        self._registry.register(_ValuesCollector(self._values))
+        self._registry.register(_CryptoOperationsCollector(self._values))
         self._refusals = Counter("ssod_refusals", "Requests refused, by problem.", ["problem"], registry=self._registry)
         self._events_delivered = Counter(
             "ssod_events_told", "Events delivered to the webhook or the program.", registry=self._registry
         )
         self._events_failed = Counter("ssod_events_failed", "Events that could not be delivered.", registry=self._registry)
 
-    def count_values(self, operation: str, values: int) -> None:
+    def count_crypto_operations(self, operation: str, values: int) -> None:
         self._values[operation] += values
 
-    def count_request(self, _path: str, error: SsodError | None) -> None:
+    def count_if_refused(self, _path: str, error: SsodError | None) -> None:
         if error is not None:
             self._refusals.labels(error.problem).inc()
 
-    def count_event(self, delivered: bool) -> None:
+    def count_event_delivery(self, delivered: bool) -> None:
         (self._events_delivered if delivered else self._events_failed).inc()
 
     def render(self, accept_header: str) -> tuple[bytes, str]:
@@ -194,11 +194,11 @@ def prefers_openmetrics(accept_header: str) -> bool:
         kind, *rest = (part.strip() for part in each.split(";"))
         parameters = dict(part.replace('"', "").split("=", 1) for part in rest if "=" in part)
         if kind in weights and (kind == "text/plain" or parameters.get("version", "1.0.0") == "1.0.0"):
-            weights[kind] = max(weights[kind], _parse_weight(parameters.get("q", "1")))
+            weights[kind] = max(weights[kind], _parse_accept_quality(parameters.get("q", "1")))
     return weights["application/openmetrics-text"] > 0 and weights["application/openmetrics-text"] >= weights["text/plain"]
 
 
-def _parse_weight(text: str) -> float:
+def _parse_accept_quality(text: str) -> float:
     try:
         return float(text)
     except ValueError:

@@ -12,42 +12,42 @@ from ssod.common.ports import Call
 from ssod.core.audit import AuditLine
 from ssod.core.ha import health_messages
 from ssod.core.ha.hints import PROMOTION_HINTS
-from ssod.core.ha.takeover import active_pauses, describe_pause
+from ssod.core.ha.takeover import active_takeover_pauses, describe_takeover_pause
 from ssod.db.records import Environment
 from ssod.errors import DatabaseUnavailable, Forbidden
-from ssod.node.context import Component, Context
-from ssod.schemas.page import Level
+from ssod.node.context import ServiceBase, ServiceContext
+from ssod.schemas.page import HealthLevel
 from ssod.servers.states import ServerStates, ServerStatus
 
 
-class LastKnown(NamedTuple):
+class LastKnownEnvironment(NamedTuple):
     """What this server last read from the database, if it cannot reach the database any more."""
 
     at: datetime
     environment: Environment
 
 
-class StatusPage(Component):
-    def __init__(self, context: Context) -> None:
+class StatusPage(ServiceBase):
+    def __init__(self, context: ServiceContext) -> None:
         super().__init__(context)
         self._followers = context.ha.followers
         self._audit = context.audit
 
-    def last_known(self) -> LastKnown | None:
+    def last_known_environment(self) -> LastKnownEnvironment | None:
         """What this server last read from the database. None if the database can be reached, or if it was never read."""
         last_known = self._node.view.last_known
         if self._node.view.environment is not None or last_known is None:
             return None
-        return LastKnown(self._read_at(), last_known)
+        return LastKnownEnvironment(self._last_database_read_time(), last_known)
 
-    def _read_at(self) -> datetime:
+    def _last_database_read_time(self) -> datetime:
         now = self._node.clock.now()
         return now.utc - timedelta(seconds=now.monotonic - self._node.view.synced_at)
 
     def server_states(self) -> list[ServerStatus]:
         return ServerStates(self._node, self._followers).all()
 
-    def candidates(self, eligible: Collection[str] = ()) -> list[str]:
+    def promotion_candidates(self, eligible: Collection[str] = ()) -> list[str]:
         """If the next step is a promotion, return the standbys in `eligible`. If `eligible` has none, return all standbys that send
         reports, because promote_master.yml can restore a backup on them. Standbys with the current secret come first.
         """
@@ -62,7 +62,7 @@ class StatusPage(Component):
             key=lambda name: current is not None and enrolled[name].sealed_key_id != current.hex(),
         )
 
-    def concerns(self) -> list[str]:
+    def additional_problems(self) -> list[str]:
         """All problems that the status sentence of this server does not mention."""
         node, last_known = self._node, self._node.view.last_known
         concerns = [
@@ -75,21 +75,24 @@ class StatusPage(Component):
         if last_known is not None and last_known.current_key_id is not None and last_known.backup is None:
             concerns.append("the current master secret has no verified backup: run backup_secret.yml")
         if node.takeover.state is not None and node.settings.promotion.is_automatic:
-            concerns.extend(describe_pause(each) for each in active_pauses(node.takeover.state.pauses, node.takeover.state.now))
+            concerns.extend(
+                describe_takeover_pause(each)
+                for each in active_takeover_pauses(node.takeover.state.pauses, node.takeover.state.now)
+            )
         if self._authorizer.disabled_at is not None:
             concerns.append(
                 f"SSO is disabled everywhere since {self._authorizer.disabled_at:%Y-%m-%dT%H:%M:%SZ}: nobody is given a value"
             )
         return concerns
 
-    def level(self, unfit: list[str]) -> Level:
+    def severity(self, unfit: list[str]) -> HealthLevel:
         """How serious the worst problem is. `unfit` are the reasons why this server or a standby could not become the master."""
         node = self._node
         if node.certificate.removal_message or not node.health.can_decrypt or not node.health.can_encrypt or not node.is_attached:
             return "alarm"
         age_warning = health_messages.secret_age_warning(node.keyring, node.clock.now())
         has_warning = unfit or node.health.audit_problem or node.seal.problem or node.health.certificate_warning() or age_warning
-        return "warning" if self.concerns() or has_warning else "well"
+        return "warning" if self.additional_problems() or has_warning else "well"
 
     def recent_audit_lines(self, call: Call) -> tuple[list[AuditLine] | None, str | None]:
         """The last lines of this server's audit log, newest first. If the caller has no right to see them: None, and the reason."""

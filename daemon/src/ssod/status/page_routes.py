@@ -4,39 +4,39 @@ from __future__ import annotations
 
 from ssod.api.app import Request
 from ssod.api.response import Response
-from ssod.api.route_spec import ANYBODY, Html
+from ssod.api.route_spec import OPEN_TO_ANYBODY, Html
 from ssod.api.routing import RouteGroup, route
 from ssod.core.audit import AuditLine
-from ssod.errors import WrongHost
-from ssod.failover.pauses import PauseService
-from ssod.node.context import Component, Context
+from ssod.errors import WrongHostHeader
+from ssod.failover.pauses import TakeoverService
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas import page as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
-from ssod.status.assets import HEADERS, PAGE
-from ssod.status.page import LastKnown, StatusPage
+from ssod.status.assets import STATUS_PAGE_HEADERS, STATUS_PAGE_HTML
+from ssod.status.page import LastKnownEnvironment, StatusPage
 from ssod.status.reporter import StatusReporter
 
 
-class PageRoutes(Component, RouteGroup):
+class StatusPageRoutes(ServiceBase, RouteGroup):
     """The status page. Everybody can see it, but only callers who may read the audit log see its last lines there."""
 
-    def __init__(self, context: Context, page: StatusPage, reporter: StatusReporter, pauses: PauseService) -> None:
+    def __init__(self, context: ServiceContext, page: StatusPage, reporter: StatusReporter, pauses: TakeoverService) -> None:
         super().__init__(context)
         self._page = page
         self._reporter = reporter
         self._pauses = pauses
 
-    @route("GET", "/", "The status page", ANYBODY, answer=Html, problems=(WrongHost,))
+    @route("GET", "/", "The status page", OPEN_TO_ANYBODY, answer=Html, problems=(WrongHostHeader,))
     def html(self, _request: Request) -> Response:
-        return Response(PAGE, content_type=b"text/html; charset=utf-8", headers=HEADERS)
+        return Response(STATUS_PAGE_HTML, content_type=b"text/html; charset=utf-8", headers=STATUS_PAGE_HEADERS)
 
-    @route("GET", "/v1/page", "What the status page shows", ANYBODY, problems=(WrongHost,))
+    @route("GET", "/v1/page", "What the status page shows", OPEN_TO_ANYBODY, problems=(WrongHostHeader,))
     async def page_data(self, request: Request) -> schemas.Page:
-        status = await self._reporter.read_status()
+        status = await self._reporter.sync_and_build_status()
         page, caller = self._page, request.call.caller
         audit_lines, refusal = page.recent_audit_lines(request.call)
         # Browsers ask every two seconds, so query the database only if there are candidates.
-        eligible = await self._pauses.eligible_names() if page.candidates() else ()
+        eligible = await self._pauses.eligible_standby_names() if page.promotion_candidates() else ()
         # The concerns already name the standbys that are not attached.
         attached = {each.name for each in page.server_states() if each.state == "attached"}
         unfit = [
@@ -46,21 +46,21 @@ class PageRoutes(Component, RouteGroup):
         ]
         return schemas.Page(
             now=format_timestamp(self._node.clock.now().utc),
-            level=page.level(status.server.unfit + unfit),
+            level=page.severity(status.server.unfit + unfit),
             status=status,
-            remembered=self._last_known_answer(page.last_known()),
+            remembered=self._last_known_environment_answer(page.last_known_environment()),
             standings=[
                 schemas.Standing(each.name, each.position, each.state, each.reason, format_timestamp(each.since))
                 for each in page.server_states()
             ],
-            concerns=page.concerns() + unfit,
+            concerns=page.additional_problems() + unfit,
             next=self._node.health.next_step,
-            candidates=page.candidates(eligible),
+            candidates=page.promotion_candidates(eligible),
             reader=schemas.Reader(name=caller.name, refusal=refusal),
             acts=[_audit_line_answer(each) for each in audit_lines] if audit_lines is not None else None,
         )
 
-    def _last_known_answer(self, last_known: LastKnown | None) -> schemas.Remembered | None:
+    def _last_known_environment_answer(self, last_known: LastKnownEnvironment | None) -> schemas.Remembered | None:
         return last_known and schemas.Remembered(
             at=format_timestamp(last_known.at),
             environment=self._reporter.environment_answer(last_known.environment),

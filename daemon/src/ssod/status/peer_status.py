@@ -12,19 +12,19 @@ from ssod.common.ports import Call, PeerFailed, PeerTooOld
 from ssod.core.ha.state import Attachment
 from ssod.db.records import ServerRecord
 from ssod.errors import SsodError
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.peers import Looked, PeerLook
 
-PEER_TIMEOUT = 5.0
+PEER_STATUS_TIMEOUT_SECONDS = 5.0
 
 
-class PeerStatusCollector(Component):
-    def __init__(self, context: Context, encryption: EncryptionService) -> None:
+class PeerStatusCollector(ServiceBase):
+    def __init__(self, context: ServiceContext, encryption: EncryptionService) -> None:
         super().__init__(context)
         self._encryption = encryption
         self._peers = context.ha.peers
 
-    async def get_local(self, call: Call, *, selftest: bool) -> PeerLook:
+    async def local_status(self, call: Call, *, selftest: bool) -> PeerLook:
         proved, problem = None, ""
         if selftest:
             try:
@@ -33,7 +33,7 @@ class PeerStatusCollector(Component):
             except SsodError as error:
                 proved, problem = False, error.detail
         node = self._node
-        mastership = node.check_mastership()
+        mastership = node.recheck_mastership()
         return PeerLook(
             node.attachment,
             mastership,
@@ -53,15 +53,15 @@ class PeerStatusCollector(Component):
         return sorted(statuses, key=lambda status: status.name)
 
     async def _query_self(self, call: Call, *, selftest: bool) -> Looked:
-        return Looked(self._node.state.server, True, **msgspec.structs.asdict(await self.get_local(call, selftest=selftest)))
+        return Looked(self._node.state.server, True, **msgspec.structs.asdict(await self.local_status(call, selftest=selftest)))
 
     async def _query_peer(self, server: ServerRecord, *, selftest: bool) -> Looked:
         try:
-            status = await self._peers.get_status(server, PEER_TIMEOUT, selftest=selftest)
+            status = await self._peers.get_status(server, PEER_STATUS_TIMEOUT_SECONDS, selftest=selftest)
             return Looked(server.name, True, **msgspec.structs.asdict(status))
         except PeerTooOld:
             state = self._node.state
-            notice = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_TIMEOUT)
+            notice = await self._peers.notify(server, state.master or state.server, state.epoch, PEER_STATUS_TIMEOUT_SECONDS)
             attached = Attachment.ATTACHED if notice.attached else Attachment.DETACHED
             reason = notice.detail or "it runs an earlier version, which cannot be tested from here: run site.yml"
             return Looked(server.name, notice.reachable, attached, epoch=notice.epoch, key_id=notice.key_id, problem=reason)

@@ -6,31 +6,31 @@ from collections.abc import Awaitable, Callable
 from typing import cast
 
 from ssod import __version__
-from ssod.core.ha.health_messages import days_left
+from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import Mastership
 from ssod.db.records import Environment
-from ssod.failover.eligibility import MAX_READ_AGE, EligibilityChecker
-from ssod.failover.pauses import PauseService
+from ssod.failover.eligibility import MAX_DATABASE_SILENCE_SECONDS, MasterEligibilityChecker
+from ssod.failover.pauses import TakeoverService
 from ssod.failover.takeover_routes import candidate_answer, takeovers_answer
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.state import Node
 from ssod.schemas import status as schemas
 from ssod.schemas.base import format_timestamp, format_unix_time
-from ssod.schemas.master import Candidate, Promotion
+from ssod.schemas.master import Candidate, PromotionMode
 from ssod.schemas.rollback import Rollback
 from ssod.schemas.servers import Server
 from ssod.servers.answers import server_answer
 from ssod.servers.states import ServerStates
-from ssod.system.tls import Identity
+from ssod.system.tls import TlsIdentity
 
 
-class StatusReporter(Component):
+class StatusReporter(ServiceBase):
     def __init__(
         self,
-        context: Context,
-        eligibility: EligibilityChecker,
-        pauses: PauseService,
-        identity: Callable[[], Identity],
+        context: ServiceContext,
+        eligibility: MasterEligibilityChecker,
+        pauses: TakeoverService,
+        identity: Callable[[], TlsIdentity],
         refresh_takeovers: Callable[[], Awaitable[None]],
     ) -> None:
         super().__init__(context)
@@ -40,11 +40,11 @@ class StatusReporter(Component):
         self._refresh_takeovers = refresh_takeovers
         self._keyring_store = context.ha.keyring_store
         self._audit = context.audit
-        self._database_kind = context.database.kind
+        self._database_kind = context.database.dialect_name
         self._server_states = ServerStates(context.node, context.ha.followers)
         self._started_at = context.node.clock.monotonic()
 
-    async def read_status(self) -> schemas.Status:
+    async def sync_and_build_status(self) -> schemas.Status:
         # Read the database now: people assume that the status is current, even if it is seconds old.
         await self._node_sync.sync_if_stale(reports=True)
         if self._node.view.environment is not None:  # do not wait a second time for a database that does not answer
@@ -52,21 +52,21 @@ class StatusReporter(Component):
         return await self.build_status()
 
     async def build_status(self) -> schemas.Status:
-        await self._audit.check()
+        await self._audit.check_writable()
         unfit = await self._eligibility.takeover_problems() if self._node.settings.may_become_master else []
-        standbys = await self._standbys()
+        standbys = await self._standby_fitness_answers()
         node, state, environment = self._node, self._node.state, self._node.view.environment
         return schemas.Status(
             server=schemas.ThisServer(
                 name=state.server,
                 version=__version__,
                 state=node.attachment,
-                since=format_timestamp(node.health.since.utc),
+                since=format_timestamp(node.health.attachment_since.utc),
                 sentence=node.health.summary(),
                 next=node.health.next_step,
                 key_id=node.key_id,
                 sealed_key_id=node.seal.key_id,
-                sealing=self._sealing(),
+                sealing=self._sealing_status(),
                 held_key_ids=node.held_key_ids,
                 epoch=state.epoch,
                 master=state.master,
@@ -90,15 +90,18 @@ class StatusReporter(Component):
             ),
             environment=environment and self.environment_answer(environment),
             servers=self.server_answers() if environment else None,
-            servers_read_at=format_timestamp(self._server_states.read_at()) if environment and self._node.view.enrolled else None,
+            servers_read_at=format_timestamp(self._server_states.reports_read_time())
+            if environment and self._node.view.enrolled
+            else None,
             standbys=standbys,
             takeovers=takeovers_answer(node),
-            rollback=self._rollback(),
+            rollback=self._rollback_status(),
         )
 
     def server_answers(self) -> list[Server]:
         return [
-            server_answer(each, self._server_states, self._server_states.read_at()) for each in self._node.view.enrolled.values()
+            server_answer(each, self._server_states, self._server_states.reports_read_time())
+            for each in self._node.view.enrolled.values()
         ]
 
     def environment_answer(self, environment: Environment) -> schemas.Environment:
@@ -108,14 +111,14 @@ class StatusReporter(Component):
             master=environment.master,
             epoch=environment.epoch,
             epoch_since=format_timestamp(environment.epoch_since),
-            master_confirmed_seconds=self._master_confirmed_seconds(environment),
+            master_confirmed_seconds=self._seconds_since_master_confirmed(environment),
             current_key_id=environment.current_key_id.hex() if environment.current_key_id else None,
             backup_verified_at=format_timestamp(backup.verified_at) if backup else None,
             backup_place=backup.place if backup else None,
             disabled_at=format_timestamp(self._authorizer.disabled_at),
         )
 
-    def _rollback(self) -> Rollback | None:
+    def _rollback_status(self) -> Rollback | None:
         rollback, keyring = self._node.view.rollback, self._node.keyring
         sentence = rollback.describe(keyring)
         return (
@@ -124,22 +127,25 @@ class StatusReporter(Component):
             else None
         )
 
-    async def _standbys(self) -> list[Candidate] | None:
+    async def _standby_fitness_answers(self) -> list[Candidate] | None:
         """Only the master judges the standbys. If it could not read their reports a moment ago, it does not wait for them again."""
         node = self._node
-        is_fresh = node.view.environment is not None and node.clock.monotonic() - self._node.view.reports_read_at <= MAX_READ_AGE
-        candidates = await self._pauses.standbys() if is_fresh and node.mastership is Mastership.ACTIVE else None
+        is_fresh = (
+            node.view.environment is not None
+            and node.clock.monotonic() - self._node.view.reports_read_at <= MAX_DATABASE_SILENCE_SECONDS
+        )
+        candidates = await self._pauses.candidates_for_status() if is_fresh and node.mastership is Mastership.ACTIVE else None
         return (
             None if candidates is None else [candidate_answer(each) for each in self._server_states.mark_silent_unfit(candidates)]
         )
 
-    def _master_confirmed_seconds(self, environment: Environment) -> float | None:
+    def _seconds_since_master_confirmed(self, environment: Environment) -> float | None:
         """How many seconds ago the master last confirmed its mastership, by the database's clock. None if it has stepped down."""
         if environment.confirmed_ago is None:
             return None
         return round(environment.confirmed_ago + self._node.clock.monotonic() - self._node.view.synced_at, 3)
 
-    def _sealing(self) -> schemas.Sealing:
+    def _sealing_status(self) -> schemas.Sealing:
         node, sealing = self._node, self._keyring_store
         cache = sealing.cache
         return schemas.Sealing(
@@ -163,7 +169,7 @@ class StatusReporter(Component):
             key=certificate.key,
             serial=certificate.serial,
             expires_at=format_timestamp(expires),
-            days_left=days_left(expires, self._node.clock.now()),
+            days_left=days_until_expiry(expires, self._node.clock.now()),
             expiring_authority=authorizer or "",
             issuer=certificate.issuer,
             authorities=list(certificate.authorities),
@@ -171,5 +177,5 @@ class StatusReporter(Component):
         )
 
 
-def promotion_mode(node: Node) -> Promotion:
+def promotion_mode(node: Node) -> PromotionMode:
     return "automatic" if node.settings.promotion.is_automatic else "manual"

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from ipaddress import ip_address
 
-Resolver = Callable[[str], list[str]]
+DnsResolver = Callable[[str], list[str]]
 
 
 def resolve_host(host: str) -> list[str]:
@@ -19,7 +19,7 @@ def resolve_host(host: str) -> list[str]:
     return list(dict.fromkeys(str(info[4][0]) for info in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)))
 
 
-class _Lookup:
+class _DnsLookup:
     """A running look-up. It has its own thread, because it cannot be cancelled."""
 
     def __init__(self) -> None:
@@ -29,7 +29,7 @@ class _Lookup:
 
 
 class DnsCache:
-    def __init__(self, look_up: Resolver = resolve_host, *, slow_after: float = 1.0, timeout: float = 8.0) -> None:
+    def __init__(self, look_up: DnsResolver = resolve_host, *, slow_after: float = 1.0, timeout: float = 8.0) -> None:
         """A look-up that takes more than `slow_after` seconds is slow: callers then get the addresses that were found earlier. If
         there are none, callers wait up to `timeout` seconds.
 
@@ -40,7 +40,7 @@ class DnsCache:
         self._timeout = timeout
         self._lock = threading.Lock()
         self._addresses: dict[str, list[str]] = {}
-        self._lookups: dict[str, _Lookup] = {}
+        self._lookups: dict[str, _DnsLookup] = {}
         # Names whose last look-up was slow. If there is an earlier result for such a name, callers get it at once.
         self._slow_hosts: set[str] = set()
 
@@ -60,7 +60,7 @@ class DnsCache:
             cached, was_slow = self._addresses.get(host), host in self._slow_hosts
             lookup = self._lookups.get(host)
             if lookup is None:
-                lookup = self._lookups[host] = _Lookup()
+                lookup = self._lookups[host] = _DnsLookup()
                 threading.Thread(target=self._run_lookup, args=(host, lookup), daemon=True, name="ssod-name").start()
         if cached is not None and was_slow:
             return cached
@@ -73,7 +73,7 @@ class DnsCache:
             raise OSError(f"the name {host} was not found within {self._timeout:g} s: see the nameservers in /etc/resolv.conf")
         return cached if was_slow or not lookup.done.is_set() else None
 
-    def _run_lookup(self, host: str, lookup: _Lookup) -> None:
+    def _run_lookup(self, host: str, lookup: _DnsLookup) -> None:
         try:
             addresses = self._resolve(host)
         except OSError as error:
@@ -90,4 +90,4 @@ class DnsCache:
 
 
 # All parts of this process share these results.
-shared_cache = DnsCache()
+shared_dns_cache = DnsCache()

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 
-class InFlight:
+class InFlightCounter:
     def __init__(self) -> None:
         self._count = 0
         self._finished = asyncio.Event()

@@ -14,12 +14,12 @@ from typing import Any, NamedTuple
 
 _libc = ctypes.CDLL(None)
 # Enough for most entries; a group with many members needs more (bytes).
-_INITIAL_BUFFER_BYTES = 4096
-_MAX_BUFFER_BYTES = 64 << 20
+_INITIAL_NSS_BUFFER_BYTES = 4096
+_MAX_NSS_BUFFER_BYTES = 64 << 20
 _ERANGE = 34
 
 
-class _Passwd(ctypes.Structure):
+class _PasswdStruct(ctypes.Structure):
     _fields_ = (
         ("name", ctypes.c_char_p),
         ("password", ctypes.c_char_p),
@@ -31,7 +31,7 @@ class _Passwd(ctypes.Structure):
     )
 
 
-class _Group(ctypes.Structure):
+class _UnixGroupStruct(ctypes.Structure):
     _fields_ = (
         ("name", ctypes.c_char_p),
         ("password", ctypes.c_char_p),
@@ -40,24 +40,24 @@ class _Group(ctypes.Structure):
     )
 
 
-class User(NamedTuple):
+class UnixUser(NamedTuple):
     name: str
     gid: int
 
 
-def get_user(uid: int) -> User | None:
+def get_unix_user(uid: int) -> UnixUser | None:
     """None if the user does not exist. Raises OSError if the name service fails."""
-    entry = _look_up(_libc.getpwuid_r, _Passwd(), uid)
-    return User(*entry) if entry is not None else None
+    entry = _look_up_nss_entry(_libc.getpwuid_r, _PasswdStruct(), uid)
+    return UnixUser(*entry) if entry is not None else None
 
 
-def get_group_name(gid: int) -> str | None:
+def get_unix_group_name(gid: int) -> str | None:
     """None if the group does not exist. Raises OSError if the name service fails."""
-    entry = _look_up(_libc.getgrgid_r, _Group(), gid)
+    entry = _look_up_nss_entry(_libc.getgrgid_r, _UnixGroupStruct(), gid)
     return entry[0] if entry is not None else None
 
 
-def get_group_ids(user: str, gid: int) -> frozenset[int]:
+def get_user_group_ids(user: str, gid: int) -> frozenset[int]:
     """The groups that list the user as a member, and `gid`. Groups of a directory that is down are missing."""
     capacity = 64
     while True:
@@ -67,13 +67,13 @@ def get_group_ids(user: str, gid: int) -> frozenset[int]:
         capacity = max(count.value, 2 * capacity)
 
 
-def _look_up(function: Any, entry: Any, number: int) -> tuple[str, int] | None:
+def _look_up_nss_entry(function: Any, entry: Any, number: int) -> tuple[str, int] | None:
     """The name and the group of the entry."""
-    size, result = _INITIAL_BUFFER_BYTES, ctypes.c_void_p()
+    size, result = _INITIAL_NSS_BUFFER_BYTES, ctypes.c_void_p()
     while True:
         buffer = ctypes.create_string_buffer(size)
         failed = function(ctypes.c_uint32(number), ctypes.byref(entry), buffer, ctypes.c_size_t(size), ctypes.byref(result))
-        if failed != _ERANGE or size >= _MAX_BUFFER_BYTES:
+        if failed != _ERANGE or size >= _MAX_NSS_BUFFER_BYTES:
             break
         size *= 4
     if failed:

@@ -33,13 +33,13 @@ class SystemdNotifier:
     def _send_state(self, message: str) -> None:
         self._unsent = None if self._send(message) else message
 
-    def ready(self, status: str) -> None:
+    def report_ready(self, status: str) -> None:
         self._send_state(f"READY=1\nSTATUS={status}")
 
-    def reloading(self) -> None:
+    def report_reloading(self) -> None:
         self._send_state(f"RELOADING=1\nMONOTONIC_USEC={time.clock_gettime_ns(time.CLOCK_MONOTONIC) // 1000}")
 
-    def status(self, status: str) -> bool:
+    def report_status(self, status: str) -> bool:
         return self._send(f"STATUS={status}")
 
     def ping_watchdog(self) -> None:
@@ -48,5 +48,5 @@ class SystemdNotifier:
             self._send_state(self._unsent)
         self._send("WATCHDOG=1")
 
-    def stopping(self) -> None:
+    def report_stopping(self) -> None:
         self._send("STOPPING=1")

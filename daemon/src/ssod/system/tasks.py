@@ -9,23 +9,23 @@ from typing import Any, TypeVar
 from ssod.system import audit_barrier, log
 
 T = TypeVar("T")
-Loop = Coroutine[None, None, None]
+BackgroundLoop = Coroutine[None, None, None]
 
 # The event loop keeps only weak references to its tasks, so Python could delete one before it is finished.
-_RUNNING: set[asyncio.Task[Any]] = set()
+_BACKGROUND_TASKS: set[asyncio.Task[Any]] = set()
 
 
-def spawn(coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+def spawn_background_task(coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     task = asyncio.create_task(coroutine)
-    _RUNNING.add(task)
-    task.add_done_callback(_RUNNING.discard)
+    _BACKGROUND_TASKS.add(task)
+    task.add_done_callback(_BACKGROUND_TASKS.discard)
     return task
 
 
-async def forever(function: Callable[[], Awaitable[object]]) -> None:
+async def repeat_forever(function: Callable[[], Awaitable[object]]) -> None:
     """Repeat `function`, which must wait by itself. An unexpected exception is logged, and does not end the loop."""
     while True:
-        audit_barrier.begin()
+        audit_barrier.begin_audit_tracking()
         try:
             await function()
         except Exception as error:
@@ -33,11 +33,11 @@ async def forever(function: Callable[[], Awaitable[object]]) -> None:
             await asyncio.sleep(1.0)  # if the exception comes back at once, do not use all of the CPU
 
 
-async def every(seconds: float | Callable[[], float], function: Callable[[], Awaitable[object]]) -> None:
-    """Like `forever`, but wait after each call."""
+async def repeat_every(seconds: float | Callable[[], float], function: Callable[[], Awaitable[object]]) -> None:
+    """Like `repeat_forever`, but wait after each call."""
 
     async def call_and_wait() -> None:
         await function()
         await asyncio.sleep(seconds() if callable(seconds) else seconds)
 
-    await forever(call_and_wait)
+    await repeat_forever(call_and_wait)

@@ -14,39 +14,44 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from ssod.config import TlsConfig
-from ssod.core.crypto.cert_chain import Expiry, build_chain, name_problem, validity_problem
-from ssod.core.crypto.x509 import public_key_hash, serial_hex
+from ssod.core.crypto.cert_chain import (
+    CertificateExpiry,
+    build_certificate_chain,
+    certificate_dates_problem,
+    certificate_name_problem,
+)
+from ssod.core.crypto.x509 import certificate_serial_hex, public_key_hash
 from ssod.errors import ConfigurationRefused
-from ssod.system.tls_files import load_into_context, read_certificates
+from ssod.system.tls_files import load_tls_files_into_context, read_certificates
 
 # The time limit for a handshake, on both sides (seconds). After a restart of the master, all servers connect at once. If they gave
 # up early, they would reconnect, and the master would repeat the same work for nothing.
-HANDSHAKE_TIMEOUT = 30.0
+TLS_HANDSHAKE_TIMEOUT = 30.0
 
 
-def _context(protocol: int, files: TlsConfig) -> ssl.SSLContext:
+def _create_mutual_tls_context(protocol: int, files: TlsConfig) -> ssl.SSLContext:
     context = ssl.SSLContext(protocol)
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     context.verify_mode = ssl.CERT_REQUIRED
     # Trust each CA in the file by itself, so that an issuing CA is enough without its root.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-    load_into_context(context, files)
+    load_tls_files_into_context(context, files)
     return context
 
 
-def server_context(files: TlsConfig) -> ssl.SSLContext:
+def create_server_tls_context(files: TlsConfig) -> ssl.SSLContext:
     """The context for the listener. Raises ConfigurationRefused if a file is missing or wrong."""
-    context = _context(ssl.PROTOCOL_TLS_SERVER, files)
+    context = _create_mutual_tls_context(ssl.PROTOCOL_TLS_SERVER, files)
     context.num_tickets = 0  # no resumption, so that each new connection is checked against the present CA
     return context
 
 
-def client_context(files: TlsConfig) -> ssl.SSLContext:
+def create_client_tls_context(files: TlsConfig) -> ssl.SSLContext:
     """The context for the client. It also checks the name of the other server."""
-    return _context(ssl.PROTOCOL_TLS_CLIENT, files)
+    return _create_mutual_tls_context(ssl.PROTOCOL_TLS_CLIENT, files)
 
 
-class Identity(NamedTuple):
+class TlsIdentity(NamedTuple):
     """This server's own certificate, and the CAs that it uses to check others. Hashes are SHA-256 in hex.
 
     `key` is the hash of the public key. `issuer` is the hash of the CA among `authorities` that issued the certificate, directly or
@@ -59,20 +64,20 @@ class Identity(NamedTuple):
     expires_at: datetime
     issuer: str | None
     authorities: tuple[str, ...]
-    expiry: Expiry
+    expiry: CertificateExpiry
 
 
-def read_identity(files: TlsConfig) -> Identity:
+def read_tls_identity(files: TlsConfig) -> TlsIdentity:
     """Read the identity from the files. Raises ConfigurationRefused."""
     own, intermediates, authorities = read_certificates(files)
-    chain = build_chain(own, intermediates, authorities)
-    return Identity(
+    chain = build_certificate_chain(own, intermediates, authorities)
+    return TlsIdentity(
         public_key_hash(own),
-        serial_hex(own),
+        certificate_serial_hex(own),
         own.not_valid_after_utc,
-        _fingerprint(chain.anchor) if chain is not None else None,
-        tuple(map(_fingerprint, authorities)),
-        chain.expiry if chain is not None else Expiry(own.not_valid_after_utc),
+        _certificate_fingerprint(chain.anchor) if chain is not None else None,
+        tuple(map(_certificate_fingerprint, authorities)),
+        chain.earliest_expiry if chain is not None else CertificateExpiry(own.not_valid_after_utc),
     )
 
 
@@ -81,12 +86,12 @@ class TlsMaterial(NamedTuple):
 
     server: ssl.SSLContext
     client: ssl.SSLContext
-    identity: Identity
+    identity: TlsIdentity
 
 
-def read_material(files: TlsConfig) -> TlsMaterial:
+def read_tls_material(files: TlsConfig) -> TlsMaterial:
     """Blocks. Raises ConfigurationRefused."""
-    return TlsMaterial(server_context(files), client_context(files), read_identity(files))
+    return TlsMaterial(create_server_tls_context(files), create_client_tls_context(files), read_tls_identity(files))
 
 
 def peer_certificate(tls: ssl.SSLObject) -> x509.Certificate:
@@ -100,32 +105,35 @@ def peer_key_hash(tls: ssl.SSLObject) -> str:
     return public_key_hash(peer_certificate(tls))
 
 
-def _fingerprint(certificate: x509.Certificate) -> str:
+def _certificate_fingerprint(certificate: x509.Certificate) -> str:
     return hashlib.sha256(certificate.public_bytes(Encoding.DER)).hexdigest()
 
 
-def certificate_problem(files: TlsConfig, name: str) -> str | None:
+def find_tls_server_problem(files: TlsConfig, name: str) -> str | None:
     """Why other servers could not connect to this one over TLS, or None."""
     try:
         own, intermediates, authorities = read_certificates(files)
-        problem = name_problem(own, name)
+        problem = certificate_name_problem(own, name)
     except (ConfigurationRefused, ValueError) as error:
         return f"its certificate cannot be read: {error}"
     if problem is not None:
         return problem
-    chain = build_chain(own, intermediates, authorities)
+    chain = build_certificate_chain(own, intermediates, authorities)
     if chain is None:
         return "its certificate was not issued by the CA of this environment"
-    return validity_problem(chain, datetime.now(UTC)) or _test_handshake(files, name, _stamps(files)).as_server
+    return (
+        certificate_dates_problem(chain, datetime.now(UTC))
+        or _test_tls_self_handshake(files, name, _tls_file_change_stamps(files)).as_server
+    )
 
 
-def client_problem(files: TlsConfig, name: str) -> str | None:
+def find_tls_client_problem(files: TlsConfig, name: str) -> str | None:
     """Why other servers would refuse this one, or None."""
-    errors = _test_handshake(files, name, _stamps(files))
+    errors = _test_tls_self_handshake(files, name, _tls_file_change_stamps(files))
     return errors.as_server or errors.as_client
 
 
-def _stamps(files: TlsConfig) -> tuple[tuple[int, int, int], ...]:
+def _tls_file_change_stamps(files: TlsConfig) -> tuple[tuple[int, int, int], ...]:
     """Values that change when one of the files is written or replaced."""
     stamps = []
     for path in (files.certificate, files.key, files.ca):
@@ -141,26 +149,26 @@ class _HandshakeErrors(NamedTuple):
 
 
 @lru_cache(maxsize=1)
-def _test_handshake(files: TlsConfig, name: str, _stamps: tuple[tuple[int, int, int], ...]) -> _HandshakeErrors:
+def _test_tls_self_handshake(files: TlsConfig, name: str, _stamps: tuple[tuple[int, int, int], ...]) -> _HandshakeErrors:
     """OpenSSL's errors when this server connects to itself. This takes some 10 ms, so the result is cached for the same files."""
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
     try:
-        client = client_context(files).wrap_bio(to_client, to_server, server_hostname=name)
-        server = server_context(files).wrap_bio(to_server, to_client, server_side=True)
+        client = create_client_tls_context(files).wrap_bio(to_client, to_server, server_hostname=name)
+        server = create_server_tls_context(files).wrap_bio(to_server, to_client, server_side=True)
         for side in (client, server, client):  # in the third step the client verifies the server's certificate
             with suppress(ssl.SSLWantReadError):
                 side.do_handshake()
     except ssl.SSLCertVerificationError as error:
-        return _HandshakeErrors(as_server=_describe_failure(error, "serverAuth"))
+        return _HandshakeErrors(as_server=_describe_handshake_failure(error, "serverAuth"))
     except (ConfigurationRefused, OSError, ValueError) as error:  # ValueError: the name is not a valid DNS name
         return _HandshakeErrors(as_server=f"its certificate cannot be used: {error}")
     try:
         server.do_handshake()
     except ssl.SSLError as error:
-        return _HandshakeErrors(as_client=_describe_failure(error, "clientAuth"))
+        return _HandshakeErrors(as_client=_describe_handshake_failure(error, "clientAuth"))
     return _HandshakeErrors()
 
 
-def _describe_failure(error: ssl.SSLError, usage: str) -> str:
+def _describe_handshake_failure(error: ssl.SSLError, usage: str) -> str:
     reason = getattr(error, "verify_message", None) or str(error)
     return f"others refuse its certificate: {reason}{f'; it must allow {usage}' if 'purpose' in reason else ''}"

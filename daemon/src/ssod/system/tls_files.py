@@ -14,11 +14,11 @@ from ssod.config import TlsConfig
 from ssod.core.text import VAULT_HEADER, detect_encoding
 from ssod.errors import ConfigurationRefused
 
-_INDENTED = re.compile(rb"^[ \t]+\S", re.MULTILINE)
-_PEM_BOUNDARY = re.compile(rb"^-----(?:BEGIN|END) [^-\r\n]+-----[ \t]*\r?$", re.MULTILINE)
+_INDENTED_LINE_PATTERN = re.compile(rb"^[ \t]+\S", re.MULTILINE)
+_PEM_BOUNDARY_PATTERN = re.compile(rb"^-----(?:BEGIN|END) [^-\r\n]+-----[ \t]*\r?$", re.MULTILINE)
 
 
-class Certificates(NamedTuple):
+class TlsCertificates(NamedTuple):
     """`own` is this side's certificate. `intermediates` holds the intermediate CAs that go to the peer with it."""
 
     own: x509.Certificate
@@ -26,51 +26,51 @@ class Certificates(NamedTuple):
     authorities: list[x509.Certificate]
 
 
-def read_certificates(files: TlsConfig) -> Certificates:
+def read_certificates(files: TlsConfig) -> TlsCertificates:
     """Raises ConfigurationRefused."""
-    own, *intermediates = _read(files.certificate)
-    return Certificates(own, intermediates, _read(files.ca))
+    own, *intermediates = _read_pem_certificates(files.certificate)
+    return TlsCertificates(own, intermediates, _read_pem_certificates(files.ca))
 
 
-def _read(path: str) -> list[x509.Certificate]:
+def _read_pem_certificates(path: str) -> list[x509.Certificate]:
     try:
         return x509.load_pem_x509_certificates(Path(path).read_bytes())
     except (OSError, ValueError) as error:
-        raise file_error(path, "CERTIFICATE", error) from None
+        raise pem_file_error(path, "CERTIFICATE", error) from None
 
 
-def load_into_context(context: ssl.SSLContext, files: TlsConfig) -> None:
+def load_tls_files_into_context(context: ssl.SSLContext, files: TlsConfig) -> None:
     """Load the files into `context`. Raises ConfigurationRefused."""
     try:
         context.load_verify_locations(files.ca)
     except OSError as error:  # this includes ssl.SSLError
-        raise file_error(files.ca, "CERTIFICATE", error) from None
+        raise pem_file_error(files.ca, "CERTIFICATE", error) from None
     try:
-        context.load_cert_chain(files.certificate, files.key, password=_no_passphrase)
+        context.load_cert_chain(files.certificate, files.key, password=_empty_key_passphrase)
     except (OSError, ValueError) as error:
         if getattr(error, "reason", None) == "KEY_VALUES_MISMATCH":
-            raise _config_error(f"{files.key} is not the key of the first certificate in {files.certificate}") from None
-        key_problem = _find_problem(files.key, "PRIVATE KEY")
-        raise _config_error(key_problem) if key_problem else file_error(files.certificate, "CERTIFICATE", error) from None
+            raise _tls_config_error(f"{files.key} is not the key of the first certificate in {files.certificate}") from None
+        key_problem = _find_tls_file_problem(files.key, "PRIVATE KEY")
+        raise _tls_config_error(key_problem) if key_problem else pem_file_error(files.certificate, "CERTIFICATE", error) from None
 
 
-def _no_passphrase() -> str:
+def _empty_key_passphrase() -> str:
     """An empty passphrase for an encrypted key. Without it, OpenSSL would ask for one at the terminal."""
     return ""
 
 
-def file_error(path: str, block: str, error: Exception) -> ConfigurationRefused:
+def pem_file_error(path: str, block: str, error: Exception) -> ConfigurationRefused:
     """Explain what is wrong with the file at `path`, which must contain a PEM `block`. `error` is used if no better reason is
     found.
     """
-    return _config_error(_find_problem(path, block) or f"{path}: {getattr(error, 'reason', None) or error}")
+    return _tls_config_error(_find_tls_file_problem(path, block) or f"{path}: {getattr(error, 'reason', None) or error}")
 
 
-def _config_error(problem: str) -> ConfigurationRefused:
+def _tls_config_error(problem: str) -> ConfigurationRefused:
     return ConfigurationRefused(problem, conditions=[problem])
 
 
-def _find_problem(path: str, block: str) -> str | None:
+def _find_tls_file_problem(path: str, block: str) -> str | None:
     try:
         content = Path(path).read_bytes()
     except OSError as error:
@@ -84,16 +84,16 @@ def _find_problem(path: str, block: str) -> str | None:
         return f"{path} {what}: convert it with openssl, so that it has a line -----BEGIN {block}-----"
     if f"{block}-----".encode() not in content:
         return f"{path} has no line -----BEGIN {block}-----"
-    return _find_pem_problem(path, content, block)
+    return _find_pem_content_problem(path, content, block)
 
 
-def _find_pem_problem(path: str, content: bytes, block: str) -> str | None:
+def _find_pem_content_problem(path: str, content: bytes, block: str) -> str | None:
     if b"ENCRYPTED" in content and block == "PRIVATE KEY":
         return f"{path} is protected by a passphrase, which ssod cannot be given: write it without one (openssl pkey)"
-    is_indented = _INDENTED.search(content[content.index(b"-----BEGIN ") :])
+    is_indented = _INDENTED_LINE_PATTERN.search(content[content.index(b"-----BEGIN ") :])
     if is_indented:
         return f"{path} has spaces before some of its lines: remove them"
-    if len(_PEM_BOUNDARY.findall(content.removeprefix(codecs.BOM_UTF8))) < content.count(b"-----BEGIN ") + content.count(
+    if len(_PEM_BOUNDARY_PATTERN.findall(content.removeprefix(codecs.BOM_UTF8))) < content.count(b"-----BEGIN ") + content.count(
         b"-----END "
     ):
         return f"{path} has lost line breaks: write every -----BEGIN ...----- and -----END ...----- on a line of its own"

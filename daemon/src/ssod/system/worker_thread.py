@@ -24,10 +24,10 @@ class WorkerThread:
         Thread(target=self._run, name=name, daemon=True).start()
 
     def _run(self) -> None:
-        for task in iter(self._next, None):
+        for task in iter(self._wait_for_next_task, None):
             task()
 
-    def _next(self) -> Callable[[], object] | None:
+    def _wait_for_next_task(self) -> Callable[[], object] | None:
         os.eventfd_read(self._wakeup_fd)
         return self._queue.get()
 

@@ -7,24 +7,24 @@ from typing import Any
 
 from sqlalchemy import Connection, delete, insert, select, update
 
-from ssod.core.units import names_overlap
+from ssod.core.units import unit_names_overlap
 from ssod.db import schema as t
-from ssod.db.changes import Change, announce
+from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment
 from ssod.db.records import UnitCredential
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
 
-def _matches(unit: str, credential: str) -> Any:
+def _unit_grant_condition(unit: str, credential: str) -> Any:
     return (t.unit_credential.c.unit == unit) & (t.unit_credential.c.credential == credential)
 
 
-def _change(application: str, unit: str, credential: str) -> Change:
+def _unit_grant_change_event(application: str, unit: str, credential: str) -> Change:
     return Change("unit-credential", application, f"{unit}/{credential}")
 
 
-def _not_found(unit: str, credential: str) -> UnitCredentialNotFound:
+def _grant_not_found_error(unit: str, credential: str) -> UnitCredentialNotFound:
     return UnitCredentialNotFound(f"unit {unit} is given no credential {credential}")
 
 
@@ -38,7 +38,7 @@ def _reject_conflicting_grant(connection: Connection, grant: UnitCredential) -> 
             t.unit_credential.c.credential == grant.credential, t.unit_credential.c.application != grant.application, same_prefix
         )
     )
-    conflict = next((unit for unit in others.scalars() if names_overlap(unit, grant.unit)), None)
+    conflict = next((unit for unit in others.scalars() if unit_names_overlap(unit, grant.unit)), None)
     if conflict is not None:
         raise UnitCredentialTaken(
             f"unit {conflict} is given credential {grant.credential} by another application",
@@ -55,7 +55,7 @@ class UnitCredentialRepository(Repository):
         for unit in units:
             if unit in grants:
                 return grants[unit]
-        raise _not_found(units[0], credential)
+        raise _grant_not_found_error(units[0], credential)
 
     def list_grants(self, application: str) -> list[UnitCredential]:
         query = select(t.unit_credential).where(t.unit_credential.c.application == application)
@@ -67,7 +67,7 @@ class UnitCredentialRepository(Repository):
 
     def put(self, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Add or change a grant. Returns whether this changes anything. Raises UnitCredentialTaken."""
-        condition = _matches(grant.unit, grant.credential)
+        condition = _unit_grant_condition(grant.unit, grant.credential)
         with self._database.transaction() as connection:
             read_environment(connection, lock=True)  # let requests run one after the other, to find conflicts
             _reject_conflicting_grant(connection, grant)
@@ -76,17 +76,17 @@ class UnitCredentialRepository(Repository):
             if changed and not dry_run:
                 statement = insert(t.unit_credential) if row is None else update(t.unit_credential).where(condition)
                 connection.execute(statement.values(grant._asdict()))
-                announce(connection, _change(grant.application, grant.unit, grant.credential))
+                announce_changes(connection, _unit_grant_change_event(grant.application, grant.unit, grant.credential))
             return changed
 
     def delete(self, application: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
         """Delete a grant, and return it. Raises UnitCredentialNotFound."""
-        condition = _matches(unit, credential) & (t.unit_credential.c.application == application)
+        condition = _unit_grant_condition(unit, credential) & (t.unit_credential.c.application == application)
         with self._database.transaction() as connection:
             row = connection.execute(select(t.unit_credential).where(condition).with_for_update()).one_or_none()
             if row is None:
-                raise _not_found(unit, credential)
+                raise _grant_not_found_error(unit, credential)
             if not dry_run:
                 connection.execute(delete(t.unit_credential).where(condition))
-                announce(connection, _change(application, unit, credential))
+                announce_changes(connection, _unit_grant_change_event(application, unit, credential))
             return UnitCredential(*row)

@@ -8,44 +8,44 @@ from __future__ import annotations
 
 import re
 
-from ssod.access.authorizer import NO_ROLE
+from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.applications.configs import ConfigService
-from ssod.applications.repository import require_config_store, require_fields
+from ssod.applications.repository import require_config_store, require_declared_fields
 from ssod.common.cache import Cache, CacheLimits
 from ssod.common.ports import Call
-from ssod.core.limits import UNIT_CHARACTERS
-from ssod.core.names import check_name
-from ssod.core.units import UNIT_NAME, template_name
+from ssod.core.limits import MAX_UNIT_AND_CREDENTIAL_LENGTH
+from ssod.core.names import require_valid_name
+from ssod.core.units import SYSTEMD_UNIT_PATTERN, unit_template_name
 from ssod.db.records import UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
-from ssod.node.context import Component, Context
+from ssod.node.context import ServiceBase, ServiceContext
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
-CACHE_ENTRIES = 2000
-GRANT_BYTES = 1000
+MAX_GRANT_CACHE_ENTRIES = 2000
+ESTIMATED_CACHED_GRANT_BYTES = 1000
 
-CREDENTIAL_NAME = re.compile(r"(?!\.{1,2}\Z)[A-Za-z0-9_.-]+")
+UNIT_CREDENTIAL_NAME_PATTERN = re.compile(r"(?!\.{1,2}\Z)[A-Za-z0-9_.-]+")
 
 
-def check_unit_names(unit: str, credential: str) -> None:
+def check_unit_and_credential_names(unit: str, credential: str) -> None:
     """Raises InvalidValue if systemd does not accept these names, or if they are too long."""
-    if not UNIT_NAME.fullmatch(unit):
+    if not SYSTEMD_UNIT_PATTERN.fullmatch(unit):
         raise InvalidValue(
             f"{unit!r} is not a unit that starts processes",
             next_step="write its whole name: job.service, or job@.service for a template",
         )
-    if not CREDENTIAL_NAME.fullmatch(credential):
+    if not UNIT_CREDENTIAL_NAME_PATTERN.fullmatch(credential):
         raise InvalidValue(f"credential {credential!r} is not allowed", next_step="use letters, digits, and . _ -")
-    if len(unit) + len(credential) > UNIT_CHARACTERS:
+    if len(unit) + len(credential) > MAX_UNIT_AND_CREDENTIAL_LENGTH:
         raise InvalidValue(
             f"{unit} and {credential} have {len(unit) + len(credential)} characters together, "
-            f"and systemd allows at most {UNIT_CHARACTERS}",
+            f"and systemd allows at most {MAX_UNIT_AND_CREDENTIAL_LENGTH}",
             next_step="choose a shorter name for the credential",
         )
 
 
-class UnitCredentialService(Component):
-    def __init__(self, context: Context, repository: UnitCredentialRepository, configurations: ConfigService) -> None:
+class UnitCredentialService(ServiceBase):
+    def __init__(self, context: ServiceContext, repository: UnitCredentialRepository, configurations: ConfigService) -> None:
         super().__init__(context)
         self._repository = repository
         self._configurations = configurations
@@ -54,48 +54,48 @@ class UnitCredentialService(Component):
             context.feed,
             context.node.clock,
             lambda: context.node.state.database_error is not None,
-            lambda _: GRANT_BYTES,
-            CacheLimits(CACHE_ENTRIES, CACHE_ENTRIES * 2 * GRANT_BYTES),
+            lambda _: ESTIMATED_CACHED_GRANT_BYTES,
+            CacheLimits(MAX_GRANT_CACHE_ENTRIES, MAX_GRANT_CACHE_ENTRIES * 2 * ESTIMATED_CACHED_GRANT_BYTES),
         )
 
     async def list_grants(self, call: Call, application_name: str) -> list[UnitCredential]:
-        application = await self._authorizer.get_application(application_name)
+        application = await self._authorizer.load_application(application_name)
         self._authorizer.authorize(call, "list configuration", application, audit="never")
         return await self._executor(self._repository.list_grants, application.name)
 
-    async def get(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
+    async def get_grant(self, call: Call, application_name: str, unit: str, credential: str) -> UnitCredential:
         for grant in await self.list_grants(call, application_name):
             if (grant.unit, grant.credential) == (unit, credential):
                 return grant
         raise UnitCredentialNotFound(f"application {application_name} gives unit {unit} no credential {credential}")
 
-    async def put(self, call: Call, grant: UnitCredential, *, dry_run: bool) -> bool:
+    async def put_grant(self, call: Call, grant: UnitCredential, *, dry_run: bool) -> bool:
         """Create or change a grant. Returns whether this changes anything. The application must already have the field whose value
         the unit gets. The configuration that contains this value can be created later.
         """
-        application = await self._authorizer.get_application(grant.application)
+        application = await self._authorizer.load_application(grant.application)
         permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
-        check_unit_names(grant.unit, grant.credential)
-        check_name("configuration", grant.config)
+        check_unit_and_credential_names(grant.unit, grant.credential)
+        require_valid_name("configuration", grant.config)
         require_config_store(application)
-        require_fields(application, [grant.field])
+        require_declared_fields(application, [grant.field])
         if not dry_run:
             permit.audit(
                 "change unit credential", f"{grant.application}/{grant.config}/{grant.field}: {grant.credential} of {grant.unit}"
             )
         return await self._executor(self._repository.put, grant, dry_run=dry_run)
 
-    async def delete(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
-        application = await self._authorizer.get_application(application_name)
+    async def delete_grant(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
+        application = await self._authorizer.load_application(application_name)
         permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
         if not dry_run:
             permit.audit("delete unit credential", f"{application.name}: {credential} of {unit}")
         return await self._executor(self._repository.delete, application.name, unit, credential, dry_run=dry_run)
 
-    async def load(self, call: Call, unit: str, credential: str) -> bytes:
+    async def load_value(self, call: Call, unit: str, credential: str) -> bytes:
         """Return the value of the credential that a unit asks for. The unit itself is the caller. It needs a grant, but no role.
 
-        Raises Forbidden if there is no grant, and the errors of ConfigService.get_value.
+        Raises Forbidden if there is no grant, and the errors of ConfigService.reveal_field.
         """
         try:
             grant = await self._find_grant(unit, credential)
@@ -106,13 +106,13 @@ class UnitCredentialService(Component):
                 act="load unit credential",
                 subject=credential,
             ) from None
-        permit = self._authorizer.authorize(call, NO_ROLE, audit="later")
-        return await self._configurations.get_value(permit, "load unit credential", grant.application, grant.config, grant.field)
+        permit = self._authorizer.authorize(call, NO_ROLE_REQUIRED, audit="later")
+        return await self._configurations.reveal_field(permit, "load unit credential", grant.application, grant.config, grant.field)
 
     async def _find_grant(self, unit: str, credential: str) -> UnitCredential:
         """Return the grant for this credential. If the database is lost, use the copy from the last read."""
-        template = template_name(unit)
+        template = unit_template_name(unit)
         units = [unit, template] if template else [unit]
         key = ("", tuple(f"{each}/{credential}" for each in units))
-        grant, _ = await self._cache.read(key, lambda: self._executor(self._repository.find, units, credential))
+        grant, _ = await self._cache.get_or_load(key, lambda: self._executor(self._repository.find, units, credential))
         return grant

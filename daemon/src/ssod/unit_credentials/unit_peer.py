@@ -16,24 +16,24 @@ import struct
 from pathlib import Path
 from typing import NamedTuple
 
-from ssod.errors import Forbidden, Malformed
-from ssod.system.peer_process import get_start_time
+from ssod.errors import Forbidden, MalformedRequest
+from ssod.system.peer_process import get_process_start_time
 
 # A random number in hexadecimal digits, without leading zeros.
-_ADDRESS = re.compile(rb"\x00[0-9a-f]{1,16}/unit/([\x21-\x2e\x30-\x7e]{1,255})/([\x21-\x2e\x30-\x7e]{1,255})")
-_CREDENTIALS = struct.Struct("3i")
+_SYSTEMD_PEER_ADDRESS_PATTERN = re.compile(rb"\x00[0-9a-f]{1,16}/unit/([\x21-\x2e\x30-\x7e]{1,255})/([\x21-\x2e\x30-\x7e]{1,255})")
+_PEERCRED_STRUCT = struct.Struct("3i")
 # This socket option returns a file descriptor of the process that connected. Unlike a process id, the descriptor never refers to
 # another process. Linux has the option since 6.5, and Python has no name for it yet.
 _SO_PEERPIDFD = 77
-_DESCRIPTOR = struct.Struct("i")
+_PIDFD_STRUCT = struct.Struct("i")
 
 
-class CredentialRequest(NamedTuple):
+class UnitCredentialRequest(NamedTuple):
     unit: str
     credential: str
 
 
-class Peer(NamedTuple):
+class UnitPeer(NamedTuple):
     """The process that connected, as identified by the kernel. `unit` is None if it belongs to no unit."""
 
     uid: int
@@ -44,12 +44,12 @@ class Peer(NamedTuple):
         return f"unit:{self.unit}" if self.uid == 0 and self.unit else f"uid:{self.uid}"
 
 
-def parse_address(address: bytes | str) -> CredentialRequest:
+def parse_systemd_peer_address(address: bytes | str) -> UnitCredentialRequest:
     """Parse systemd's address. Raises Malformed for every other address."""
-    parts = _ADDRESS.fullmatch(address) if isinstance(address, bytes) else None
+    parts = _SYSTEMD_PEER_ADDRESS_PATTERN.fullmatch(address) if isinstance(address, bytes) else None
     if parts is None:
-        raise Malformed("this is not how systemd asks for a credential", next_step="use LoadCredential= in a unit")
-    return CredentialRequest(parts[1].decode("ascii"), parts[2].decode("ascii"))
+        raise MalformedRequest("this is not how systemd asks for a credential", next_step="use LoadCredential= in a unit")
+    return UnitCredentialRequest(parts[1].decode("ascii"), parts[2].decode("ascii"))
 
 
 def unit_from_cgroup(control_groups: str) -> str | None:
@@ -65,11 +65,11 @@ def unit_from_cgroup(control_groups: str) -> str | None:
     return None
 
 
-def identify_peer(connection: socket.socket, since: float = float("inf")) -> Peer:
+def identify_unit_peer(connection: socket.socket, since: float = float("inf")) -> UnitPeer:
     """Identify the process that connected. `since` is when the connection was accepted, by CLOCK_BOOTTIME. Raises Forbidden if the
     kernel does not identify the process.
     """
-    pid, uid, _ = _CREDENTIALS.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size))
+    pid, uid, _ = _PEERCRED_STRUCT.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _PEERCRED_STRUCT.size))
     try:
         # A process in another PID namespace has no process id here, and belongs to no unit of this host.
         unit = unit_from_cgroup(Path(f"/proc/{pid}/cgroup").read_text("utf-8", "surrogateescape")) if pid > 0 else None
@@ -79,18 +79,18 @@ def identify_peer(connection: socket.socket, since: float = float("inf")) -> Pee
             next_step="ssod needs to see /proc/PID/cgroup: no hidepid= for /proc, no ProtectProc= in its unit",
         ) from None
     # The control group that was just read may belong to a later process with the same process id.
-    return Peer(uid, unit if unit is not None and _is_same_process(connection, pid, since) else None)
+    return UnitPeer(uid, unit if unit is not None and _pid_still_belongs_to_peer(connection, pid, since) else None)
 
 
-def _is_same_process(connection: socket.socket, pid: int, since: float) -> bool:
+def _pid_still_belongs_to_peer(connection: socket.socket, pid: int, since: float) -> bool:
     """Whether the process id still belongs to the process that connected."""
     try:
-        (descriptor,) = _DESCRIPTOR.unpack(connection.getsockopt(socket.SOL_SOCKET, _SO_PEERPIDFD, _DESCRIPTOR.size))
+        (descriptor,) = _PIDFD_STRUCT.unpack(connection.getsockopt(socket.SOL_SOCKET, _SO_PEERPIDFD, _PIDFD_STRUCT.size))
     except OSError as error:
         if error.errno != errno.ENOPROTOOPT:
             return False  # Linux 6.5 to 6.15 have no descriptor for a process that has ended
         # On older kernels, compare start times: a later process with the same id also started later.
-        started = get_start_time(pid)
+        started = get_process_start_time(pid)
         return started is not None and started <= since
     try:
         lines = Path(f"/proc/self/fdinfo/{descriptor}").read_text("ascii").splitlines()

@@ -10,7 +10,7 @@ from fake_ssod import CloseConnection, FakeSsod, Reply, Request, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import master_document
 
-from ssod.cli.common.exit_codes import DESCRIPTIONS
+from ssod.cli.common.exit_codes import EXIT_CODE_DESCRIPTIONS
 
 DOCUMENTATION = Path(__file__).parents[4] / "docs" / "reference" / "ssoctl.md"
 
@@ -128,7 +128,7 @@ def test_ssoctl_refuses_an_unknown_command(ssoctl: Ssoctl) -> None:
 def test_help_and_documentation_list_every_exit_code(ssoctl: Ssoctl) -> None:
     help_lines = [line.strip() for line in ssoctl("--help").out.splitlines()]
     documentation = DOCUMENTATION.read_text(encoding="utf-8")
-    for code, meaning in DESCRIPTIONS.items():
+    for code, meaning in EXIT_CODE_DESCRIPTIONS.items():
         assert f"{code.value}  {meaning}" in help_lines
         assert f"| {code.value} | {meaning} |" in documentation
 

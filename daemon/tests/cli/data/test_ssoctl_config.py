@@ -11,7 +11,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import APPLICATION, KEY
 
-from ssod.core.limits import FIELD_CHARACTERS
+from ssod.core.limits import MAX_FIELD_VALUE_LENGTH
 
 CANARY = "canary-5f1d-secret"
 PATH = "/v1/applications/billing/config/db"
@@ -234,7 +234,7 @@ def test_file_warns_of_a_line_end_after_a_single_line(config_ssod: FakeSsod, sso
         (b"0\x82\x04" + CANARY.encode(), "base64"),
         (f"a\n{CANARY}\n".encode("utf-16"), "UTF-16"),
         (b"$ANSIBLE_VAULT;1.1;AES256\n3031\n", "decrypt it first"),
-        (b"x" * (FIELD_CHARACTERS + 1), "1,048,576 at most"),
+        (b"x" * (MAX_FIELD_VALUE_LENGTH + 1), "1,048,576 at most"),
     ],
     ids=["NUL", "binary", "UTF-16", "encrypted", "long"],
 )

@@ -19,7 +19,7 @@ from ssoctl_samples import ENVIRONMENT
 
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import render_export
-from ssod.cli.formats.import_batches import split_batches
+from ssod.cli.formats.import_batches import split_import_batches
 
 SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
 SFTP = {"name": "sftp", "type": "individual", "enabled": True, "fields": [{"name": "password", "masked": True, "label": "Paßwort"}]}
@@ -322,7 +322,7 @@ def test_import_keeps_only_one_part_in_memory(tmp_path: Path) -> None:
     tracemalloc.start()
     try:
         with reading, open_seekable(Path(f"/dev/fd/{reading.stdout.fileno()}")) as stream:
-            sizes = [part.size for part in split_batches(ExportFile(file, stream, lambda *_: None), None)]
+            sizes = [part.size for part in split_import_batches(ExportFile(file, stream, lambda *_: None), None)]
         peak = tracemalloc.get_traced_memory()[1]
     finally:
         tracemalloc.stop()

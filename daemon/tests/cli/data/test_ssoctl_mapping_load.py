@@ -20,10 +20,10 @@ from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import MAPPING
 
 from ssod.cli.data import mapping_load
-from ssod.cli.formats.csv_reader import LineError
-from ssod.cli.formats.mapping_reader import Format, read_mappings
+from ssod.cli.formats.csv_reader import InputLineError
+from ssod.cli.formats.mapping_reader import MappingFileFormat, read_mappings
 from ssod.cli.formats.yaml_events import JsonAsYaml
-from ssod.core.limits import FIELD_CHARACTERS
+from ssod.core.limits import MAX_FIELD_VALUE_LENGTH
 
 CANARY = "canary-c0de-secret"
 LOAD = "POST /v1/applications/app/mappings/load"
@@ -46,12 +46,12 @@ YAML = """\
 CSV = '\ufeffprincipal,external_id,password,position\r\nuser:a,A,"s3,cret",3\r\n\r\nuser:b,"B\nb",,\r\nuser:c,C,x,0\r\n'
 
 
-def read(text: str | bytes, form: Format) -> list[tuple[int, dict[str, object]]]:
+def read(text: str | bytes, form: MappingFileFormat) -> list[tuple[int, dict[str, object]]]:
     return [tuple(each) for each in read_mappings(io.BytesIO(text.encode() if isinstance(text, str) else text), form)]
 
 
 def test_yaml_reader_returns_each_mapping_with_its_line() -> None:
-    assert read(YAML, Format.YAML) == [
+    assert read(YAML, MappingFileFormat.YAML) == [
         (2, {"principal": "user:a", "external_id": "A", "position": 3, "credentials": {"password": "s3cret", "pin": "0815"}}),
         (6, {"principal": "user:b", "external_id": "B", "credentials": None}),
         (8, {"principal": "user:c", "external_id": "C: 口", "credentials": {"password": "two\nlines"}}),
@@ -59,11 +59,13 @@ def test_yaml_reader_returns_each_mapping_with_its_line() -> None:
 
 
 def test_yaml_reader_accepts_json() -> None:
-    assert read('[{"principal": "user:a", "external_id": "A"}]', Format.YAML) == [(1, {"principal": "user:a", "external_id": "A"})]
+    assert read('[{"principal": "user:a", "external_id": "A"}]', MappingFileFormat.YAML) == [
+        (1, {"principal": "user:a", "external_id": "A"})
+    ]
 
 
 def test_csv_reader_returns_each_mapping_with_its_line() -> None:
-    assert read(CSV, Format.CSV) == [
+    assert read(CSV, MappingFileFormat.CSV) == [
         (2, {"principal": "user:a", "external_id": "A", "position": 3, "credentials": {"password": "s3,cret"}}),
         (4, {"principal": "user:b", "external_id": "B\nb"}),
         (6, {"principal": "user:c", "external_id": "C", "position": 0, "credentials": {"password": "x"}}),
@@ -107,7 +109,7 @@ PLAIN_CSV = "principal,external_id,position,PIN\nuser:a,A,1,0815\nuser:b,Zoë,,\
     ],
 )
 def test_csv_reader_accepts_tables_from_spreadsheet_programs(saved: bytes, first: int) -> None:
-    found = list(read_mappings(io.BytesIO(saved), Format.CSV, lambda: ["PIN", "note"]))
+    found = list(read_mappings(io.BytesIO(saved), MappingFileFormat.CSV, lambda: ["PIN", "note"]))
     assert [each.mapping for each in found] == [
         {"principal": "user:a", "external_id": "A", "position": 1, "credentials": {"PIN": "0815"}},
         {"principal": "user:b", "external_id": "Zoë"},
@@ -118,12 +120,12 @@ def test_csv_reader_accepts_tables_from_spreadsheet_programs(saved: bytes, first
 def test_csv_reader_finds_a_field_that_is_named_like_another_column() -> None:
     """The heading spells "principal" and "external_id" exactly. So "Position" is also taken as written, and means the field."""
     table = b"principal,external_id,Position\nuser:a,A,7\n"
-    (found,) = read_mappings(io.BytesIO(table), Format.CSV, lambda: ["Position"])
+    (found,) = read_mappings(io.BytesIO(table), MappingFileFormat.CSV, lambda: ["Position"])
     assert found.mapping == {"principal": "user:a", "external_id": "A", "credentials": {"Position": "7"}}
 
 
 def test_csv_reader_uses_the_given_encoding() -> None:
-    found = read_mappings(io.BytesIO(PLAIN_CSV.encode("cp1252")), Format.CSV, lambda: ["PIN"], "cp1252")
+    found = read_mappings(io.BytesIO(PLAIN_CSV.encode("cp1252")), MappingFileFormat.CSV, lambda: ["PIN"], "cp1252")
     assert [each.mapping["external_id"] for each in found] == ["A", "Zoë"]
 
 
@@ -131,7 +133,7 @@ def test_yaml_reader_ignores_comments() -> None:
     text = "- principal: user:a # Ann\n  external_id: A#1  # hers\n"
     text += "  credentials:\n    pin: '1 #2' # new\n    note: x  #gitleaks:allow\n"
     mapping = {"principal": "user:a", "external_id": "A#1", "credentials": {"pin": "1 #2", "note": "x"}}
-    assert read(text, Format.YAML) == [(1, mapping)]
+    assert read(text, MappingFileFormat.YAML) == [(1, mapping)]
 
 
 @pytest.mark.parametrize("size", [1, 2, 3, 5, 7, 11, 4096])
@@ -142,7 +144,7 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
     source = JsonAsYaml(text)
     parts = iter(lambda: source.read(size), "")
     assert yaml.safe_load("".join(parts)) == expected
-    assert [mapping for _, mapping in read(json.dumps(expected), Format.JSON)] == expected
+    assert [mapping for _, mapping in read(json.dumps(expected), MappingFileFormat.JSON)] == expected
 
 
 @pytest.mark.parametrize(
@@ -202,8 +204,8 @@ def test_json_reader_accepts_escaped_characters(size: int) -> None:
     ],
 )
 def test_yaml_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, message: str) -> None:
-    with pytest.raises(LineError, match=message) as raised:
-        read(text, Format.YAML)
+    with pytest.raises(InputLineError, match=message) as raised:
+        read(text, MappingFileFormat.YAML)
     assert (raised.value.line, CANARY in raised.value.message) == (line, False)
 
 
@@ -211,16 +213,16 @@ def test_yaml_errors_name_the_line_without_quoting_it(text: str | bytes, line: i
 def test_json_with_a_single_backslash_is_refused(name: str) -> None:
     """YAML has more escapes than JSON, and would read \\a as a control character."""
     text = rf'[{{"principal": "user:a", "external_id": "CORP\{name}"}}]'
-    with pytest.raises(LineError, match=r"write \\\\ for a backslash"):
-        read(text, Format.JSON)
-    assert read(text.replace("\\", "\\\\"), Format.JSON)[0][1]["external_id"] == f"CORP\\{name}"
+    with pytest.raises(InputLineError, match=r"write \\\\ for a backslash"):
+        read(text, MappingFileFormat.JSON)
+    assert read(text.replace("\\", "\\\\"), MappingFileFormat.JSON)[0][1]["external_id"] == f"CORP\\{name}"
 
 
 @pytest.mark.parametrize(("value", "message"), [("NaN", "in quotes"), ('"two\nlines"', r"write \\n")])
 def test_json_with_other_values_than_text_is_refused(value: str, message: str) -> None:
     """YAML would take them for text. Python writes NaN for a missing value."""
-    with pytest.raises(LineError, match=f"pin .*{message}"):
-        read(f'[{{"principal": "user:a", "external_id": "A", "credentials": {{"pin": {value}}}}}]', Format.JSON)
+    with pytest.raises(InputLineError, match=f"pin .*{message}"):
+        read(f'[{{"principal": "user:a", "external_id": "A", "credentials": {{"pin": {value}}}}}]', MappingFileFormat.JSON)
 
 
 @pytest.mark.parametrize(
@@ -249,19 +251,19 @@ def test_json_with_other_values_than_text_is_refused(value: str, message: str) -
     ],
 )
 def test_csv_errors_name_the_line_without_quoting_it(text: str | bytes, line: int, message: str) -> None:
-    with pytest.raises(LineError, match=message) as raised:
-        read(text, Format.CSV)
+    with pytest.raises(InputLineError, match=message) as raised:
+        read(text, MappingFileFormat.CSV)
     assert (raised.value.line, CANARY in raised.value.message) == (line, False)
 
 
 @given(
     st.one_of(st.binary(max_size=200), st.text(alphabet="-{}[]:,\"' \n&*!|>#user:aprincipalexternal_id", max_size=200)),
-    st.sampled_from(Format),
+    st.sampled_from(MappingFileFormat),
 )
-def test_readers_return_mappings_or_a_line_error_for_any_input(content: bytes | str, form: Format) -> None:
+def test_readers_return_mappings_or_a_line_error_for_any_input(content: bytes | str, form: MappingFileFormat) -> None:
     try:
         assert all("principal" in mapping for _, mapping in read(content, form))
-    except LineError as raised:
+    except InputLineError as raised:
         assert raised.line >= 1
 
 
@@ -480,25 +482,31 @@ def test_load_shows_a_progress_bar_in_a_terminal(store: Store, ssoctl: Ssoctl, t
 
 def test_csv_cell_can_be_as_long_as_a_value() -> None:
     table = "principal,external_id,key\nuser:a,A,{}\n"
-    assert read(table.format("x" * FIELD_CHARACTERS), Format.CSV)[0][1]["credentials"] == {"key": "x" * FIELD_CHARACTERS}
-    with pytest.raises(LineError, match="more than 1,048,576 characters") as refused:
-        read(table.format("x" * (FIELD_CHARACTERS + 1)), Format.CSV)
+    assert read(table.format("x" * MAX_FIELD_VALUE_LENGTH), MappingFileFormat.CSV)[0][1]["credentials"] == {
+        "key": "x" * MAX_FIELD_VALUE_LENGTH
+    }
+    with pytest.raises(InputLineError, match="more than 1,048,576 characters") as refused:
+        read(table.format("x" * (MAX_FIELD_VALUE_LENGTH + 1)), MappingFileFormat.CSV)
     assert refused.value.line == 2
 
 
 def test_quoted_cell_keeps_its_end_in_an_aligned_column() -> None:
     table = 'principal,external_id,key  \nuser:a,A,"a\r\n""b""\r\n"\nuser:b,B,"b "\nuser:c,C,b \n'
-    assert [each["credentials"] for _, each in read(table, Format.CSV)] == [{"key": 'a\r\n"b"\r\n'}, {"key": "b "}, {"key": "b"}]
+    assert [each["credentials"] for _, each in read(table, MappingFileFormat.CSV)] == [
+        {"key": 'a\r\n"b"\r\n'},
+        {"key": "b "},
+        {"key": "b"},
+    ]
 
 
 @pytest.mark.parametrize("value", ["a \x85 b", "a \u2028 b", "a\x7f\x9fb"])
 def test_json_keeps_characters_that_yaml_would_change(value: str) -> None:
     mapping = {"principal": "user:a", "external_id": "A", "credentials": {"key": value}}
-    assert read(json.dumps([mapping], ensure_ascii=False), Format.JSON) == [(1, mapping)]
+    assert read(json.dumps([mapping], ensure_ascii=False), MappingFileFormat.JSON) == [(1, mapping)]
 
 
 @pytest.mark.parametrize(("value", "words"), [("!", "with !"), ("! a", "with !"), ("'a\x85b'", "0085"), ("'a\u2028 b'", "2028")])
 def test_value_that_yaml_would_change_is_refused(value: str, words: str) -> None:
-    with pytest.raises(LineError, match=words) as refused:
-        read(f"- principal: user:a\n  external_id: A\n  credentials:\n    key: {value}\n", Format.YAML)
+    with pytest.raises(InputLineError, match=words) as refused:
+        read(f"- principal: user:a\n  external_id: A\n  credentials:\n    key: {value}\n", MappingFileFormat.YAML)
     assert refused.value.line == 4

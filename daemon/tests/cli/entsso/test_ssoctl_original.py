@@ -11,8 +11,8 @@ import pytest
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 
-from ssod.cli.entsso.accounts import read_accounts
-from ssod.cli.entsso.hints import HINTS
+from ssod.cli.entsso.accounts import read_accounts_file
+from ssod.cli.entsso.hints import HINT_BY_ENTSSO_COMMAND
 from ssod.entsso.names import sanitize_name
 
 CANARY = "canary-3fd1-secret"
@@ -99,7 +99,7 @@ def test_an_account_without_a_space_after_its_colon_is_refused(ssoctl: Ssoctl, s
 def test_accounts_file_accepts_several_notations(accounts: Path) -> None:
     accounts.write_text("D\\A: Nobody\nD\\B: group:root, user:eve\nD\\C: ['group:root,user:eve']\nD\\D: certificate:a,b\n")
     two = ("group:root", "user:eve")
-    assert read_accounts(accounts) == {"d\\a": (), "d\\b": two, "d\\c": two, "d\\d": ("certificate:a,b",)}
+    assert read_accounts_file(accounts) == {"d\\a": (), "d\\b": two, "d\\c": two, "d\\d": ("certificate:a,b",)}
 
 
 def test_accounts_of_all_settings_of_btdf_are_listed(ssoctl: Ssoctl, tmp_path: Path) -> None:
@@ -369,7 +369,7 @@ def test_other_import_commands_suggest_original_import_for_xml(ssoctl: Ssoctl, s
 
 def test_every_hint_is_documented_and_names_an_existing_command(ssoctl: Ssoctl) -> None:
     documented = (Path(__file__).parents[4] / "docs" / "guide" / "coming-from-entsso.md").read_text().lower()
-    for verb, hint in HINTS.items():
+    for verb, hint in HINT_BY_ENTSSO_COMMAND.items():
         assert f"`-{verb}" in documented, verb
         for command in re.findall(r"`ssoctl ([a-z ]+[a-z])", hint):
             assert ssoctl(*command.split(), "--help").code == 0, hint

@@ -18,7 +18,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from waiting import LIMIT
 
-from ssod.cli.fast.fastpath import COMMANDS, DEFAULT_SOCKET, FastCommand, match_command
+from ssod.cli.fast.fastpath import DEFAULT_SOCKET, FAST_COMMANDS, FastCommand, match_fast_command
 
 FIT = {"mastership": "passive", "mandate": False, "score": 100, "reason": ""}
 ACTIVATED = {"changed": True, "epoch": 3, "master": "m2", "servers": []}
@@ -46,7 +46,7 @@ def test_fitness_prints_the_answer_of_ssod_as_json(fake: FakeSsod, ssoctl: Ssoct
     assert json.loads(ssoctl("master", "fitness", "--json").out) == FIT
 
 
-@pytest.mark.parametrize("words", COMMANDS, ids=" ".join)
+@pytest.mark.parametrize("words", FAST_COMMANDS, ids=" ".join)
 def test_cluster_commands_load_no_slow_modules(fake: FakeSsod, ssoctl: Ssoctl, words: tuple[str, ...]) -> None:
     """The cluster checks every member every few seconds. While it moves the master, nothing can be encrypted."""
     fake.answers |= {
@@ -85,9 +85,9 @@ def test_fitness_exits_with_code_6_if_ssod_is_not_running(ssoctl: Ssoctl, tmp_pa
 @pytest.mark.parametrize(
     ("arguments", "found"),
     [
-        (["master", "fitness"], (DEFAULT_SOCKET, COMMANDS["master", "fitness"])),
-        (["--socket", "/s", "master", "fitness", "--json"], ("/s", COMMANDS["master", "fitness", "--json"])),
-        (["--socket=/s", "master", "activate", "--brief"], ("/s", COMMANDS["master", "activate", "--brief"])),
+        (["master", "fitness"], (DEFAULT_SOCKET, FAST_COMMANDS["master", "fitness"])),
+        (["--socket", "/s", "master", "fitness", "--json"], ("/s", FAST_COMMANDS["master", "fitness", "--json"])),
+        (["--socket=/s", "master", "activate", "--brief"], ("/s", FAST_COMMANDS["master", "activate", "--brief"])),
         (["master", "fitness", "--help"], None),
         (["master", "activate"], None),
         (["master", "deactivate", "--brief"], None),
@@ -100,15 +100,15 @@ def test_only_cluster_commands_take_the_fast_path(
     monkeypatch: pytest.MonkeyPatch, arguments: list[str], found: tuple[str, FastCommand] | None
 ) -> None:
     monkeypatch.delenv("SSOD_SOCKET", raising=False)
-    assert match_command(arguments) == found
+    assert match_fast_command(arguments) == found
 
 
 def test_cluster_commands_use_the_socket_from_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SSOD_SOCKET", "/elsewhere")
-    assert match_command(["master", "fitness"]) == ("/elsewhere", COMMANDS["master", "fitness"])
+    assert match_fast_command(["master", "fitness"]) == ("/elsewhere", FAST_COMMANDS["master", "fitness"])
 
 
-BRIEF_COMMANDS = [words for words in COMMANDS if "--brief" in words]
+BRIEF_COMMANDS = [words for words in FAST_COMMANDS if "--brief" in words]
 
 
 def test_brief_commands_print_the_same_as_full_commands(fake: FakeSsod, ssoctl: Ssoctl) -> None:

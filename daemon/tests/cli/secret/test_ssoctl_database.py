@@ -9,7 +9,7 @@ import pytest
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import VALID_CONFIG
 
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 
 
 @pytest.fixture
@@ -77,18 +77,18 @@ def test_migrate_refuses_an_invalid_password_file(
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_database_password_does_not_depend_on_encoding_or_line_ends(tmp_path: Path, saved: str, encoding: str) -> None:
     (tmp_path / "password").write_bytes(saved.encode(encoding))
-    engine = connect("postgresql+psycopg://ssod@/sso", str(tmp_path / "password"))
+    engine = create_database_engine("postgresql+psycopg://ssod@/sso", str(tmp_path / "password"))
     assert engine.url.password == "Zoë 7"
 
 
 def test_at_sign_in_a_parameter_of_the_url_does_not_change_the_host() -> None:
     """Errors name the host, so no part of the passphrase may be parsed as the host."""
-    url = connect("postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&sslpassword=can@ry").url
+    url = create_database_engine("postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&sslpassword=can@ry").url
     assert (url.host, url.port, url.query["sslpassword"]) == ("db", 5432, "can@ry")
 
 
 def test_password_in_the_url_may_contain_a_question_mark() -> None:
-    url = connect("postgresql+psycopg://ssod:what?=1@db:5432/sso?sslmode=verify-full").url
+    url = create_database_engine("postgresql+psycopg://ssod:what?=1@db:5432/sso?sslmode=verify-full").url
     assert (url.password, url.host, url.query["sslmode"]) == ("what?=1", "db", "verify-full")
 
 

@@ -17,7 +17,7 @@ from needs import require
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT, KEY
 
-from ssod.core.crypto.shares import join
+from ssod.core.crypto.shares import combine_shares
 
 COMPARE = "POST /v1/secret/backup/compare"
 MATCHING_BACKUP = {
@@ -61,7 +61,7 @@ def test_enough_shares_decrypt_data_for_the_recipient(ssoctl: Ssoctl, holders: d
     assert (about["threshold"], about["holders"]) == (2, holders)
     assert sorted(path.name for path in directory.iterdir()) == ["alice.age", "bob.age", "carol.age", "escrow.json"]
     assert stat.S_IMODE(directory.stat().st_mode) == 0o700
-    identity = join([decrypt_share(directory, "carol"), decrypt_share(directory, "alice")])
+    identity = combine_shares([decrypt_share(directory, "carol"), decrypt_share(directory, "alice")])
     sealed = pyrage.encrypt(b"keyring", [pyrage.x25519.Recipient.from_str(about["recipient"])])
     assert pyrage.decrypt(sealed, [pyrage.x25519.Identity.from_str(identity.decode())]) == b"keyring"
     assert not [path for path in directory.iterdir() if b"AGE-SECRET-KEY" in path.read_bytes()]
@@ -82,7 +82,7 @@ def test_documented_program_joins_the_shares(ssoctl: Ssoctl, holders: dict[str, 
     page = (Path(__file__).parents[4] / "docs" / "reference" / "formats.md").read_text()
     program = page.split("```python\n")[1].split("```")[0]
     process = subprocess.run([sys.executable, "-c", program, *files], check=True, capture_output=True)
-    assert process.stdout.strip() == join([file.read_bytes() for file in files])
+    assert process.stdout.strip() == combine_shares([file.read_bytes() for file in files])
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT, KEY, OLD_KEY, master_document
 
-from ssod.cli.secret.rotation import BATCH_SIZE
+from ssod.cli.secret.rotation import RE_ENCRYPT_BATCH_SIZE
 
 BACKUP = b"age-encryption.org/v1\n\x00\xff"
 DIGEST = hashlib.sha256(BACKUP).hexdigest()
@@ -29,7 +29,7 @@ ABOUT = {
 }
 PLACE = {"kind": "config", "application": "a", "owner": "in", "field": "x"}
 BACKUP_REQUESTS = ["backup", "verify", "verify"]
-RENEW_REQUESTS = ["renew"] * (1500 // BATCH_SIZE + 1)  # the last batch is empty
+RENEW_REQUESTS = ["renew"] * (1500 // RE_ENCRYPT_BATCH_SIZE + 1)  # the last batch is empty
 
 
 class FakeMaster:
@@ -106,7 +106,7 @@ def test_rotation_continues_if_it_was_interrupted_after_the_switch(
     assert master.steps() == [*RENEW_REQUESTS, *BACKUP_REQUESTS]
     batches = [request.body["after"] for request in master.fake.requests if request.path.endswith("renew")]
     assert batches[0] is None
-    assert batches[1:] == [PLACE] * (1500 // BATCH_SIZE)
+    assert batches[1:] == [PLACE] * (1500 // RE_ENCRYPT_BATCH_SIZE)
     assert "is not finished, and continues now" in result.out
 
 

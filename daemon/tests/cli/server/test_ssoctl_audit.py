@@ -13,7 +13,7 @@ from fake_ssod import FakeSsod, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import server_document, status_document
 
-from ssod.core.audit import EMPTY_HEAD, AuditLine, Head, encode_line
+from ssod.core.audit import EMPTY_AUDIT_LOG_HEAD, AuditLine, AuditLogHead, encode_audit_line
 
 START = int(datetime(2026, 11, 23, 10, tzinfo=UTC).timestamp()) * 10**9
 HOUR = 3600 * 10**9
@@ -30,16 +30,16 @@ class Log:
         )
         self.file = root / "audit.log"
         self.older = [root / "audit.log.2.gz", root / "audit.log.1"]
-        self.heads = [EMPTY_HEAD]
+        self.heads = [EMPTY_AUDIT_LOG_HEAD]
         lines = []
         for number in range(1, 31):
             act, subject = ("change configuration", "billing/db") if number % 10 == 0 else ("decrypt", "app")
             caller = "user:alice" if number % 2 else "certificate:job"
             line = AuditLine(number, START + number * HOUR, f"t-{number}", caller, act, subject, "a1" * 16, "allowed")
             line.after = self.heads[-1].chain if number % 10 == 1 else ""
-            content, chain = encode_line(line, self.heads[-1].chain)
+            content, chain = encode_audit_line(line, self.heads[-1].chain)
             lines.append(content)
-            self.heads.append(Head(number, chain))
+            self.heads.append(AuditLogHead(number, chain))
         self.older[0].write_bytes(gzip.compress(b"".join(lines[:10])))
         self.older[1].write_bytes(b"".join(lines[10:20]))
         self.file.write_bytes(b"".join(lines[20:]))
@@ -191,7 +191,7 @@ def test_show_prints_each_entry_on_one_line(ssoctl: Ssoctl, log: Log) -> None:
 
 def test_show_prints_no_control_characters_from_names(ssoctl: Ssoctl, tmp_path: Path) -> None:
     line = AuditLine(1, START, "t", "user:a", "decrypt", "app\x1b[2J\nuser:b", "", "allowed")
-    (tmp_path / "log").write_bytes(encode_line(line, EMPTY_HEAD.chain)[0])
+    (tmp_path / "log").write_bytes(encode_audit_line(line, EMPTY_AUDIT_LOG_HEAD.chain)[0])
     out = ssoctl("audit", "show", tmp_path / "log").out
     assert "\x1b" not in out
     assert out.count("\n") == 1

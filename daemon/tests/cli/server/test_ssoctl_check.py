@@ -9,7 +9,7 @@ import pytest
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import VALID_CONFIG
 
-from ssod.config import find_warnings, load
+from ssod.config import find_config_warnings, read_config_file
 
 CANARY = "canary-11aa-password"
 
@@ -73,9 +73,9 @@ def test_check_warns_of_a_password_in_the_query_of_the_url(ssoctl: Ssoctl, file:
     result = ssoctl("check", file)
     assert (result.code, "database.url: it holds a password" in result.err) == (0, True), result.err
     assert CANARY not in result.err
-    config = load(file)
+    config = read_config_file(file)
     assert config.database.url == url
-    assert CANARY not in str(find_warnings(config))
+    assert CANARY not in str(find_config_warnings(config))
 
 
 def test_check_warns_of_several_groups_in_one_text(ssoctl: Ssoctl, file: Path) -> None:
@@ -83,7 +83,7 @@ def test_check_warns_of_several_groups_in_one_text(ssoctl: Ssoctl, file: Path) -
     file.write_text(file.read_text().replace("group:sso-admins", "group:a,group:b"))
     result = ssoctl("check", file)
     assert (result.code, 'in a list as ["group:a", "group:b"]' in result.err) == (0, True), result.err
-    assert len(find_warnings(load(file))) == 1
+    assert len(find_config_warnings(read_config_file(file))) == 1
 
 
 @pytest.mark.parametrize("text", ["", "[server", "unknown = 1", '[server]\nname = 3\n[database]\nurl = ""'])

@@ -14,7 +14,7 @@ from fake_ssod import FakeSsod, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import KEY, OLD_KEY, server_document, status_document
 
-from ssod.cli.fast.nagios import run_as_plugin
+from ssod.cli.fast.nagios import run_as_nagios_plugin
 
 # Counts as the current time during a complete test run.
 NOW = (datetime.now(UTC) + timedelta(hours=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
@@ -120,7 +120,7 @@ def test_check_health_reports_unknown_for_an_unexpected_answer(fake: FakeSsod, s
 
 def test_check_health_reports_unknown_if_it_crashes(capsys: pytest.CaptureFixture[str]) -> None:
     """The first line names the error. The traceback goes to standard error."""
-    assert run_as_plugin(lambda: 1 // 0) == 3
+    assert run_as_nagios_plugin(lambda: 1 // 0) == 3
     expected = capsys.readouterr()
     assert expected.out == "SSO UNKNOWN - ssoctl failed: ZeroDivisionError: integer division or modulo by zero\n"
     assert "Traceback" in expected.err

@@ -11,24 +11,24 @@ import pytest
 import yaml
 
 from ssod.core.alerts.kinds import (
-    CERTIFICATE_EXPIRES,
-    HOLD_OFF_SECONDS,
-    KINDS,
-    MASTER_LOST,
-    SECRET_OLD,
-    ActiveSince,
-    Condition,
+    ALERT_CERTIFICATE_EXPIRES,
+    ALERT_HOLD_OFF_SECONDS,
+    ALERT_KINDS,
+    ALERT_MASTER_LOST,
+    ALERT_SECRET_OLD,
+    AlertCondition,
+    AlertStartTimes,
+    AlertThresholds,
     SentAlert,
-    Thresholds,
-    debounce,
-    due_notifications,
-    is_settled,
+    are_all_alerts_sent,
+    debounce_alerts,
+    due_alert_notifications,
 )
 
 ROLE = Path(__file__).parents[4] / "roles" / "monitoring"
 NOW = 1_000_000.0
-ACTIVE, RESOLVED = Condition(MASTER_LOST, "", True), Condition(MASTER_LOST, "", False)
-OPEN = SentAlert(MASTER_LOST, "", "", NOW - 100, None)
+ACTIVE, RESOLVED = AlertCondition(ALERT_MASTER_LOST, "", True), AlertCondition(ALERT_MASTER_LOST, "", False)
+OPEN = SentAlert(ALERT_MASTER_LOST, "", "", NOW - 100, None)
 
 
 def rules() -> dict[str, Any]:
@@ -54,9 +54,9 @@ def test_events_match_the_prometheus_alerts() -> None:
     cannot show this state.
     """
     alerts = rules()
-    assert alerts.keys() - KINDS.keys() == {"SsoTwoMasters"}
-    assert KINDS.keys() <= alerts.keys()
-    for name, kind in KINDS.items():
+    assert alerts.keys() - ALERT_KINDS.keys() == {"SsoTwoMasters"}
+    assert ALERT_KINDS.keys() <= alerts.keys()
+    for name, kind in ALERT_KINDS.items():
         rule = alerts[name]
         assert rule["labels"]["severity"] == kind.severity
         assert words(rule["annotations"]["summary"]) == kind.summary
@@ -64,15 +64,15 @@ def test_events_match_the_prometheus_alerts() -> None:
         assert rule["annotations"]["runbook_url"].endswith(f"/{kind.runbook}.md")
         assert kind.min_duration == seconds(rule["for"])
     defaults = yaml.safe_load((ROLE / "defaults/main.yml").read_text())
-    assert Thresholds() == (
+    assert AlertThresholds() == (
         defaults["sso_alert_master_lost_seconds"],
         defaults["sso_alert_certificate_days"],
         defaults["sso_alert_secret_days"],
     )
 
 
-def stable_conditions(since: ActiveSince, finding: Condition, now: float) -> tuple[ActiveSince, bool]:
-    after, found = debounce(since, [finding], now, Thresholds())
+def stable_conditions(since: AlertStartTimes, finding: AlertCondition, now: float) -> tuple[AlertStartTimes, bool]:
+    after, found = debounce_alerts(since, [finding], now, AlertThresholds())
     return after, bool(found)
 
 
@@ -88,10 +88,10 @@ def test_event_starts_after_its_condition_has_lasted_long_enough() -> None:
 
 
 @pytest.mark.parametrize("broken", [[RESOLVED], []], ids=["it did not hold", "it was not known"])
-def test_waiting_time_restarts_after_an_interruption(broken: list[Condition]) -> None:
+def test_waiting_time_restarts_after_an_interruption(broken: list[AlertCondition]) -> None:
     """As in Prometheus, a condition must hold without interruption."""
     since, _ = stable_conditions({}, ACTIVE, 10.0)
-    since, _ = debounce(since, broken, 20.0, Thresholds())
+    since, _ = debounce_alerts(since, broken, 20.0, AlertThresholds())
     since, counts = stable_conditions(since, ACTIVE, 24.0)
     assert not counts
     assert stable_conditions(since, ACTIVE, 39.0)[1]
@@ -108,17 +108,20 @@ def test_event_starts_sooner_if_its_condition_is_known_to_be_old() -> None:
 
 
 def test_waiting_time_is_measured_for_each_server() -> None:
-    first, second = Condition(CERTIFICATE_EXPIRES, "m1", True, value="3"), Condition(CERTIFICATE_EXPIRES, "m2", True, value="4")
-    since, _ = debounce({}, [first], 0.0, Thresholds())
-    _, counting = debounce(since, [first, second], 300.0, Thresholds())
+    first, second = (
+        AlertCondition(ALERT_CERTIFICATE_EXPIRES, "m1", True, value="3"),
+        AlertCondition(ALERT_CERTIFICATE_EXPIRES, "m2", True, value="4"),
+    )
+    since, _ = debounce_alerts({}, [first], 0.0, AlertThresholds())
+    _, counting = debounce_alerts(since, [first, second], 300.0, AlertThresholds())
     assert counting == (first,)
 
 
 def test_waiting_time_for_a_lost_master_is_configurable() -> None:
     for seconds_held, expected in ((15.9, 0), (16.0, 1)):
-        _, counting = debounce({ACTIVE.key: 0.0}, [ACTIVE], seconds_held, Thresholds(master_lost_after=16))
+        _, counting = debounce_alerts({ACTIVE.key: 0.0}, [ACTIVE], seconds_held, AlertThresholds(master_lost_after=16))
         assert len(counting) == expected
-    assert Thresholds(master_lost_after=16).min_duration(SECRET_OLD) == 3600
+    assert AlertThresholds(master_lost_after=16).min_active_seconds(ALERT_SECRET_OLD) == 3600
 
 
 @pytest.mark.parametrize(
@@ -128,17 +131,19 @@ def test_waiting_time_for_a_lost_master_is_configurable() -> None:
         (RESOLVED, None, False, True),
         (ACTIVE, OPEN, False, True),
         (RESOLVED, OPEN, True, False),
-        (ACTIVE, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS + 0.1), False, False),
-        (ACTIVE, OPEN._replace(ended_at=NOW - HOLD_OFF_SECONDS), True, False),
+        (ACTIVE, OPEN._replace(ended_at=NOW - ALERT_HOLD_OFF_SECONDS + 0.1), False, False),
+        (ACTIVE, OPEN._replace(ended_at=NOW - ALERT_HOLD_OFF_SECONDS), True, False),
         (RESOLVED, OPEN._replace(ended_at=NOW - 1), False, True),
         (ACTIVE._replace(subject="m1"), OPEN, True, False),
-        (RESOLVED._replace(event=SECRET_OLD), OPEN, False, True),
+        (RESOLVED._replace(event=ALERT_SECRET_OLD), OPEN, False, True),
     ],
 )
-def test_event_is_reported_when_it_begins_and_ends(finding: Condition, told: SentAlert | None, is_due: bool, settled: bool) -> None:
+def test_event_is_reported_when_it_begins_and_ends(
+    finding: AlertCondition, told: SentAlert | None, is_due: bool, settled: bool
+) -> None:
     """An event that returns soon after its end is reported later. It is settled only after that report."""
     known = [told] if told is not None else []
-    found = due_notifications([finding], known, NOW)
+    found = due_alert_notifications([finding], known, NOW)
     assert [each.condition for each in found] == ([finding] if is_due else [])
     assert all(each.sent == (None if finding.is_active else told) for each in found)
-    assert is_settled([finding], known) is settled
+    assert are_all_alerts_sent([finding], known) is settled

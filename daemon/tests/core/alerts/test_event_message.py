@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, encode_message, fingerprint
-from ssod.core.alerts.kinds import KINDS
+from ssod.core.alerts.alertmanager import AlertEvent, AlertSource, alert_fingerprint, encode_alertmanager_message
+from ssod.core.alerts.kinds import ALERT_KINDS
 
 ORIGIN = AlertSource("prod", "m1.example:7443", "https://wiki.example/runbooks/")
 BEGAN, ENDED = datetime(2026, 1, 2, 3, 4, 5, 600000, UTC), datetime(2026, 1, 2, 3, 5, tzinfo=UTC)
@@ -42,11 +42,11 @@ RFC3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z")
 
 
 def decode_message(event: str, subject: str = "", *, value: str = "", ended: datetime | None = None) -> Any:
-    return json.loads(encode_message(AlertEvent(event, subject, value, BEGAN, ended), ORIGIN))
+    return json.loads(encode_alertmanager_message(AlertEvent(event, subject, value, BEGAN, ended), ORIGIN))
 
 
 @pytest.mark.parametrize("ended", [None, ENDED], ids=["firing", "resolved"])
-@pytest.mark.parametrize("event", KINDS)
+@pytest.mark.parametrize("event", ALERT_KINDS)
 def test_message_has_exactly_the_documented_fields(event: str, ended: datetime | None) -> None:
     document = decode_message(event, "m1", value="3", ended=ended)
     assert {name: type(value) for name, value in document.items()} == DOCUMENTED
@@ -90,7 +90,7 @@ def test_active_event_has_no_end_time() -> None:
 
 def test_environment_name_with_quotes_and_braces_is_kept() -> None:
     document = json.loads(
-        encode_message(AlertEvent("SsoMasterLost", "", "", BEGAN, None), ORIGIN._replace(environment='a"b{summary}'))
+        encode_alertmanager_message(AlertEvent("SsoMasterLost", "", "", BEGAN, None), ORIGIN._replace(environment='a"b{summary}'))
     )
     assert document["groupKey"] == '{}:{alertname="SsoMasterLost", environment="a\\"b{summary}"}'
     assert document["commonAnnotations"]["summary"].startswith('a"b{summary} has no master')
@@ -99,4 +99,4 @@ def test_environment_name_with_quotes_and_braces_is_kept() -> None:
 def test_different_labels_have_different_fingerprints() -> None:
     """This includes labels that look the same when they are written without separators."""
     all_of_them = [{"a": "bc"}, {"ab": "c"}, {"a": "b", "c": ""}, {"a": "b"}, {}]
-    assert len({fingerprint(labels) for labels in all_of_them}) == len(all_of_them)
+    assert len({alert_fingerprint(labels) for labels in all_of_them}) == len(all_of_them)

@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, TAG_BYTES, DecryptionFailed, Xaes256Gcm
+from ssod.core.crypto.aead import AES_KEY_BYTES, NONCE_BYTES, TAG_BYTES, DecryptionFailed, Xaes256Gcm
 
 PUBLISHED = json.loads((Path(__file__).parents[2] / "vectors" / "xaes-256-gcm.json").read_text())
 VECTORS = [pytest.param(vector, id=vector["comment"]) for vector in PUBLISHED["vectors"]]
 
 # The maximum that one iteration reads from the stream: key, nonce, and two byte strings of up to 255 bytes, each with a length
 # byte.
-MOST_BYTES = KEY_BYTES + NONCE_BYTES + 2 * 256
+MOST_BYTES = AES_KEY_BYTES + NONCE_BYTES + 2 * 256
 
 
 def stream(iterations: int) -> Iterator[tuple[bytes, bytes, bytes, bytes]]:
@@ -32,7 +32,7 @@ def stream(iterations: int) -> Iterator[tuple[bytes, bytes, bytes, bytes]]:
         return bytes(content[at - count : at])
 
     for _ in range(iterations):
-        yield take(KEY_BYTES), take(NONCE_BYTES), take(take(1)[0]), take(take(1)[0])
+        yield take(AES_KEY_BYTES), take(NONCE_BYTES), take(take(1)[0]), take(take(1)[0])
 
 
 def accumulated(iterations: int) -> str:
@@ -66,7 +66,7 @@ def test_ten_thousand_random_cases_give_the_published_hash() -> None:
     assert accumulated(10_000) == PUBLISHED["accumulated"]["10000"]
 
 
-@pytest.mark.parametrize("length", [0, 16, KEY_BYTES - 1, KEY_BYTES + 1])
+@pytest.mark.parametrize("length", [0, 16, AES_KEY_BYTES - 1, AES_KEY_BYTES + 1])
 def test_key_with_wrong_length_is_refused(length: int) -> None:
     """A key must have 32 bytes."""
     with pytest.raises(ValueError, match="32 bytes"):
@@ -76,7 +76,7 @@ def test_key_with_wrong_length_is_refused(length: int) -> None:
 @pytest.mark.parametrize("length", [0, 12, NONCE_BYTES - 1, NONCE_BYTES + 1])
 def test_nonce_with_wrong_length_is_refused(length: int) -> None:
     """A nonce must have 24 bytes. Shorter ones would repeat sooner."""
-    cipher = Xaes256Gcm(bytes(KEY_BYTES))
+    cipher = Xaes256Gcm(bytes(AES_KEY_BYTES))
     with pytest.raises(ValueError, match="24 bytes"):
         cipher.seal(bytes(length), b"", b"")
     with pytest.raises(DecryptionFailed):
@@ -87,12 +87,12 @@ def test_nonce_with_wrong_length_is_refused(length: int) -> None:
 def test_input_shorter_than_the_tag_is_refused(length: int) -> None:
     """Input that is shorter than the tag fails like any other wrong input, and does not cause an internal error."""
     with pytest.raises(DecryptionFailed):
-        Xaes256Gcm(bytes(KEY_BYTES)).open(bytes(NONCE_BYTES), bytes(length), b"")
+        Xaes256Gcm(bytes(AES_KEY_BYTES)).open(bytes(NONCE_BYTES), bytes(length), b"")
 
 
 def test_cipher_keeps_no_state_between_calls() -> None:
     """The stored AES context does not keep any data from one value to the next."""
-    cipher = Xaes256Gcm(bytes(KEY_BYTES))
+    cipher = Xaes256Gcm(bytes(AES_KEY_BYTES))
     first = cipher.seal(bytes(NONCE_BYTES), b"value", b"place")
     for number in range(50):
         nonce = number.to_bytes(NONCE_BYTES, "big")

@@ -15,8 +15,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from keys import CREATED, counting_random, make_keyring, secret, secret_from_bytes
 
-from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import CANARY_TEXT, InvalidKeyring, Keyring, generate, key_id
+from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.keyring import CANARY_TEXT, InvalidKeyring, Keyring, derive_key_id, generate_master_secret
 from ssod.core.crypto.secretbytes import SecretBytes
 from ssod.errors import UnknownKeyId
 
@@ -27,7 +27,7 @@ KEYS = st.lists(st.binary(min_size=32, max_size=32), min_size=1, max_size=4, uni
 def test_a_key_id_is_the_hkdf_of_the_secret(key: bytes) -> None:
     """The key id is calculated with HKDF-SHA256 from RFC 5869, without salt, and with our text as info."""
     extracted = hmac.digest(bytes(32), key, hashlib.sha256)
-    assert key_id(SecretBytes(key)) == hmac.digest(extracted, b"holdfast key id\x01", hashlib.sha256)[:16]
+    assert derive_key_id(SecretBytes(key)) == hmac.digest(extracted, b"holdfast key id\x01", hashlib.sha256)[:16]
 
 
 @given(KEYS, st.integers(0, 1 << 40), st.booleans(), st.text(max_size=40))
@@ -107,20 +107,20 @@ def test_master_secret_with_wrong_length_is_refused(length: int) -> None:
 
 def test_generated_secret_comes_from_the_random_source() -> None:
     """The secret has 32 bytes."""
-    created = generate(counting_random(7), CREATED)
+    created = generate_master_secret(counting_random(7), CREATED)
     assert created.secret.reveal() == counting_random(7)(32)
     assert created.created_at == CREATED
 
 
 def test_retired_secrets_decrypt_and_only_the_current_one_encrypts() -> None:
     """After the secret has changed, old ciphertexts can still be decrypted, and new ones contain the new key id."""
-    place = Place("a", "value", "b", "")
-    old = make_keyring(1).seal(place, b"value", counting_random())
+    place = CiphertextPlace("a", "value", "b", "")
+    old = make_keyring(1).encrypt(place, b"value", counting_random())
     keyring = make_keyring(2, 1)
-    assert keyring.open(place, old) == b"value"
-    assert keyring.seal(place, b"value", counting_random())[1:17] == secret(2).id
+    assert keyring.decrypt(place, old) == b"value"
+    assert keyring.encrypt(place, b"value", counting_random())[1:17] == secret(2).id
     with pytest.raises(UnknownKeyId) as refusal:
-        make_keyring(2).open(place, old)
+        make_keyring(2).decrypt(place, old)
     assert secret(1).id.hex() in refusal.value.detail
 
 
@@ -132,7 +132,7 @@ def test_canary_opens_only_with_its_own_secret() -> None:
     assert not other.can_open_canary(canary)
     assert not mine.can_open_canary(canary[:-1])
     assert not mine.can_open_canary(canary[:1] + other.id + canary[17:])
-    assert not mine.can_open_canary(make_keyring(1).seal(Place("a", "value", "b", ""), CANARY_TEXT, counting_random()))
+    assert not mine.can_open_canary(make_keyring(1).encrypt(CiphertextPlace("a", "value", "b", ""), CANARY_TEXT, counting_random()))
     assert not mine.can_open_canary(b"")
 
 
@@ -152,7 +152,7 @@ def test_etag_changes_with_every_part_of_the_keyring() -> None:
     keyring = make_keyring(1, 2)
     others = [
         keyring.with_epoch(2),
-        keyring.with_backup(False),
+        keyring.with_backed_up_flag(False),
         make_keyring(2, 1),
         make_keyring(1, 2, 3),
         make_keyring(1),
@@ -168,7 +168,7 @@ def test_no_representation_shows_a_secret() -> None:
     keyring = Keyring("environment", 1, secret_from_bytes(key), backed_up=True)
     holder = SecretBytes(key)
     with pytest.raises(UnknownKeyId) as unknown:
-        keyring.find(bytes(16))
+        keyring.require_secret(bytes(16))
     with pytest.raises(ValueError, match="32 bytes") as short:
         secret_from_bytes(key[:-1])
     errors = (repr(unknown.value), repr(short.value))

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from ssod.core.ha.eligibility import EligibilityFacts, SealedCopyFacts, eligibility_problems, sealed_copy_problem
+from ssod.core.ha.eligibility import MasterEligibilityFacts, SealedCopyFacts, master_eligibility_problems, sealed_copy_problem
 
-FIT = EligibilityFacts("m2", may_become_master=True, is_enrolled=True)
+FIT = MasterEligibilityFacts("m2", may_become_master=True, is_enrolled=True)
 
 
 def test_fit_server_has_no_problems() -> None:
-    assert eligibility_problems(FIT) == []
+    assert master_eligibility_problems(FIT) == []
 
 
 @pytest.mark.parametrize(
@@ -22,15 +22,15 @@ def test_fit_server_has_no_problems() -> None:
         (FIT._replace(host_problems=("its certificate has expired",)), "its certificate has expired"),
     ],
 )
-def test_each_problem_makes_a_server_unfit(facts: EligibilityFacts, problem: str) -> None:
-    assert eligibility_problems(facts) == [problem]
+def test_each_problem_makes_a_server_unfit(facts: MasterEligibilityFacts, problem: str) -> None:
+    assert master_eligibility_problems(facts) == [problem]
 
 
 def test_all_problems_are_reported_together() -> None:
     assert (
         len(
-            eligibility_problems(
-                EligibilityFacts("m2", False, False, ("no keyring",), ("its certificate has expired", "the disk is full"))
+            master_eligibility_problems(
+                MasterEligibilityFacts("m2", False, False, ("no keyring",), ("its certificate has expired", "the disk is full"))
             )
         )
         == 5

@@ -16,10 +16,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from ssod.core.ha.events import Activated, Deactivated, EnvironmentRead, MandateWithdrawn, ResumeMastership, SteppedDown
-from ssod.core.ha.lease import Claim, Instance, LeaseHolder, LeaseOwnership
-from ssod.core.ha.state import DuplicateInstance, Instant, Mastership, State, may_act_as_master, takeover_wait_seconds
-from ssod.core.ha.transitions import step
+from ssod.core.ha.events import Activated, DatabaseRead, Deactivated, MandateWithdrawn, RecordStepDown, ResumeMastership
+from ssod.core.ha.lease import DaemonInstance, MasterLeaseClaim, MasterLeaseHolder, MasterLeaseTracker
+from ssod.core.ha.state import DuplicateDaemon, Instant, Mastership, ServerHaState, may_act_as_master, old_master_lease_seconds_left
+from ssod.core.ha.transitions import step_state_machine
 
 START_TIME = datetime(2026, 1, 1, tzinfo=UTC)
 # The last one is a clone of the machine `a`, with the same name.
@@ -49,13 +49,13 @@ class Row:
     holder: str = ""
     held_at: float | None = None
 
-    def lease_holder(self, now: float) -> LeaseHolder:
-        return LeaseHolder(self.holder, self.held_at, now - self.held_at if self.held_at is not None else 0.0)
+    def lease_holder(self, now: float) -> MasterLeaseHolder:
+        return MasterLeaseHolder(self.holder, self.held_at, now - self.held_at if self.held_at is not None else 0.0)
 
-    def make_master(self, server: str, instance: Instance, epoch: int, now: float) -> None:
+    def make_master(self, server: str, instance: DaemonInstance, epoch: int, now: float) -> None:
         self.master, self.epoch, self.holder, self.held_at = server, epoch, instance.id, now
 
-    def take_over(self, server: str, instance: Instance, snapshot: MasterSnapshot, now: float) -> bool:
+    def take_over(self, server: str, instance: DaemonInstance, snapshot: MasterSnapshot, now: float) -> bool:
         if snapshot != (self.epoch, self.holder, self.held_at):
             return False
         self.make_master(server, instance, self.epoch + 1, now)
@@ -64,8 +64,8 @@ class Row:
     def previous_confirmation_age(self, now: float) -> float | None:
         return now - self.confirmed_at if self.confirmed_at is not None and self.confirmed_epoch < self.epoch else None
 
-    def confirm(self, server: str, instance: Instance, epoch: int, now: float, over: LeaseHolder | None) -> bool:
-        free = self.holder in instance.ids or (over is not None and over.confirmed_at == self.held_at)
+    def confirm(self, server: str, instance: DaemonInstance, epoch: int, now: float, over: MasterLeaseHolder | None) -> bool:
+        free = self.holder in instance.current_and_previous_ids or (over is not None and over.confirmed_at == self.held_at)
         if (self.master, self.epoch) != (server, epoch) or not free:
             return False
         self.confirmed_at, self.confirmed_epoch, self.holder, self.held_at = now, epoch, instance.id, now
@@ -83,7 +83,7 @@ class Answer:
     master: str | None
     epoch: int
     earlier: float | None
-    holder: LeaseHolder
+    holder: MasterLeaseHolder
     resuming: int | None = None
     confirmation: float | None = None
 
@@ -94,8 +94,8 @@ class Server:
     any time.
     """
 
-    state: State
-    tenure: LeaseOwnership
+    state: ServerHaState
+    tenure: MasterLeaseTracker
     answers: deque[Answer] = field(default_factory=deque)
     mandated: bool = True
     confirmation: float | None = None
@@ -108,12 +108,14 @@ class World:
     def __init__(self) -> None:
         self.now = 100.0
         self.row = Row()
-        self.servers = {name: Server(State(name[0], 60), LeaseOwnership(Instance(f"{name} 0"))) for name in NAMES}
+        self.servers = {name: Server(ServerHaState(name[0], 60), MasterLeaseTracker(DaemonInstance(f"{name} 0"))) for name in NAMES}
 
     def instant(self) -> Instant:
         return Instant(self.now, START_TIME)
 
-    def send_request(self, server: Server, pause: float, resuming: int | None = None, over: LeaseHolder | None = None) -> None:
+    def send_request(
+        self, server: Server, pause: float, resuming: int | None = None, over: MasterLeaseHolder | None = None
+    ) -> None:
         """Send a request now. The database handles it `pause` seconds later. The answer waits until it is delivered."""
         started = self.instant()
         self.now += pause
@@ -140,17 +142,23 @@ class World:
             if server.mandated and answer.confirmation is not None:
                 server.answers.clear()
                 server.pending_step_down = None
-                server.state, _ = step(server.state, Activated(answer.resuming, answer.began))
+                server.state, _ = step_state_machine(server.state, Activated(answer.resuming, answer.began))
             return
-        claim, duplicate = Claim.OURS, None
+        claim, duplicate = MasterLeaseClaim.OURS, None
         if answer.master == server.state.server:
-            claim = server.tenure.evaluate(answer.epoch, answer.holder, self.now)
-            duplicate = None if claim in {Claim.OURS, Claim.FREE} else DuplicateInstance(None, is_copy=claim is Claim.TAKEN)
-        server.state, effects = step(server.state, EnvironmentRead(answer.master, answer.epoch, answer.began, duplicate))
+            claim = server.tenure.evaluate_claim(answer.epoch, answer.holder, self.now)
+            duplicate = (
+                None
+                if claim in {MasterLeaseClaim.OURS, MasterLeaseClaim.FREE}
+                else DuplicateDaemon(None, is_copy=claim is MasterLeaseClaim.TAKEN)
+            )
+        server.state, effects = step_state_machine(server.state, DatabaseRead(answer.master, answer.epoch, answer.began, duplicate))
         for effect in effects:
-            if isinstance(effect, ResumeMastership) and server.mandated and takeover_wait_seconds(answer.earlier) == 0:
-                self.send_request(server, pause, resuming=answer.epoch, over=answer.holder if claim is Claim.FREE else None)
-            elif isinstance(effect, SteppedDown):
+            if isinstance(effect, ResumeMastership) and server.mandated and old_master_lease_seconds_left(answer.earlier) == 0:
+                self.send_request(
+                    server, pause, resuming=answer.epoch, over=answer.holder if claim is MasterLeaseClaim.FREE else None
+                )
+            elif isinstance(effect, RecordStepDown):
                 server.pending_step_down = (effect.epoch, server.confirmation)
         self.send_step_down(server)
         self.receive_step_down(server)
@@ -168,7 +176,7 @@ class World:
     def withdraw(self, server: Server, pause: float) -> None:
         server.mandated = False
         if server.state.mastership is not Mastership.PASSIVE:
-            server.state, _ = step(server.state, MandateWithdrawn(self.instant()))
+            server.state, _ = step_state_machine(server.state, MandateWithdrawn(self.instant()))
             server.pending_step_down = (server.state.epoch, server.confirmation)
         if pause > 0:
             self.send_step_down(server)
@@ -198,14 +206,14 @@ class World:
             self.row.record_step_down(self.row.epoch, self.row.confirmed_at)
             self.row.master, self.row.epoch = None, self.row.epoch + 1
             server.answers.clear()
-            server.state, _ = step(server.state, Deactivated(self.row.epoch, self.instant()))
+            server.state, _ = step_state_machine(server.state, Deactivated(self.row.epoch, self.instant()))
 
     def restart(self, server: Server, *, in_good_order: bool) -> None:
         if in_good_order and server.state.mastership is Mastership.ACTIVE:
             self.row.record_step_down(server.state.epoch, server.confirmation)
-        state, ended = State(server.state.server, 60, epoch=server.state.epoch), server.tenure.instance.id
+        state, ended = ServerHaState(server.state.server, 60, epoch=server.state.epoch), server.tenure.instance.id
         name, _, number = ended.partition(" ")
-        tenure = LeaseOwnership(Instance(f"{name} {int(number) + 1}", ended))
+        tenure = MasterLeaseTracker(DaemonInstance(f"{name} {int(number) + 1}", ended))
         self.servers[name] = Server(state, tenure, mandated=server.mandated, messages_in_flight=server.messages_in_flight)
 
     def acting_masters(self) -> list[str]:
@@ -354,7 +362,7 @@ class WorldWithoutWait(World):
     def take_over(self, server: Server) -> None:
         if server.snapshot is not None and server.snapshot.epoch == self.row.epoch:
             self.promote(server)
-            server.state, _ = step(server.state, Activated(self.row.epoch, self.instant()))
+            server.state, _ = step_state_machine(server.state, Activated(self.row.epoch, self.instant()))
 
 
 @pytest.mark.parametrize(

@@ -7,35 +7,40 @@ from typing import Any
 
 import pytest
 
-from ssod.core.alerts.candidates import REASON_MANUAL, REASON_NOT_REPORTED, REASON_SILENT, list_candidates
-from ssod.core.alerts.conditions import NO_SEALED_COPY, ServerView
-from ssod.core.ha.lease import LeaseHolder
-from ssod.core.ha.staleness import STALE_AFTER_SECONDS
-from ssod.core.ha.state import CONFIRMATION_WINDOW, HANDOVER_LIMIT
+from ssod.core.alerts.candidates import (
+    REASON_MANUAL_PROMOTION,
+    REASON_PROMOTION_MODE_UNKNOWN,
+    REASON_STANDBY_SILENT,
+    list_master_candidates,
+)
+from ssod.core.alerts.conditions import REASON_NO_SEALED_COPY, LastServerReport
+from ssod.core.ha.lease import MasterLeaseHolder
+from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, MAX_HANDOVER_SECONDS
 from ssod.core.ha.takeover import (
-    RESTART_GRACE_SECONDS,
-    STAGGER_SECONDS,
+    MASTER_RESTART_GRACE_SECONDS,
     SYSTEM_CALLER,
-    TAKEOVER_WINDOW,
+    TAKEOVER_LIMIT_WINDOW_SECONDS,
+    TAKEOVER_STAGGER_SECONDS,
+    LocalStandby,
+    MasterSilenceTimer,
     Pause,
     PromotionPolicy,
-    SilenceTimer,
-    Standby,
     StandbyReport,
     Takeover,
     TakeoverState,
     TakeoverSummary,
     summarize_takeovers,
     takeover_blockers,
-    takeover_delay,
+    takeover_delay_seconds,
     takeover_position,
     takeover_reason,
 )
 
 NOW = datetime(2026, 7, 1, 12, tzinfo=UTC).timestamp()
-M2 = Standby("m2", PromotionPolicy(is_automatic=True))
-LOST = TakeoverState(NOW, "m1", 3, LeaseHolder("x", NOW - 10, 10.0), "k")
-STOPPED = LOST._replace(holder=LeaseHolder("x", None, 0.0))
+M2 = LocalStandby("m2", PromotionPolicy(is_automatic=True))
+LOST = TakeoverState(NOW, "m1", 3, MasterLeaseHolder("x", NOW - 10, 10.0), "k")
+STOPPED = LOST._replace(holder=MasterLeaseHolder("x", None, 0.0))
 PAUSE = Pause("", "user:ann", NOW - 60, None)
 TAKEOVER = Takeover(3, "m1", "m0", "m0 was silent", NOW - 100, NOW - 90)
 # The standby has watched the master for long enough.
@@ -51,13 +56,18 @@ def test_standby_takes_over_from_a_silent_master() -> None:
     [
         (
             {},
-            {"holder": LeaseHolder("x", NOW - 9.9, 9.9)},
+            {"holder": MasterLeaseHolder("x", NOW - 9.9, 9.9)},
             WATCHED_SECONDS,
             "m1 confirmed its mastership 9.9 s ago; m2 takes over after 10 s",
         ),
         ({"position": 1}, {}, WATCHED_SECONDS, "m2 takes over after 12 s"),
         ({"promotion": PromotionPolicy(True, 30)}, {}, WATCHED_SECONDS, "m2 takes over after 30 s"),
-        ({}, {"holder": LeaseHolder("x", NOW - 3600, 3600.0)}, 5.9, "m2 has watched m1 for 5.9 s, and gives it 6 s to confirm"),
+        (
+            {},
+            {"holder": MasterLeaseHolder("x", NOW - 3600, 3600.0)},
+            5.9,
+            "m2 has watched m1 for 5.9 s, and gives it 6 s to confirm",
+        ),
         (
             {"promotion": PromotionPolicy()},
             {},
@@ -93,12 +103,12 @@ def test_lost_change_of_master_is_repaired_whoever_the_database_names(named: str
     """The standby first gives the master of the lost epoch the time to stop acting."""
     state = LOST._replace(master=named, newest_epoch=4, newest_master="m3")
     assert takeover_blockers(M2, state, WATCHED_SECONDS) == []
-    assert takeover_blockers(M2, state, CONFIRMATION_WINDOW - 0.1) != []
+    assert takeover_blockers(M2, state, MASTER_LEASE_SECONDS - 0.1) != []
 
 
 @pytest.mark.parametrize("unfit", [{"master_problems": ("its certificate has expired",)}, {"newest_epoch": 4}])
 def test_confirmations_of_an_unfit_master_do_not_restart_the_wait(unfit: dict[str, Any]) -> None:
-    watch, state = SilenceTimer(), LOST._replace(**unfit)
+    watch, state = MasterSilenceTimer(), LOST._replace(**unfit)
     watched = [
         watch.measure(state._replace(holder=LOST.holder._replace(confirmed_at=NOW + second)), second) for second in (0, 2, 4)
     ]
@@ -112,35 +122,37 @@ def test_expired_pause_does_not_prevent_a_takeover() -> None:
 
 def test_cleanly_stopped_master_may_return_before_it_is_replaced() -> None:
     """The wait is short: three standbys can try, one after the other, while the servers can still encrypt without a master."""
-    assert takeover_blockers(M2, STOPPED, RESTART_GRACE_SECONDS) == []
+    assert takeover_blockers(M2, STOPPED, MASTER_RESTART_GRACE_SECONDS) == []
     (blocker,) = takeover_blockers(M2, STOPPED, 5.0)
     assert blocker == "m1 stopped in good order 5.0 s ago; m2 takes over after 6 s"
-    assert takeover_delay(10, 1, STOPPED.holder) + STAGGER_SECONDS <= HANDOVER_LIMIT
-    assert takeover_delay(10, 0, LeaseHolder(None, None, 0.0)) == 10, "an earlier version does not say that it has left"
+    assert takeover_delay_seconds(10, 1, STOPPED.holder) + TAKEOVER_STAGGER_SECONDS <= MAX_HANDOVER_SECONDS
+    assert takeover_delay_seconds(10, 0, MasterLeaseHolder(None, None, 0.0)) == 10, (
+        "an earlier version does not say that it has left"
+    )
 
 
 def test_standby_uses_its_own_clock_if_the_database_clock_was_set_back() -> None:
     """After a database's clock was set back by an hour, the last confirmation seems to be new for an hour."""
-    ahead = LOST._replace(holder=LeaseHolder("x", NOW + 3600, -3600.0))
+    ahead = LOST._replace(holder=MasterLeaseHolder("x", NOW + 3600, -3600.0))
     assert takeover_blockers(M2, ahead, 9.9) != []
     assert takeover_blockers(M2, ahead, 10.0) == []
 
 
 def test_silence_is_measured_from_the_last_activity_of_the_master() -> None:
-    watch = SilenceTimer()
+    watch = MasterSilenceTimer()
     assert [watch.measure(LOST, now) for now in (100.0, 103.0, 106.0)] == [0, 3, 6]
-    confirmed = LOST._replace(holder=LeaseHolder("x", NOW, 0.0))
+    confirmed = LOST._replace(holder=MasterLeaseHolder("x", NOW, 0.0))
     assert [watch.measure(confirmed, now) for now in (107.0, 108.0)] == [0, 1]
     assert watch.measure(confirmed._replace(epoch=4), 109.0) == 0
 
 
 def test_silence_is_measured_anew_after_an_interruption() -> None:
     """The interruption may be a failure of the database or of the standby itself. The master could not be seen during that time."""
-    watch = SilenceTimer()
+    watch = MasterSilenceTimer()
     assert [watch.measure(LOST, now) for now in (100.0, 105.0)] == [0, 5]
     watch.reset()
     assert [watch.measure(LOST, now) for now in (106.0, 110.0)] == [0, 4]
-    assert watch.measure(LOST, 110.1 + CONFIRMATION_WINDOW) == 0
+    assert watch.measure(LOST, 110.1 + MASTER_LEASE_SECONDS) == 0
 
 
 @pytest.mark.parametrize(
@@ -153,7 +165,7 @@ def test_silence_is_measured_anew_after_an_interruption() -> None:
         (LOST._replace(pauses=(PAUSE, PAUSE._replace(by=SYSTEM_CALLER))), TakeoverSummary(stopped=True, paused=True)),
         (LOST._replace(pauses=(PAUSE._replace(until=NOW),)), TakeoverSummary()),
         (LOST._replace(takeovers=(TAKEOVER,)), TakeoverSummary(replaced=TAKEOVER)),
-        (LOST._replace(takeovers=(TAKEOVER._replace(at=NOW - TAKEOVER_WINDOW),)), TakeoverSummary()),
+        (LOST._replace(takeovers=(TAKEOVER._replace(at=NOW - TAKEOVER_LIMIT_WINDOW_SECONDS),)), TakeoverSummary()),
         (LOST._replace(takeovers=(TAKEOVER._replace(at=NOW + 3600),)), TakeoverSummary()),
     ],
 )
@@ -174,7 +186,7 @@ def standby_report(name: str, rank: int, **changed: Any) -> StandbyReport:
         ([standby_report("m3", 1)], 1),
         ([standby_report("m1", 0)], 0),
         ([standby_report("m3", 1, problems=("its disk is full",))], 0),
-        ([standby_report("m3", 1, at=NOW - STALE_AFTER_SECONDS - 1)], 0),
+        ([standby_report("m3", 1, at=NOW - REPORT_STALE_AFTER_SECONDS - 1)], 0),
         ([standby_report("a", 2), standby_report("z", 2)], 1),
         ([standby_report("m3", 1)._replace(after=None)], 0),
     ],
@@ -192,11 +204,11 @@ def test_takeover_is_described_in_one_sentence() -> None:
         "was last heard of"
     )
     assert takeover_reason(STOPPED, 6.0) == "m1 stopped in good order and was not back after 6.0 s"
-    assert takeover._replace(acted_at=None).seconds is None
+    assert takeover._replace(acted_at=None).seconds_without_master is None
 
 
 LAST_SEEN = datetime.fromtimestamp(NOW, UTC)
-SERVERS = [ServerView(name, name != "s1", "k", "k", LAST_SEEN) for name in ("m1", "m2", "m3", "m4", "m5", "m6", "s1")]
+SERVERS = [LastServerReport(name, name != "s1", "k", "k", LAST_SEEN) for name in ("m1", "m2", "m3", "m4", "m5", "m6", "s1")]
 
 
 def test_candidates_are_listed_in_takeover_order() -> None:
@@ -211,25 +223,25 @@ def test_candidates_are_listed_in_takeover_order() -> None:
         standby_report("m6", 0),
     ]
     standbys += [standby_report("m7", 0)._replace(after=None), standby_report("m8", 0)._replace(after=None)]
-    assert list_candidates(LOST, servers, standbys) == [
+    assert list_master_candidates(LOST, servers, standbys) == [
         ("m3", True, 10.0, ()),
-        ("m4", True, None, (REASON_NOT_REPORTED,)),
-        ("m7", True, None, (REASON_MANUAL,)),
+        ("m4", True, None, (REASON_PROMOTION_MODE_UNKNOWN,)),
+        ("m7", True, None, (REASON_MANUAL_PROMOTION,)),
         ("m2", False, None, ("a", "b")),
-        ("m5", False, None, (NO_SEALED_COPY,)),
-        ("m6", False, None, (REASON_SILENT,)),
+        ("m5", False, None, (REASON_NO_SEALED_COPY,)),
+        ("m6", False, None, (REASON_STANDBY_SILENT,)),
     ]
 
 
 def test_unfit_standby_is_no_candidate_if_promotion_is_manual() -> None:
     """Otherwise people would try to promote it, and be refused."""
     standby = standby_report("m2", 0, problems=("its disk is full",))._replace(after=None)
-    assert list_candidates(LOST, SERVERS[:2], [standby]) == [("m2", False, None, ("its disk is full",))]
+    assert list_master_candidates(LOST, SERVERS[:2], [standby]) == [("m2", False, None, ("its disk is full",))]
 
 
 def test_no_candidate_takes_over_automatically_during_a_pause() -> None:
     """The candidates are still fit."""
-    (m2,) = list_candidates(LOST._replace(pauses=(PAUSE,)), SERVERS[:2], [standby_report("m2", 1)])
+    (m2,) = list_master_candidates(LOST._replace(pauses=(PAUSE,)), SERVERS[:2], [standby_report("m2", 1)])
     assert m2 == ("m2", True, None, ())
 
 
@@ -237,7 +249,7 @@ def test_replaced_master_is_no_candidate_until_it_reports_again() -> None:
     """Its last report is from before it was lost, and still recent."""
     replaced = LOST._replace(master="m2", epoch=4)
     m1 = SERVERS[0]._replace(epoch=3)
-    assert list_candidates(replaced, [m1], [standby_report("m1", 0)]) == [
+    assert list_master_candidates(replaced, [m1], [standby_report("m1", 0)]) == [
         ("m1", False, None, ("it has said nothing since epoch 4 began",))
     ]
-    assert list_candidates(replaced, [m1._replace(epoch=4)], [standby_report("m1", 0)]) == [("m1", True, 10.0, ())]
+    assert list_master_candidates(replaced, [m1._replace(epoch=4)], [standby_report("m1", 0)]) == [("m1", True, 10.0, ())]

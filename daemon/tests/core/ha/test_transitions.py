@@ -12,38 +12,38 @@ from hypothesis import strategies as st
 
 from ssod.core.ha.events import (
     Activated,
+    AnnounceMastership,
     DatabaseLost,
+    DatabaseRead,
     Deactivated,
-    EnvironmentRead,
-    EpochRemembered,
-    Event,
+    HigherEpochInLedger,
     KeyringUnsealed,
     LogMessage,
     MandateWithdrawn,
     MasterAnswered,
-    MasterLeft,
+    MasterLeftCleanly,
     MasterLost,
-    NotifyPeers,
+    RecordStepDown,
     RefreshIntervalChanged,
     ResumeMastership,
-    SteppedDown,
-    WakeWaiters,
+    StateMachineEvent,
+    WakeKeyringWaiters,
 )
 from ssod.core.ha.state import (
-    ATTACHMENT_SLACK,
-    CONFIRMATION_WINDOW,
-    HANDOVER_LIMIT,
+    DETACH_GRACE_SECONDS,
+    MASTER_LEASE_SECONDS,
+    MAX_HANDOVER_SECONDS,
     Attachment,
     Instant,
     Mastership,
-    State,
-    is_attached,
-    is_awaiting_successor,
+    ServerHaState,
+    is_attached_to_master,
+    is_awaiting_next_master,
     mastership_at,
     may_act_as_master,
-    takeover_wait_seconds,
+    old_master_lease_seconds_left,
 )
-from ssod.core.ha.transitions import TRANSITIONS, UnexpectedEvent, step
+from ssod.core.ha.transitions import MASTERSHIP_TRANSITIONS, UnexpectedStateEvent, step_state_machine
 
 STARTING, ATTACHED, DETACHED = Attachment
 PASSIVE, ACTIVE, UNCONFIRMED = Mastership
@@ -56,7 +56,7 @@ def at(seconds: float) -> Instant:
 
 NOW, LATER, LONG_AFTER = at(100), at(105), at(500)
 
-START = State("me", 60, since=at(0))
+START = ServerHaState("me", 60, since=at(0))
 FOLLOWER = replace(START, attachment=ATTACHED, master="m1", epoch=3, since=at(10), last_seen=NOW, reason="refreshed from m1")
 LOST = replace(FOLLOWER, attachment=DETACHED, since=NOW, reason="silence")
 MASTER = replace(FOLLOWER, mastership=ACTIVE, master="me", reason="this server is the master")
@@ -69,8 +69,8 @@ class Row:
     """One behaviour of one row of TRANSITIONS. The fields in `then` and the types of the effects are compared."""
 
     says: str
-    given: State
-    event: Event
+    given: ServerHaState
+    event: StateMachineEvent
     then: dict[str, object]
     effects: tuple[type, ...] = ()
     warning: bool | None = None
@@ -78,34 +78,34 @@ class Row:
 
 ROWS = [
     # passive, the database is read
-    Row("learns of a master", START, EnvironmentRead("m1", 3, NOW), {"attachment": STARTING, "master": "m1", "epoch": 3}),
-    Row("is without a master", START, EnvironmentRead(None, 0, NOW), {"attachment": DETACHED, "master": None, "since": NOW}),
+    Row("learns of a master", START, DatabaseRead("m1", 3, NOW), {"attachment": STARTING, "master": "m1", "epoch": 3}),
+    Row("is without a master", START, DatabaseRead(None, 0, NOW), {"attachment": DETACHED, "master": None, "since": NOW}),
     Row(
         "loses its master to none",
         FOLLOWER,
-        EnvironmentRead(None, 4, LATER),
+        DatabaseRead(None, 4, LATER),
         {"attachment": DETACHED, "epoch": 4, "since": LATER, "master_left_at": LATER},
     ),
-    Row("goes on without a master", MASTER_LEFT, EnvironmentRead(None, 4, LATER), {"attachment": DETACHED, "master_left_at": NOW}),
+    Row("goes on without a master", MASTER_LEFT, DatabaseRead(None, 4, LATER), {"attachment": DETACHED, "master_left_at": NOW}),
     Row(
         "waits for nobody whose master was lost",
         LOST,
-        EnvironmentRead(None, 4, LATER),
+        DatabaseRead(None, 4, LATER),
         {"attachment": DETACHED, "master_left_at": None},
     ),
-    Row("hears of another master", FOLLOWER, EnvironmentRead("m2", 4, LATER), {"attachment": ATTACHED, "master": "m2", "epoch": 4}),
-    Row("is called the master", START, EnvironmentRead("me", 3, NOW), {"epoch": 3, "master_left_at": None}, (ResumeMastership,)),
+    Row("hears of another master", FOLLOWER, DatabaseRead("m2", 4, LATER), {"attachment": ATTACHED, "master": "m2", "epoch": 4}),
+    Row("is called the master", START, DatabaseRead("me", 3, NOW), {"epoch": 3, "master_left_at": None}, (ResumeMastership,)),
     Row(
         "is to succeed its master",
         FOLLOWER,
-        EnvironmentRead("me", 4, LATER),
+        DatabaseRead("me", 4, LATER),
         {"epoch": 4, "master_left_at": LATER},
         (ResumeMastership,),
     ),
     Row(
         "was master before it was away",
         replace(START, epoch=2),
-        EnvironmentRead("m2", 3, NOW),
+        DatabaseRead("m2", 3, NOW),
         {"mastership": PASSIVE, "epoch": 3, "master": "m2"},
         (LogMessage,),
         False,
@@ -113,35 +113,35 @@ ROWS = [
     Row(
         "takes nothing from an older database",
         FOLLOWER,
-        EnvironmentRead("me", 2, LATER),
+        DatabaseRead("me", 2, LATER),
         {"attachment": DETACHED, "master": "m1", "epoch": 3},
-        (LogMessage, WakeWaiters),
+        (LogMessage, WakeKeyringWaiters),
         True,
     ),
     Row(
         "speaks of an older database once",
         replace(FOLLOWER, older_epoch=2),
-        EnvironmentRead("me", 2, LATER),
+        DatabaseRead("me", 2, LATER),
         {"attachment": DETACHED, "master": "m1", "epoch": 3},
     ),
     Row(
         "finds the database again",
         replace(FOLLOWER, database_error="x"),
-        EnvironmentRead("m1", 3, LATER),
+        DatabaseRead("m1", 3, LATER),
         {"database_error": None, "attachment": ATTACHED},
     ),
     # the ledger has a higher epoch than the database
-    Row("remembers a later master", START, EpochRemembered("m2", 4), {"master": "m2", "epoch": 4}),
-    Row("remembers the master of its sealed epoch", replace(START, epoch=4), EpochRemembered("m2", 4), {"master": "m2"}),
-    Row("knows better than its ledger", FOLLOWER, EpochRemembered("m0", 2), {"master": "m1", "epoch": 3}),
-    Row("remembers its own epoch", MASTER, EpochRemembered("me", 3), {"mastership": ACTIVE}),
+    Row("remembers a later master", START, HigherEpochInLedger("m2", 4), {"master": "m2", "epoch": 4}),
+    Row("remembers the master of its sealed epoch", replace(START, epoch=4), HigherEpochInLedger("m2", 4), {"master": "m2"}),
+    Row("knows better than its ledger", FOLLOWER, HigherEpochInLedger("m0", 2), {"master": "m1", "epoch": 3}),
+    Row("remembers its own epoch", MASTER, HigherEpochInLedger("me", 3), {"mastership": ACTIVE}),
     *(
         Row(
             f"was replaced before a rollback, while {master.mastership}",
             master,
-            EpochRemembered("m2", 4),
+            HigherEpochInLedger("m2", 4),
             {"mastership": PASSIVE, "master": "m2", "epoch": 4},
-            (SteppedDown, WakeWaiters),
+            (RecordStepDown, WakeKeyringWaiters),
         )
         for master in (MASTER, UNCONFIRMED_MASTER)
     ),
@@ -198,7 +198,7 @@ ROWS = [
     Row(
         "is told that its master has stepped down",
         FOLLOWER,
-        MasterLeft("m1 answered 409", LATER),
+        MasterLeftCleanly("m1 answered 409", LATER),
         {"attachment": DETACHED, "since": LATER, "master_left_at": LATER},
         (LogMessage,),
         True,
@@ -209,7 +209,9 @@ ROWS = [
         MasterLost("silence", LATER),
         {"attachment": DETACHED, "master_left_at": NOW},
     ),
-    Row("is told late that its master has stepped down", LOST, MasterLeft("m1 answered 409", LATER), {"master_left_at": None}),
+    Row(
+        "is told late that its master has stepped down", LOST, MasterLeftCleanly("m1 answered 409", LATER), {"master_left_at": None}
+    ),
     Row("goes on being lost", LOST, MasterLost("refused", LATER), {"attachment": DETACHED, "since": NOW, "reason": "refused"}),
     Row("never saw a master", START, MasterLost("silence", NOW), {"attachment": DETACHED, "since": NOW}, (LogMessage,), True),
     Row(
@@ -217,7 +219,7 @@ ROWS = [
         LOST,
         Activated(4, LATER),
         {"attachment": ATTACHED, "mastership": ACTIVE, "master": "me", "epoch": 4, "since": LATER, "last_seen": LATER},
-        (LogMessage, WakeWaiters, NotifyPeers),
+        (LogMessage, WakeKeyringWaiters, AnnounceMastership),
         False,
     ),
     Row("keeps the newer epoch of a deactivation", START, Deactivated(3, NOW), {"mastership": PASSIVE, "epoch": 3}),
@@ -230,43 +232,43 @@ ROWS = [
     ),
     Row("has no mandate and needs none", FOLLOWER, MandateWithdrawn(LATER), {"attachment": ATTACHED, "mastership": PASSIVE}),
     # active
-    Row("is confirmed in silence", MASTER, EnvironmentRead("me", 3, LATER), {"mastership": ACTIVE, "last_seen": LATER}),
+    Row("is confirmed in silence", MASTER, DatabaseRead("me", 3, LATER), {"mastership": ACTIVE, "last_seen": LATER}),
     Row(
         "steps down",
         MASTER,
-        EnvironmentRead("m2", 4, LATER),
+        DatabaseRead("m2", 4, LATER),
         {"mastership": PASSIVE, "master": "m2", "epoch": 4, "attachment": DETACHED, "since": LATER, "master_left_at": LATER},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         True,
     ),
     Row(
         "steps down to none",
         MASTER,
-        EnvironmentRead(None, 4, LATER),
+        DatabaseRead(None, 4, LATER),
         {"mastership": PASSIVE, "master": None, "epoch": 4},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         True,
     ),
     Row(
         "steps down at its own epoch with another master",
         MASTER,
-        EnvironmentRead("m2", 3, LATER),
+        DatabaseRead("m2", 3, LATER),
         {"mastership": PASSIVE, "master": "m2"},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         True,
     ),
     Row(
         "doubts a database that is older than itself",
         MASTER,
-        EnvironmentRead("me", 2, LATER),
+        DatabaseRead("me", 2, LATER),
         {"mastership": UNCONFIRMED, "epoch": 3, "attachment": DETACHED},
-        (LogMessage, WakeWaiters),
+        (LogMessage, WakeKeyringWaiters),
         True,
     ),
     Row(
         "acts for a while without the database",
         MASTER,
-        DatabaseLost("no route", at(100 + CONFIRMATION_WINDOW)),
+        DatabaseLost("no route", at(100 + MASTER_LEASE_SECONDS)),
         {"mastership": ACTIVE, "attachment": ATTACHED, "database_error": "no route"},
         (LogMessage,),
         True,
@@ -274,20 +276,20 @@ ROWS = [
     Row(
         "stops acting without the database",
         MASTER,
-        DatabaseLost("no route", at(100.1 + CONFIRMATION_WINDOW)),
+        DatabaseLost("no route", at(100.1 + MASTER_LEASE_SECONDS)),
         {"mastership": UNCONFIRMED, "attachment": DETACHED, "since": NOW},
-        (LogMessage, LogMessage, WakeWaiters),
+        (LogMessage, LogMessage, WakeKeyringWaiters),
         True,
     ),
     Row("ignores a late answer", MASTER, MasterAnswered("m1", 2, LATER), {"mastership": ACTIVE, "master": "me"}),
     Row("ignores a late loss", MASTER, MasterLost("silence", LATER), {"mastership": ACTIVE, "master": "me"}),
-    Row("ignores a late farewell", MASTER, MasterLeft("m1 answered 409", LATER), {"mastership": ACTIVE, "master": "me"}),
+    Row("ignores a late farewell", MASTER, MasterLeftCleanly("m1 answered 409", LATER), {"mastership": ACTIVE, "master": "me"}),
     Row(
         "is activated again",
         MASTER,
         Activated(4, LATER),
         {"mastership": ACTIVE, "epoch": 4, "last_seen": LATER},
-        (LogMessage, WakeWaiters, NotifyPeers),
+        (LogMessage, WakeKeyringWaiters, AnnounceMastership),
         False,
     ),
     Row(
@@ -295,7 +297,7 @@ ROWS = [
         MASTER,
         Deactivated(4, LATER),
         {"mastership": PASSIVE, "master": None, "epoch": 4, "attachment": DETACHED, "master_left_at": LATER},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         False,
     ),
     Row(
@@ -303,7 +305,7 @@ ROWS = [
         MASTER,
         MandateWithdrawn(LATER),
         {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": LATER, "master_left_at": LATER},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         False,
     ),
     # unconfirmed
@@ -312,23 +314,23 @@ ROWS = [
         UNCONFIRMED_MASTER,
         MandateWithdrawn(LATER),
         {"mastership": PASSIVE, "master": "me", "epoch": 3, "attachment": DETACHED, "since": NOW, "master_left_at": None},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         False,
     ),
     Row(
         "is confirmed again",
         UNCONFIRMED_MASTER,
-        EnvironmentRead("me", 3, LATER),
+        DatabaseRead("me", 3, LATER),
         {"mastership": ACTIVE, "attachment": ATTACHED, "database_error": None, "last_seen": LATER},
-        (LogMessage, WakeWaiters, NotifyPeers),
+        (LogMessage, WakeKeyringWaiters, AnnounceMastership),
         False,
     ),
     Row(
         "finds that it was replaced",
         UNCONFIRMED_MASTER,
-        EnvironmentRead("m2", 4, LATER),
+        DatabaseRead("m2", 4, LATER),
         {"mastership": PASSIVE, "master": "m2", "epoch": 4},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         True,
     ),
     Row(
@@ -344,13 +346,18 @@ ROWS = [
         {"mastership": UNCONFIRMED, "master": "me"},
     ),
     Row("ignores a late loss in doubt", UNCONFIRMED_MASTER, MasterLost("silence", LATER), {"mastership": UNCONFIRMED}),
-    Row("ignores a late farewell in doubt", UNCONFIRMED_MASTER, MasterLeft("m1 answered 409", LATER), {"mastership": UNCONFIRMED}),
+    Row(
+        "ignores a late farewell in doubt",
+        UNCONFIRMED_MASTER,
+        MasterLeftCleanly("m1 answered 409", LATER),
+        {"mastership": UNCONFIRMED},
+    ),
     Row(
         "is activated out of its doubt",
         UNCONFIRMED_MASTER,
         Activated(4, LATER),
         {"mastership": ACTIVE, "epoch": 4, "database_error": None},
-        (LogMessage, WakeWaiters, NotifyPeers),
+        (LogMessage, WakeKeyringWaiters, AnnounceMastership),
         False,
     ),
     Row(
@@ -358,7 +365,7 @@ ROWS = [
         UNCONFIRMED_MASTER,
         Deactivated(4, LATER),
         {"mastership": PASSIVE, "master": None, "epoch": 4},
-        (LogMessage, SteppedDown, WakeWaiters),
+        (LogMessage, RecordStepDown, WakeKeyringWaiters),
         False,
     ),
     # in every state
@@ -383,7 +390,7 @@ ROWS = [
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.says)
 def test_event_causes_the_expected_state_and_effects(row: Row) -> None:
     """The event changes the state to the expected fields, with exactly these effects."""
-    after, effects = step(row.given, row.event)
+    after, effects = step_state_machine(row.given, row.event)
     assert {name: getattr(after, name) for name in row.then} == row.then
     assert tuple(type(effect) for effect in effects) == row.effects
     warnings = [effect.is_warning for effect in effects if isinstance(effect, LogMessage)]
@@ -393,7 +400,7 @@ def test_event_causes_the_expected_state_and_effects(row: Row) -> None:
 
 def test_every_transition_is_tested() -> None:
     """ROWS covers every row of TRANSITIONS."""
-    assert {(row.given.mastership, type(row.event)) for row in ROWS} == TRANSITIONS.keys()
+    assert {(row.given.mastership, type(row.event)) for row in ROWS} == MASTERSHIP_TRANSITIONS.keys()
 
 
 class Unlisted:
@@ -403,62 +410,64 @@ class Unlisted:
 @pytest.mark.parametrize("mastership", Mastership)
 def test_unlisted_event_raises_an_exception(mastership: Mastership) -> None:
     """The code never guesses what an unknown event means."""
-    with pytest.raises(UnexpectedEvent, match=f"Unlisted while {mastership}"):
-        step(replace(START, mastership=mastership), Unlisted())  # type: ignore[arg-type]
+    with pytest.raises(UnexpectedStateEvent, match=f"Unlisted while {mastership}"):
+        step_state_machine(replace(START, mastership=mastership), Unlisted())  # type: ignore[arg-type]
 
 
 def test_every_event_is_handled_in_every_state() -> None:
     """Every event can occur in every state, so none of them may raise an exception."""
-    assert TRANSITIONS.keys() == {(mastership, event) for mastership in Mastership for event in get_args(Event)}
+    assert MASTERSHIP_TRANSITIONS.keys() == {
+        (mastership, event) for mastership in Mastership for event in get_args(StateMachineEvent)
+    }
 
 
 def test_attachment_expires_without_answers_from_the_master() -> None:
     """A server is attached only until the refresh interval, its random part and some slack have passed since the master's last
     answer.
     """
-    limit = 60 * 1.1 + ATTACHMENT_SLACK
-    assert is_attached(FOLLOWER, 100 + limit)
-    assert not is_attached(FOLLOWER, 100.1 + limit)
-    assert not is_attached(LOST, 100)
-    assert not is_attached(START, 0)
+    limit = 60 * 1.1 + DETACH_GRACE_SECONDS
+    assert is_attached_to_master(FOLLOWER, 100 + limit)
+    assert not is_attached_to_master(FOLLOWER, 100.1 + limit)
+    assert not is_attached_to_master(LOST, 100)
+    assert not is_attached_to_master(START, 0)
 
 
 def test_server_awaits_a_new_master_for_a_limited_time() -> None:
     """A master that has left counts as lost if no other one has followed within the limit. For a lost master, no successor is
     expected.
     """
-    assert is_awaiting_successor(MASTER_LEFT, 99.9 + HANDOVER_LIMIT)
-    assert not is_awaiting_successor(MASTER_LEFT, 100 + HANDOVER_LIMIT)
-    assert not is_awaiting_successor(LOST, 100)
-    assert not is_awaiting_successor(FOLLOWER, 100)
+    assert is_awaiting_next_master(MASTER_LEFT, 99.9 + MAX_HANDOVER_SECONDS)
+    assert not is_awaiting_next_master(MASTER_LEFT, 100 + MAX_HANDOVER_SECONDS)
+    assert not is_awaiting_next_master(LOST, 100)
+    assert not is_awaiting_next_master(FOLLOWER, 100)
 
 
 def test_master_stops_acting_when_its_confirmation_expires() -> None:
     """A master that was paused for longer than the window is unconfirmed at once, without any event."""
-    assert may_act_as_master(MASTER, 99.9 + CONFIRMATION_WINDOW)
-    assert mastership_at(MASTER, 99.9 + CONFIRMATION_WINDOW) is ACTIVE
-    assert not may_act_as_master(MASTER, 100 + CONFIRMATION_WINDOW)
-    assert mastership_at(MASTER, 100 + CONFIRMATION_WINDOW) is UNCONFIRMED
+    assert may_act_as_master(MASTER, 99.9 + MASTER_LEASE_SECONDS)
+    assert mastership_at(MASTER, 99.9 + MASTER_LEASE_SECONDS) is ACTIVE
+    assert not may_act_as_master(MASTER, 100 + MASTER_LEASE_SECONDS)
+    assert mastership_at(MASTER, 100 + MASTER_LEASE_SECONDS) is UNCONFIRMED
     assert not may_act_as_master(FOLLOWER, 100)
     assert not may_act_as_master(UNCONFIRMED_MASTER, 100)
 
 
 def test_step_down_message_names_both_epochs_and_the_new_master() -> None:
     """The message of an old master contains everything that a person needs to act."""
-    _, effects = step(MASTER, EnvironmentRead("m2", 4, LATER))
+    _, effects = step_state_machine(MASTER, DatabaseRead("m2", 4, LATER))
     (sentence,) = [effect.text for effect in effects if isinstance(effect, LogMessage)]
     assert "master in epoch 3" in sentence
     assert "epoch 4 (master: m2)" in sentence
     assert "stepped down" in sentence
-    assert SteppedDown(3) in effects
+    assert RecordStepDown(3) in effects
 
 
-@pytest.mark.parametrize(("confirmed", "wait"), [(None, 0), (0, CONFIRMATION_WINDOW), (2, CONFIRMATION_WINDOW - 2), (1e6, 0)])
+@pytest.mark.parametrize(("confirmed", "wait"), [(None, 0), (0, MASTER_LEASE_SECONDS), (2, MASTER_LEASE_SECONDS - 2), (1e6, 0)])
 def test_new_master_waits_until_the_old_confirmation_expires(confirmed: float | None, wait: float) -> None:
     """There is no wait if the earlier master has stepped down or was never confirmed. Otherwise it lasts for the rest of that
     master's window.
     """
-    assert takeover_wait_seconds(confirmed) == wait
+    assert old_master_lease_seconds_left(confirmed) == wait
 
 
 class World:
@@ -491,13 +500,13 @@ CHOICES = st.tuples(
 )
 
 
-def event_for(world: World, state: State, choice: str, now: Instant, name: str | None) -> Event | None:  # noqa: PLR0911  one for each choice
+def event_for(world: World, state: ServerHaState, choice: str, now: Instant, name: str | None) -> StateMachineEvent | None:  # noqa: PLR0911  one for each choice
     """The event for this choice. None if it cannot happen in this world."""
     match choice:
         case "read":
-            return EnvironmentRead(world.master, world.epoch, now)
+            return DatabaseRead(world.master, world.epoch, now)
         case "read-old":
-            return EnvironmentRead(name, max(0, world.epoch - 1), now)
+            return DatabaseRead(name, max(0, world.epoch - 1), now)
         case "database-lost":
             return DatabaseLost("no route", now)
         case "answered" if world.master not in {None, "me"}:
@@ -508,7 +517,7 @@ def event_for(world: World, state: State, choice: str, now: Instant, name: str |
         case "lost":
             return MasterLost("silence", now)
         case "master_left_at":
-            return MasterLeft("it is not the master", now)
+            return MasterLeftCleanly("it is not the master", now)
         case "withdraw":
             return MandateWithdrawn(now)
         case "others-activate" if name not in {None, "me"}:
@@ -534,39 +543,39 @@ def test_invariants_hold_for_any_sequence_of_events(choices: list[tuple[str, flo
         event = event_for(world, state, choice, now, name)
         if event is None:
             continue
-        before, (state, _) = state, step(state, event)
+        before, (state, _) = state, step_state_machine(state, event)
         if isinstance(event, Activated) or (
-            isinstance(event, EnvironmentRead) and (event.master, event.epoch) == ("me", before.epoch)
+            isinstance(event, DatabaseRead) and (event.master, event.epoch) == ("me", before.epoch)
         ):
             confirmed = seconds
         assert state.epoch >= before.epoch
         if state.mastership is not PASSIVE:
             assert state.master == "me"
         if may_act_as_master(state, seconds):
-            assert seconds - confirmed <= CONFIRMATION_WINDOW
-        assert not may_act_as_master(state, seconds + CONFIRMATION_WINDOW + 0.001)
+            assert seconds - confirmed <= MASTER_LEASE_SECONDS
+        assert not may_act_as_master(state, seconds + MASTER_LEASE_SECONDS + 0.001)
         if isinstance(event, MasterAnswered) and event.epoch < before.epoch and before.mastership is PASSIVE:
             assert state.attachment is not ATTACHED
             assert (state.master, state.epoch) == (before.master, before.epoch)
-        if isinstance(event, EnvironmentRead) and event.epoch > before.epoch and event.master != "me":
+        if isinstance(event, DatabaseRead) and event.epoch > before.epoch and event.master != "me":
             assert state.mastership is PASSIVE
         if isinstance(event, MandateWithdrawn):
             assert state.mastership is PASSIVE
-        if is_awaiting_successor(state, seconds):
+        if is_awaiting_next_master(state, seconds):
             assert state.mastership is PASSIVE
             assert state.attachment is DETACHED
-            assert isinstance(before.master_left_at, Instant) or is_attached(before, seconds)
+            assert isinstance(before.master_left_at, Instant) or is_attached_to_master(before, seconds)
         if state.attachment is ATTACHED:
             assert state.last_seen is not None
             assert state.since.monotonic <= state.last_seen.monotonic
 
 
 # The events of a promotion of `me` after m1, in order. The database's row changes between the second and the third event.
-PROMOTION: list[Event] = [
+PROMOTION: list[StateMachineEvent] = [
     DatabaseLost("no route", at(101)),
-    EnvironmentRead("m1", 3, at(102)),
+    DatabaseRead("m1", 3, at(102)),
     Activated(4, at(103)),
-    EnvironmentRead("me", 4, at(104)),
+    DatabaseRead("me", 4, at(104)),
 ]
 
 
@@ -577,17 +586,17 @@ def test_restart_recovers_from_a_crash_during_a_promotion(crash_after: int) -> N
     """
     state = LOST
     for event in PROMOTION[:crash_after]:
-        state, _ = step(state, event)
+        state, _ = step_state_machine(state, event)
     for activated in {crash_after >= 3, crash_after >= 2}:  # the row may have changed before the process got the answer
-        database = EnvironmentRead("me", 4, at(200)) if activated else EnvironmentRead("m1", 3, at(200))
+        database = DatabaseRead("me", 4, at(200)) if activated else DatabaseRead("m1", 3, at(200))
         # A restarted standby reads the epoch from its sealed copy, which may be the old or the new one.
         for sealed_epoch in {3, state.epoch}:
             restarted = replace(START, epoch=min(sealed_epoch, database.epoch), since=at(190))
-            after, effects = step(restarted, database)
+            after, effects = step_state_machine(restarted, database)
             assert after.mastership is PASSIVE
             assert (ResumeMastership(4) in effects) == activated
             if activated:
-                resumed, _ = step(after, Activated(4, at(201)))
+                resumed, _ = step_state_machine(after, Activated(4, at(201)))
                 assert may_act_as_master(resumed, 201)
                 assert resumed.epoch == 4
             else:
@@ -599,5 +608,5 @@ def test_old_master_steps_down_only_if_the_database_was_changed(crash_after: int
     """The old master follows the database, however far the promotion of the new one got."""
     old = replace(MASTER, server="m1", master="m1")
     activated = crash_after >= 3
-    after, _ = step(old, EnvironmentRead("me", 4, LONG_AFTER) if activated else EnvironmentRead("m1", 3, LONG_AFTER))
+    after, _ = step_state_machine(old, DatabaseRead("me", 4, LONG_AFTER) if activated else DatabaseRead("m1", 3, LONG_AFTER))
     assert may_act_as_master(after, LONG_AFTER.monotonic) != activated

@@ -14,7 +14,7 @@ from ssod.core.ha.state import Mastership
 from ssod.db import schema as t
 from ssod.errors import ActivationRefused, BackupTooOld
 from ssod.recovery.repository import RecoveryRepository
-from ssod.recovery.service import verify_pair
+from ssod.recovery.service import verify_dump_against_backup
 from ssod.secret import backup as backups
 
 Run = Callable[[Callable[[World], Awaitable[None]]], None]
@@ -82,12 +82,12 @@ def test_backup_does_not_fit_if_a_canary_fails(run: Run, fault: Fault) -> None:
         (m1,) = await world.servers("m1")
         keyring = m1.node.keyring_for_decryption()
         content, _ = await backups.encrypt_backup(keyring, None, [str(IDENTITY.to_public())])
-        opener = backups.BackupKey(identity=str(IDENTITY))
+        opener = backups.BackupDecryptionKey(identity=str(IDENTITY))
         fault(m1)
-        assert (await m1.secret.compare(ADMIN, content, opener)).reasons
+        assert (await m1.secret.compare_backup_to_database(ADMIN, content, opener)).reasons
         with pytest.raises(BackupTooOld):
             await m1.secret.restore(ADMIN, content, opener, dry_run=False)
         with pytest.raises(BackupTooOld):
-            verify_pair(RecoveryRepository(m1.database), "", 1, keyring, 1)
+            verify_dump_against_backup(RecoveryRepository(m1.database), "", 1, keyring, 1)
 
     run(scenario)

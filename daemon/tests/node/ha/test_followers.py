@@ -9,17 +9,17 @@ from waiting import LIMIT
 
 from ssod.errors import NotMaster
 from ssod.node.ha import followers
-from ssod.node.ha.followers import Followers
+from ssod.node.ha.followers import FollowerTracker
 
 
 def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(followers, "RECONNECT_SECONDS", 3600.0)
 
     async def scenario() -> None:
-        following = Followers(asyncio.get_running_loop().time)
+        following = FollowerTracker(asyncio.get_running_loop().time)
         with following.track_request("s1"):
             pass
-        telling = asyncio.create_task(following.wait_informed())
+        telling = asyncio.create_task(following.wait_informed_of_stop())
         await asyncio.sleep(0)
         assert not telling.done()
         with pytest.raises(NotMaster), following.track_request("s1"):
@@ -32,7 +32,7 @@ def test_stopping_master_waits_for_the_next_request_of_a_server(monkeypatch: pyt
 
 def test_server_is_attached_while_it_waits_with_the_current_keyring() -> None:
     async def scenario() -> None:
-        following = Followers(asyncio.get_running_loop().time)
+        following = FollowerTracker(asyncio.get_running_loop().time)
         attaching = asyncio.create_task(following.wait_attached("s1", 10))
         with following.track_request("s1"):
             await asyncio.sleep(0)
@@ -48,10 +48,10 @@ def test_stopping_master_gives_up_on_a_server_that_does_not_ask_again(monkeypatc
     monkeypatch.setattr(followers, "RECONNECT_SECONDS", 0.01)
 
     async def scenario() -> None:
-        following = Followers(asyncio.get_running_loop().time)
+        following = FollowerTracker(asyncio.get_running_loop().time)
         with following.track_request("s1"):
             pass
         async with asyncio.timeout(LIMIT):
-            await following.wait_informed()
+            await following.wait_informed_of_stop()
 
     asyncio.run(scenario())

@@ -30,7 +30,7 @@ def test_master_answers_a_long_poll_as_soon_as_it_has_a_newer_keyring(run: Run) 
     async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
         poll = await open_poll(m1)
-        prepared = await m1.rotation.prepare(ADMIN)
+        prepared = await m1.rotation.prepare_next_secret(ADMIN)
         _, _, document = await asyncio.wait_for(poll, TIMEOUT)
         assert document is not None
         assert prepared.next_key_id in Keyring.from_document(document).keys
@@ -61,7 +61,7 @@ def test_master_answers_an_idle_long_poll_when_its_wait_has_passed(run: Run) -> 
 def test_server_asks_the_master_to_wait_for_the_refresh_interval_times_the_jitter(run: Run, jitter: float, wait: float) -> None:
     async def scenario(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
-        s1.node.apply(RefreshIntervalChanged(30))
+        s1.node.apply_event(RefreshIntervalChanged(30))
         world.network.waits.clear()
         await KeyringPoller(s1.ha, lambda: jitter).poll()
         assert world.network.waits == [pytest.approx(wait)]

@@ -13,15 +13,15 @@ from simulation import ADMIN, APP, START_TIME, BlockedCall, World
 from sqlalchemy import event, text
 from waiting import LIMIT
 
-from ssod.applications.encryption import PROBE_INTERVAL
+from ssod.applications.encryption import MIN_MASTER_PROBE_GAP_SECONDS
 from ssod.common.ports import KeyringResponse
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.lease import Instance
-from ssod.core.ha.staleness import REPORT_INTERVAL
-from ssod.core.ha.state import ATTACHMENT_SLACK, CONFIRMATION_WINDOW, Mastership
+from ssod.core.ha.lease import DaemonInstance
+from ssod.core.ha.staleness import SERVER_REPORT_INTERVAL_SECONDS
+from ssod.core.ha.state import DETACH_GRACE_SECONDS, MASTER_LEASE_SECONDS, Mastership
 from ssod.db.records import BackupRecord, ServerReport
 from ssod.errors import ActivationRefused, MasterLost, MastershipUnconfirmed, NotMaster
-from ssod.node.ha.sync import MAX_READ_AGE
+from ssod.node.ha.sync import MAX_DATABASE_VIEW_AGE
 
 REPORT = ServerReport(True, "ab" * 16, None, 1, "9.9.9")
 
@@ -106,7 +106,7 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         m1, m2 = await world.servers("m1", "m2")
-        world.clock.seconds += CONFIRMATION_WINDOW + 0.1
+        world.clock.seconds += MASTER_LEASE_SECONDS + 0.1
         assert m1.node.mastership is Mastership.UNCONFIRMED
         assert not m1.node.health.can_encrypt
         for use in (m1.node.require_master, m1.node.keyring_for_encryption):
@@ -117,7 +117,7 @@ def test_paused_master_checks_the_database_before_it_acts(run: Run) -> None:
         await m1.ha.node_sync.sync()
         assert m1.node.mastership is Mastership.ACTIVE
 
-        world.clock.seconds += CONFIRMATION_WINDOW + 0.1
+        world.clock.seconds += MASTER_LEASE_SECONDS + 0.1
         await m2.mastership.activate(ADMIN, None, dry_run=False)
         with pytest.raises(NotMaster):
             await m1.mastership.serve_keyring(ADMIN, "m2", None, 0)
@@ -136,7 +136,7 @@ def test_master_without_the_database_stops_encrypting_after_a_time_limit(run: Ru
         (m1,) = await world.servers("m1")
         (sealed,) = m1.encryption.encrypt(ADMIN, APP, "c", [b"value"])
         m1.database.lost = True
-        world.clock.seconds += CONFIRMATION_WINDOW - 1
+        world.clock.seconds += MASTER_LEASE_SECONDS - 1
         await m1.ha.node_sync.sync()
         assert m1.node.health.can_encrypt
         world.clock.seconds += 2
@@ -157,7 +157,7 @@ def test_server_stops_encrypting_when_a_refresh_is_overdue(run: Run) -> None:
 
     async def scenario(world: World) -> None:
         _, s1 = await world.servers("m1", "s1")
-        world.clock.seconds += 60 * 1.1 + ATTACHMENT_SLACK
+        world.clock.seconds += 60 * 1.1 + DETACH_GRACE_SECONDS
         assert s1.node.health.can_encrypt
         world.clock.seconds += 0.1
         with pytest.raises(MasterLost, match="master m1 not seen for"):
@@ -183,7 +183,7 @@ def test_detached_server_sends_one_request_to_the_master_for_all_callers(run: Ru
         assert world.network.fetches == ["m1"], "one question within the pause between two"
 
         world.network.disconnected.clear()
-        world.clock.seconds += PROBE_INTERVAL + 0.01
+        world.clock.seconds += MIN_MASTER_PROBE_GAP_SECONDS + 0.01
         world.network.fetches.clear()
         keyrings = await asyncio.gather(*(s1.encryption.keyring_for_encryption() for _ in range(20)))
         assert all(keyring is s1.node.keyring for keyring in keyrings)
@@ -242,8 +242,8 @@ def test_servers_are_read_again_only_if_they_may_have_changed(run: Run) -> None:
             assert "s2" in host.node.view.enrolled
 
         # The reports of other servers are read only on request.
-        world.clock.seconds += MAX_READ_AGE
-        s1.servers.report("m1", REPORT)
+        world.clock.seconds += MAX_DATABASE_VIEW_AGE
+        s1.servers.store_report("m1", REPORT)
         await s1.ha.node_sync.sync_if_stale(reports=True)
         assert of_servers() == 1
         assert s1.node.view.enrolled["m1"].version == REPORT.version
@@ -312,7 +312,7 @@ def test_server_without_a_keyring_does_not_use_a_sealed_copy_that_fails_the_cana
             (canary,) = environment.canaries.values()
             with m1.database.transaction() as connection:
                 connection.execute(text("UPDATE master_key SET canary = :c"), {"c": canary[:-1] + bytes([canary[-1] ^ 1])})
-        m2.node.keyring_holder.use(None)
+        m2.node.keyring_holder.set_keyring(None)
         await m2.ha.node_sync.sync()
         assert m2.sealed_keyring() is not None
         assert m2.node.keyring is None
@@ -340,7 +340,7 @@ def test_slow_read_of_the_reports_counts_although_a_later_read_overtakes_it(run:
 
     async def scenario(world: World) -> None:
         m1, _ = await world.servers("m1", "s1")
-        m1.servers.report("s1", REPORT)
+        m1.servers.store_report("s1", REPORT)
         m1.database.hold = database = BlockedCall()
         slow = asyncio.create_task(m1.ha.node_sync.sync(reports=True))
         await database.wait_until_blocked()
@@ -385,7 +385,7 @@ def test_overtaken_read_returns_only_when_the_later_read_is_applied(run: Run) ->
 def test_state_that_changes_back_during_a_slow_report_is_reported(run: Run) -> None:
     async def scenario(world: World) -> None:
         m1, s1 = await world.servers("m1", "s1")
-        s1.servers.report = database = BlockedCall(s1.servers.report)  # type: ignore[method-assign]
+        s1.servers.store_report = database = BlockedCall(s1.servers.store_report)  # type: ignore[method-assign]
         world.network.disconnected.add("m1")
         detaching = asyncio.create_task(s1.ha.fetcher.refresh_now())
         await database.wait_until_blocked()
@@ -411,7 +411,7 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
 
         reports: list[str] = []
         for host in hosts:
-            host.servers.report = partial(_record_report, host.servers.report, reports)  # type: ignore[method-assign]
+            host.servers.store_report = partial(_record_report, host.servers.store_report, reports)  # type: ignore[method-assign]
 
         async def read(seconds: float) -> list[str]:
             """The servers that have reported since the last call."""
@@ -421,8 +421,8 @@ def test_every_server_reports_once_a_minute(run: Run) -> None:
                 await host.ha.node_sync.sync()
             return reports
 
-        assert await read(REPORT_INTERVAL) == ["m1", "s1"]
-        assert await read(REPORT_INTERVAL - 1) == []
+        assert await read(SERVER_REPORT_INTERVAL_SECONDS) == ["m1", "s1"]
+        assert await read(SERVER_REPORT_INTERVAL_SECONDS - 1) == []
         assert await read(1) == ["m1", "s1"]
 
     run(scenario)
@@ -464,9 +464,9 @@ def test_clone_of_the_master_does_not_act_as_master(run: Run) -> None:
     """It does not report with the master's name either, and cannot end its mastership. Both servers report the conflict."""
 
     async def scenario(world: World) -> None:
-        original = world.host("m1", Instance("original"))
+        original = world.host("m1", DaemonInstance("original"))
         await world.make_ready([original])
-        clone = world.host("m1", Instance("clone"))
+        clone = world.host("m1", DaemonInstance("clone"))
         await clone.ha.keyring_store.load()
         for host in (clone, original, clone, original):
             world.clock.seconds += 1

@@ -107,7 +107,7 @@ def test_no_program_gets_a_name_of_a_server(issuer: Issuer, name: str) -> None:
 
 @functools.cache
 def name_pattern_of_ssod() -> str:
-    command = [sys.executable, "-c", "from ssod.core.names import VALID_NAME; print(VALID_NAME.pattern)"]
+    command = [sys.executable, "-c", "from ssod.core.names import VALID_NAME_PATTERN; print(VALID_NAME_PATTERN.pattern)"]
     return subprocess.run(command, cwd=ROOT / "daemon/src", capture_output=True, text=True, check=True).stdout.strip()
 
 

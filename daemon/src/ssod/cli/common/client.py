@@ -13,18 +13,18 @@ from urllib.parse import quote, urlencode
 
 import msgspec
 
-from ssod.cli.common.errors import CliError, NotAllowed, ProblemError, UnexpectedResponse, Unreachable, UsageError
-from ssod.cli.common.steps import Step, StepLog
-from ssod.errors import DECODE_ERRORS
+from ssod.cli.common.errors import CliError, NotAllowed, ProblemError, SsodUnreachable, UnexpectedResponse, UsageError
+from ssod.cli.common.steps import ChangeStep, ChangeStepLog
+from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.schemas.base import Problem
-from ssod.schemas.decoding import decode_answer, decode_partial
+from ssod.schemas.decoding import decode_answer, decode_answer_with_defaults
 
 # The time limit for reading (seconds). It is longer than ssod's time limit for a lost database, and shorter than the time that
 # monitoring systems give ssoctl.
-READ_TIMEOUT = 15.0
+GET_TIMEOUT_SECONDS = 15.0
 # The time limit for a change (seconds). Even the slowest changes take much less: activating a master, which waits for other
 # servers, and encrypting a backup with a passphrase.
-CHANGE_TIMEOUT = 180.0
+CHANGE_TIMEOUT_SECONDS = 180.0
 # A whole batch of the largest values is smaller than this. A larger answer cannot come from ssod.
 MAX_RESPONSE_BYTES = 256 * 1024 * 1024
 
@@ -46,7 +46,7 @@ def api_path(*segments: str, query: Mapping[str, object] | None = None) -> str:
         path = "/v1/" + "/".join(quote(segment, safe="") for segment in segments)
         return f"{path}?{urlencode(query)}" if query else path
     except UnicodeEncodeError:
-        raise _encoding_error() from None
+        raise _not_utf8_error() from None
 
 
 class UnixConnection(http.client.HTTPConnection):
@@ -62,18 +62,18 @@ class UnixConnection(http.client.HTTPConnection):
         self.sock.connect(str(self._path))
 
 
-class Client:
+class SsodClient:
     """Opens one connection for each request, because commands are short, and ssod may restart between two requests."""
 
-    def __init__(self, path: Path, steps: StepLog) -> None:
+    def __init__(self, path: Path, steps: ChangeStepLog) -> None:
         self._path = path
         self._steps = steps
 
     def get(self, path: str, response_type: type[T]) -> Response[T]:
         """Send a GET. Raises ProblemError, Unreachable or NotAllowed."""
-        return self._request("GET", path, None, response_type, timeout=READ_TIMEOUT)
+        return self._request("GET", path, None, response_type, timeout=GET_TIMEOUT_SECONDS)
 
-    def find(self, path: str, response_type: type[T], missing: str) -> T | None:
+    def get_or_none(self, path: str, response_type: type[T], missing: str) -> T | None:
         """The document from a GET, or None if ssod answers with the problem `missing`, such as `config-not-found`."""
         try:
             return self.get(path, response_type).document
@@ -82,27 +82,27 @@ class Client:
                 raise
             return None
 
-    def query(self, path: str, body: Body, response_type: type[T]) -> Response[T]:
+    def post_read_only(self, path: str, body: Body, response_type: type[T]) -> Response[T]:
         """Send a POST that changes nothing, such as a decryption."""
-        return self._request("POST", path, body, response_type, timeout=CHANGE_TIMEOUT)
+        return self._request("POST", path, body, response_type, timeout=CHANGE_TIMEOUT_SECONDS)
 
-    def preview(self, method: str, path: str, body: Body, response_type: type[T]) -> Response[T]:
+    def preview_change(self, method: str, path: str, body: Body, response_type: type[T]) -> Response[T]:
         """Ask what a change would do. Only for routes that have the parameter `dry_run`."""
         return self._request(
-            method, f"{path}{'&' if '?' in path else '?'}dry_run=true", body, response_type, timeout=CHANGE_TIMEOUT
+            method, f"{path}{'&' if '?' in path else '?'}dry_run=true", body, response_type, timeout=CHANGE_TIMEOUT_SECONDS
         )
 
-    def change(
-        self, method: str, path: str, body: Body, response_type: type[T], step: Step, *, dry_run: bool = False
+    def send_change(
+        self, method: str, path: str, body: Body, response_type: type[T], step: ChangeStep, *, dry_run: bool = False
     ) -> Response[T]:
-        """Send a request that changes something, and record it as `step`. With `dry_run`, this is a `preview`."""
+        """Send a request that changes something, and record it as `step`. With `dry_run`, this is a `preview_change`."""
         if dry_run:
-            return self.preview(method, path, body, response_type)
+            return self.preview_change(method, path, body, response_type)
         with self._steps.track(step):
-            return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT, step=step)
+            return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT_SECONDS, step=step)
 
     def _request(
-        self, method: str, path: str, body: Body, response_type: type[T], *, timeout: float, step: Step | None = None
+        self, method: str, path: str, body: Body, response_type: type[T], *, timeout: float, step: ChangeStep | None = None
     ) -> Response[T]:
         connection = UnixConnection(self._path, timeout)
         try:
@@ -116,14 +116,14 @@ class Client:
             raise _unexpected_response_error(f"an answer with HTTP status {status}", step)
         try:
             return Response(raw, decode_answer(raw, response_type))
-        except DECODE_ERRORS as error:
+        except MSGSPEC_DECODE_ERRORS as error:
             raise _unexpected_response_error(f"an unexpected document ({error})", step) from None
 
     def _connect(self, connection: UnixConnection) -> None:
         try:
             connection.connect()
         except (FileNotFoundError, ConnectionRefusedError, NotADirectoryError):
-            raise Unreachable(
+            raise SsodUnreachable(
                 f"ssod cannot be reached: nothing listens on {self._path}",
                 next_step="see `systemctl status ssod`, or name its socket with --socket or SSOD_SOCKET",
             ) from None
@@ -135,16 +135,16 @@ class Client:
         except OSError as error:
             if not isinstance(error, TimeoutError) and error.errno is None:
                 raise UsageError(f"{self._path} cannot be a socket: {error}", next_step="give --socket a shorter path") from None
-            raise Unreachable(
+            raise SsodUnreachable(
                 f"ssod cannot be reached on {self._path}: {error.strerror or error}",
                 next_step="see `systemctl status ssod`",
             ) from None
 
-    def _send(self, connection: UnixConnection, method: str, path: str, body: Body, step: Step | None) -> tuple[int, bytes]:
+    def _send(self, connection: UnixConnection, method: str, path: str, body: Body, step: ChangeStep | None) -> tuple[int, bytes]:
         try:
             payload = None if body is None else msgspec.json.encode(body)
         except UnicodeEncodeError:
-            raise _encoding_error() from None
+            raise _not_utf8_error() from None
         headers = {"Accept": "application/json"}
         if payload is not None:
             headers["Content-Type"] = "application/json"
@@ -165,8 +165,8 @@ class Client:
 
 def parse_problem(status: int, raw: bytes) -> CliError:
     try:
-        problem = decode_partial(raw, Problem, type="", status=status, detail="", tracking_id="")
-    except DECODE_ERRORS:
+        problem = decode_answer_with_defaults(raw, Problem, type="", status=status, detail="", tracking_id="")
+    except MSGSPEC_DECODE_ERRORS:
         return _unexpected_response_error(f"HTTP status {status} without a problem document", None)
     return ProblemError(
         f"{problem.title}: {problem.detail}" if problem.detail and problem.detail != problem.title else problem.title,
@@ -178,19 +178,19 @@ def parse_problem(status: int, raw: bytes) -> CliError:
     )
 
 
-def _encoding_error() -> UsageError:
+def _not_utf8_error() -> UsageError:
     """The error for bytes on the command line that are not UTF-8. Python turns them into lone surrogates, which JSON refuses."""
     return UsageError("a name or a value is not valid UTF-8", next_step="nothing was sent; type it in a terminal that uses UTF-8")
 
 
-def _no_response_error(description: str, step: Step | None) -> Unreachable:
+def _no_response_error(description: str, step: ChangeStep | None) -> SsodUnreachable:
     """The error for a missing answer. ssod may have made the change, so the error names the command that shows whether it did."""
     if step is None:
-        return Unreachable(description, next_step="see `systemctl status ssod`, then try again")
-    return Unreachable(f"{description}; perhaps done: {step.description}", next_step=f"check with: {step.check_command}")
+        return SsodUnreachable(description, next_step="see `systemctl status ssod`, then try again")
+    return SsodUnreachable(f"{description}; perhaps done: {step.description}", next_step=f"check with: {step.check_command}")
 
 
-def _unexpected_response_error(description: str, step: Step | None) -> UnexpectedResponse:
+def _unexpected_response_error(description: str, step: ChangeStep | None) -> UnexpectedResponse:
     uncertainty = f"; perhaps done: {step.description}, check with: {step.check_command}" if step else ""
     return UnexpectedResponse(
         f"the server on this socket sent {description}, which this ssoctl does not understand{uncertainty}",

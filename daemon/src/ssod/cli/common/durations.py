@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from datetime import timedelta
 
-_DURATION = re.compile(r"(\d+)([smhd])")
-_UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days"}
+_DURATION_PATTERN = re.compile(r"(\d+)([smhd])")
+_TIME_UNIT_BY_SUFFIX = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days"}
 
 
 def parse_duration(text: str) -> timedelta | None:
     """Parse a duration. None if the text is not one. Raises OverflowError if it is too long for Python."""
-    match = _DURATION.fullmatch(text)
-    return timedelta(**{_UNITS[match[2]]: int(match[1])}) if match is not None else None
+    match = _DURATION_PATTERN.fullmatch(text)
+    return timedelta(**{_TIME_UNIT_BY_SUFFIX[match[2]]: int(match[1])}) if match is not None else None

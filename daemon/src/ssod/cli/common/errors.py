@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ssod.cli.common.exit_codes import ExitCode, exit_code_of
+from ssod.cli.common.exit_codes import ExitCode, exit_code_for_problem
 
 
 class CliError(Exception):
@@ -47,18 +47,18 @@ class ProblemError(CliError):
         self.tracking_id = tracking_id
         self.name = name
         self.status = status
-        self.exit_code = exit_code_of(status, name)
+        self.exit_code = exit_code_for_problem(status, name)
 
 
-class Unreachable(CliError):
+class SsodUnreachable(CliError):
     exit_code = ExitCode.UNREACHABLE
 
 
-class UnexpectedResponse(Unreachable):
+class UnexpectedResponse(SsodUnreachable):
     pass
 
 
-class Refused(CliError):
+class CommandRefused(CliError):
     exit_code = ExitCode.REFUSED
 
 

@@ -18,7 +18,7 @@ class ExitCode(IntEnum):
     INTERRUPTED = 130
 
 
-DESCRIPTIONS: dict[ExitCode, str] = {
+EXIT_CODE_DESCRIPTIONS: dict[ExitCode, str] = {
     ExitCode.OK: "done, or there was nothing to do",
     ExitCode.REFUSED: "ssod refused (409, 422), failed (500), or you answered no",
     ExitCode.USAGE: "an error in the command line, the configuration, or a local file",
@@ -29,7 +29,7 @@ DESCRIPTIONS: dict[ExitCode, str] = {
     ExitCode.INTERRUPTED: "interrupted; stderr says what was done",
 }
 
-_BY_STATUS = {
+_EXIT_CODE_BY_HTTP_STATUS = {
     403: ExitCode.NOT_ALLOWED,
     404: ExitCode.NOT_FOUND,
     409: ExitCode.REFUSED,
@@ -38,12 +38,12 @@ _BY_STATUS = {
 }
 
 
-def exit_code_of(status: int, problem: str) -> ExitCode:
+def exit_code_for_problem(status: int, problem: str) -> ExitCode:
     """The exit code for an HTTP status of 400 or more and the last word of the problem's type."""
     if problem == "no-such-path":
         # This answer has status 404, which usually gives exit code 4: an object does not exist. But here, ssod does not have the
         # route, because its version differs from that of `ssoctl`.
         return ExitCode.USAGE
-    if status in _BY_STATUS:
-        return _BY_STATUS[status]
+    if status in _EXIT_CODE_BY_HTTP_STATUS:
+        return _EXIT_CODE_BY_HTTP_STATUS[status]
     return ExitCode.USAGE if status < 500 else ExitCode.REFUSED

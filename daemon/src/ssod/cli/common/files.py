@@ -13,31 +13,31 @@ from typing import IO
 
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.output import warn
-from ssod.core.limits import SEALED_BODY_BYTES, format_size
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, format_byte_size
 from ssod.core.text import NotText, decode_file, single_line
 
-STDIN = Path("-")
+STDIN_PATH = Path("-")
 
 
-def read_input(path: Path, description: str, limit: int = SEALED_BODY_BYTES) -> bytes:
+def read_file_or_stdin(path: Path, description: str, limit: int = MAX_CIPHERTEXT_BODY_BYTES) -> bytes:
     """Read a file, or standard input for `-`. Refuses more than `limit` bytes, by default the limit of a request.
 
     `description` names the file in error messages.
     """
     try:
-        with nullcontext(sys.stdin.buffer) if path == STDIN else path.open("rb") as file:
+        with nullcontext(sys.stdin.buffer) if path == STDIN_PATH else path.open("rb") as file:
             size = stream_size(file) or 0
             content = b"" if size > limit else file.read(limit + 1)
     except OSError as error:
-        raise read_error(f"{description} {path}", error) from None
+        raise unreadable_file_error(f"{description} {path}", error) from None
     if max(size, len(content)) > limit:
         raise UsageError(
-            f"{description} {path} has more than {format_size(limit)}, which is the limit", next_step="nothing was sent"
+            f"{description} {path} has more than {format_byte_size(limit)}, which is the limit", next_step="nothing was sent"
         )
     return content
 
 
-def read_error(subject: object, error: OSError) -> UsageError:
+def unreadable_file_error(subject: object, error: OSError) -> UsageError:
     return UsageError(f"cannot read {subject}: {error.strerror}", next_step="name a file that you may read")
 
 
@@ -49,22 +49,22 @@ def stream_size(stream: IO[bytes]) -> int | None:
         return None
 
 
-def read_line_file(path: Path, description: str) -> str:
+def read_single_line_file(path: Path, description: str) -> str:
     """Read one line of text, such as a passphrase, and remove what an editor added around it."""
-    return parse_line(read_input(path, description), f"{description} {path}")
+    return decode_single_line(read_file_or_stdin(path, description), f"{description} {path}")
 
 
-def parse_line(content: bytes, description: str) -> str:
-    """Like `read_line_file`, for bytes that were read already."""
+def decode_single_line(content: bytes, description: str) -> str:
+    """Like `read_single_line_file`, for bytes that were read already."""
     try:
         return single_line(decode_file(content))
     except NotText as error:
         raise UsageError(f"{description} cannot be used: {error}", next_step="write it with: printf '%s\\n' ...") from None
 
 
-def warn_if_readable(path: Path) -> None:
+def warn_if_others_can_read(path: Path) -> None:
     """Warn if other users can read a regular file with secrets. A pipe such as `<(pass show backup)` causes no warning."""
-    if path != STDIN and path.is_file() and path.stat().st_mode & (stat.S_IRGRP | stat.S_IROTH):
+    if path != STDIN_PATH and path.is_file() and path.stat().st_mode & (stat.S_IRGRP | stat.S_IROTH):
         warn(f"{path} contains secrets, and can be read by others on this host: chmod 600 {path}")
 
 
@@ -76,16 +76,16 @@ def check_output_path(path: Path) -> None:
         raise UsageError(f"cannot write into {path.parent}", next_step="name a directory that exists and that you may write to")
 
 
-def check_new_path(path: Path, next_step: str) -> None:
+def require_unused_path(path: Path, next_step: str) -> None:
     check_output_path(path)
     if os.path.lexists(path):
         raise UsageError(f"{path} exists, and nothing was changed", next_step=next_step)
 
 
-def write_file(target: Path, data: bytes | Iterable[bytes]) -> None:
+def write_private_file(target: Path, data: bytes | Iterable[bytes]) -> None:
     """Create or replace a private file in one step."""
     with staged_file(target, data) as path:
-        publish(path, target)
+        move_into_place(path, target)
 
 
 @contextmanager
@@ -93,7 +93,7 @@ def staged_file(target: Path, data: bytes | Iterable[bytes]) -> Iterator[Path]:
     """A private file (0600) beside `target`, written to the disk. It is deleted at the end, unless it was published."""
     path = temporary_path(target)
     try:
-        _write(path, data)
+        _create_synced_file(path, data)
         yield path
     except OSError as error:
         raise UsageError(f"cannot write {target}: {error.strerror}", next_step="the old file, if any, is unchanged") from None
@@ -105,7 +105,7 @@ def temporary_path(target: Path) -> Path:
     return target.with_name(f".{target.name}.{secrets.token_hex(4)}.new")
 
 
-def publish(path: Path, target: Path) -> None:
+def move_into_place(path: Path, target: Path) -> None:
     """Give a prepared file its final name in one step, and write the new name to the disk."""
     os.replace(path, target)
     fsync_path(target.parent)
@@ -119,7 +119,7 @@ def fsync_path(path: Path) -> None:
         os.close(descriptor)
 
 
-def read_back(path: Path) -> bytes:
+def read_back_from_disk(path: Path) -> bytes:
     """Read the file from the disk: the pages that were just written are dropped from memory first."""
     descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
     with open(descriptor, "rb") as file:
@@ -127,7 +127,7 @@ def read_back(path: Path) -> bytes:
         return file.read()
 
 
-def _write(path: Path, data: bytes | Iterable[bytes]) -> None:
+def _create_synced_file(path: Path, data: bytes | Iterable[bytes]) -> None:
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
     with open(descriptor, "wb") as file:
         os.fchmod(descriptor, 0o600)

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import read_input
+from ssod.cli.common.files import read_file_or_stdin
 from ssod.cli.common.output import warn
-from ssod.core.mappings import has_paste_error
+from ssod.core.mappings import has_copy_paste_error
 from ssod.core.text import NotText, decode_file, find_corruption, has_lost_backslash
 from ssod.core.validation_messages import unusual_character_hint
 
@@ -20,9 +20,9 @@ class _DuplicateKey(ValueError):
 
 def read_json_object(path: Path, description: str) -> dict[str, object]:
     """Raises UsageError if the input is not exactly one JSON object, or if it has a duplicate key."""
-    data = read_input(path, description)
+    data = read_file_or_stdin(path, description)
     try:
-        document = json.loads(decode_file(data), object_pairs_hook=_reject_duplicates)
+        document = json.loads(decode_file(data), object_pairs_hook=_reject_duplicate_keys)
         json.dumps(document, ensure_ascii=False).encode()  # raises an error for half of a character, such as "\\ud83d"
     except NotText as error:
         raise UsageError(f"{description} in {path} cannot be read: {error}", next_step="nothing was changed") from None
@@ -51,12 +51,12 @@ def read_json_object(path: Path, description: str) -> dict[str, object]:
         f"{name} {damage}" for name, value in document.items() if isinstance(value, str) and (damage := find_corruption(value))
     ]:
         raise UsageError(f"{description} in {path} seems to be corrupted; nothing was changed", conditions=damaged)
-    if spaced := [name for name, value in document.items() if isinstance(value, str) and has_paste_error(value)]:
+    if spaced := [name for name, value in document.items() if isinstance(value, str) and has_copy_paste_error(value)]:
         warn(f"{path}: these values include surrounding spaces, curly quotes or an invisible character: {', '.join(spaced)}")
     return document
 
 
-def require_strings(document: dict[str, object], description: str) -> dict[str, str]:
+def require_string_values(document: dict[str, object], description: str) -> dict[str, str]:
     strings = {name: value for name, value in document.items() if isinstance(value, str)}
     if others := sorted(document.keys() - strings.keys()):
         raise UsageError(
@@ -66,7 +66,7 @@ def require_strings(document: dict[str, object], description: str) -> dict[str, 
     return strings
 
 
-def _reject_duplicates(pairs: Iterable[tuple[str, object]]) -> dict[str, object]:
+def _reject_duplicate_keys(pairs: Iterable[tuple[str, object]]) -> dict[str, object]:
     members: dict[str, object] = {}
     for name, value in pairs:
         if name in members:

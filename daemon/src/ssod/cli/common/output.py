@@ -25,7 +25,7 @@ TABLE_WIDTH = 4096
 _NON_ASCII = re.compile(r"[^\n -~]+")
 
 
-def escape_line(text: str) -> str:
+def escape_for_terminal(text: str) -> str:
     """Make text safe to print. Names and values come from other people, and must not control the terminal or add lines."""
     if text.isprintable():
         return text
@@ -42,7 +42,7 @@ def _escape_unprintable(text: str) -> str:
     return "".join(character if character.isprintable() else json.dumps(character)[1:-1] for character in text)
 
 
-def abbreviate(names: Iterable[str], limit: int = 12) -> str:
+def abbreviate_list(names: Iterable[str], limit: int = 12) -> str:
     """The first names, and how many more there are."""
     names = list(names)
     return ", ".join(names[:limit]) + (f" and {len(names) - limit} more" if len(names) > limit else "")
@@ -51,10 +51,10 @@ def abbreviate(names: Iterable[str], limit: int = 12) -> str:
 def echo(line: str) -> None:
     """Print a line. If the program that reads the output has ended, the command continues."""
     with suppress(BrokenPipeError):
-        print(escape_line(line))
+        print(escape_for_terminal(line))
 
 
-def print_document(raw: bytes) -> None:
+def print_indented_json(raw: bytes) -> None:
     """Print ssod's document: all members in their order, indented for people."""
     with suppress(BrokenPipeError):
         print_json(msgspec.json.format(raw, indent=2))
@@ -90,20 +90,20 @@ def print_table(table: RenderableType) -> None:
 
 def print_json_or_table(response: Response[T], build_table: Callable[[T], RenderableType], *, as_json: bool) -> None:
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
         print_table(build_table(response.document))
 
 
 def print_json_or_text(response: Response[T], text: str, *, as_json: bool) -> None:
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
         echo(text)
 
 
 def warn(line: str) -> None:
-    print(f"ssoctl: warning: {escape_line(line)}", file=sys.stderr)
+    print(f"ssoctl: warning: {escape_for_terminal(line)}", file=sys.stderr)
 
 
 def warn_if_cached(cached_at: str | None) -> None:
@@ -121,4 +121,4 @@ def print_error(error: CliError) -> None:
         lines.append(f"  tracking id: {error.tracking_id}")
     with suppress(BrokenPipeError):
         for line in lines:
-            print(escape_line(line), file=sys.stderr)
+            print(escape_for_terminal(line), file=sys.stderr)

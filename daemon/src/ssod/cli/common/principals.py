@@ -9,11 +9,11 @@ import pwd
 import time
 from collections.abc import Callable, Collection, Iterable
 
-from ssod.cli.common.output import abbreviate, warn
+from ssod.cli.common.output import abbreviate_list, warn
 from ssod.core.access import normalize_principal
 
 # How many names a warning lists at most.
-MAX_LISTED = 10
+MAX_PRINCIPALS_IN_WARNING = 10
 # To check more principals than this, it is faster to read the host's complete lists of users and groups first.
 BULK_LOOKUP_THRESHOLD = 1000
 
@@ -24,46 +24,46 @@ def exclude_principals(principals: Iterable[str], others: Iterable[str]) -> list
     return [each for each in principals if normalize_principal(each) not in known]
 
 
-def warn_of_unknown(principals: Iterable[str]) -> None:
+def warn_of_unknown_principals(principals: Iterable[str]) -> None:
     """Warn about principals that do not exist on this host. ssod does not check that, because a name service can be slow."""
-    _warn([each for each in dict.fromkeys(principals) if not _is_known(each)])
+    _print_unknown_principals([each for each in dict.fromkeys(principals) if not _principal_exists(each)])
 
 
-class BulkPrincipalCheck:
+class UnknownPrincipalCollector:
     """Checks a long list of principals. It stops after a few seconds, because the service that knows the users may be slow."""
 
     def __init__(self) -> None:
         self._seconds_left = 5.0
         self._unknown: list[str] = []
 
-    def check(self, principals: Iterable[str]) -> None:
+    def collect_unknown(self, principals: Iterable[str]) -> None:
         for principal in principals:
             if self._seconds_left <= 0:
                 return
             started = time.monotonic()
-            if not _is_known(principal):
+            if not _principal_exists(principal):
                 self._unknown.append(principal)
             self._seconds_left -= time.monotonic() - started
 
     def warn(self) -> None:
-        _warn(self._unknown)
+        _print_unknown_principals(self._unknown)
 
 
-def _warn(unknown: list[str]) -> None:
+def _print_unknown_principals(unknown: list[str]) -> None:
     if unknown:
-        names = abbreviate(unknown, MAX_LISTED)
+        names = abbreviate_list(unknown, MAX_PRINCIPALS_IN_WARNING)
         warn(f"this host does not know {names}: this gives nobody access here; check with `getent group` or `getent passwd`")
 
 
-def find_unknown(principals: Collection[str]) -> list[str]:
+def find_unknown_principals(principals: Collection[str]) -> list[str]:
     """The principals that do not exist on this host. It checks all of them, however long that takes."""
     listed: set[str] = set()
     if len(principals) > BULK_LOOKUP_THRESHOLD:
         listed = {f"user:{each.pw_name}" for each in pwd.getpwall()} | {f"group:{each.gr_name}" for each in grp.getgrall()}
-    return [each for each in principals if each not in listed and not _is_known(each)]
+    return [each for each in principals if each not in listed and not _principal_exists(each)]
 
 
-def _is_known(principal: str) -> bool:
+def _principal_exists(principal: str) -> bool:
     kind, _, name = principal.partition(":")
     look_up: Callable[[str], object] | None = {"user": pwd.getpwnam, "group": grp.getgrnam}.get(kind)
     try:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 # Seconds between two lines if the output is not a terminal.
-PRINT_INTERVAL = 10.0
+PROGRESS_LINE_INTERVAL_SECONDS = 10.0
 
 # Called with how much of the total is done, and how many items are counted.
 ProgressCallback = Callable[[int, int], None]
@@ -33,7 +33,7 @@ def progress_bar(total: int | None, unit: str, *, quiet: bool = False) -> Iterat
         def print_line(completed: int, counted: int) -> None:
             nonlocal printed
             now = time.monotonic()
-            if now - printed >= PRINT_INTERVAL:
+            if now - printed >= PROGRESS_LINE_INTERVAL_SECONDS:
                 printed = now
                 remaining = f", {(total - completed) * (now - started) / max(completed, 1):.0f} s remaining" if total else ""
                 print(text(counted) + remaining, file=sys.stderr, flush=True)

@@ -10,11 +10,11 @@ import tty
 from getpass import getpass
 from typing import TextIO
 
-from ssod.cli.common.errors import Refused, UsageError
-from ssod.cli.common.output import escape_line
+from ssod.cli.common.errors import CommandRefused, UsageError
+from ssod.cli.common.output import escape_for_terminal
 
 # A terminal drops what is typed after this many bytes of a line.
-MAX_LINE_BYTES = 4095
+MAX_TERMINAL_LINE_BYTES = 4095
 # Input that follows a line within this time was pasted together with it (seconds).
 PASTE_GAP_SECONDS = 0.05
 
@@ -57,12 +57,12 @@ def confirm_on_tty(action: str) -> None:
 
 
 def _ask_yes_no(action: str, keyboard: TextIO, screen: TextIO) -> None:
-    print(f"This will {escape_line(action)}. Go on? [y/N] ", end="", file=screen, flush=True)
+    print(f"This will {escape_for_terminal(action)}. Go on? [y/N] ", end="", file=screen, flush=True)
     if keyboard.readline().strip().lower() not in ("y", "yes"):
-        raise Refused(f"nothing was changed: you did not agree to {action}")
+        raise CommandRefused(f"nothing was changed: you did not agree to {action}")
 
 
-def prompt_value(prompt: str, next_step: str) -> str:
+def prompt_without_echo(prompt: str, next_step: str) -> str:
     """Read one line from the terminal without echo. Refuse a value that the terminal would cut, and advise `next_step`."""
     terminal = sys.stdin.fileno()
     saved_mode = termios.tcgetattr(terminal)
@@ -71,20 +71,21 @@ def prompt_value(prompt: str, next_step: str) -> str:
     try:
         termios.tcsetattr(terminal, termios.TCSAFLUSH, no_echo)
         _write_to_tty(prompt)
-        line = os.read(terminal, MAX_LINE_BYTES + 1)
+        line = os.read(terminal, MAX_TERMINAL_LINE_BYTES + 1)
         # Read the rest of a pasted text too. Otherwise, the shell would run it.
         tty.setcbreak(terminal, termios.TCSANOW)
         rest = b""
-        while select.select([terminal], [], [], PASTE_GAP_SECONDS)[0] and (more := os.read(terminal, MAX_LINE_BYTES)):
+        while select.select([terminal], [], [], PASTE_GAP_SECONDS)[0] and (more := os.read(terminal, MAX_TERMINAL_LINE_BYTES)):
             rest += more
     finally:
         termios.tcsetattr(terminal, termios.TCSAFLUSH, saved_mode)
         _write_to_tty("\n")
     if not line.endswith(b"\n"):
         raise UsageError("the terminal was closed before you answered; nothing was done")
-    if rest.strip() or len(line) > MAX_LINE_BYTES:
+    if rest.strip() or len(line) > MAX_TERMINAL_LINE_BYTES:
         raise UsageError(
-            f"a terminal accepts only one line of less than {MAX_LINE_BYTES} bytes; nothing was changed", next_step=next_step
+            f"a terminal accepts only one line of less than {MAX_TERMINAL_LINE_BYTES} bytes; nothing was changed",
+            next_step=next_step,
         )
     try:
         return line[:-1].decode()

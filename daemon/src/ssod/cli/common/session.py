@@ -7,23 +7,23 @@ from pathlib import Path
 
 import typer
 
-from ssod.cli.common.client import Client
-from ssod.cli.common.steps import StepLog
+from ssod.cli.common.client import SsodClient
+from ssod.cli.common.steps import ChangeStepLog
 
 
 @dataclass(frozen=True)
-class Session:
+class CliSession:
     """The socket of ssod, and the log of what this run has done."""
 
     socket: Path
-    steps: StepLog
+    steps: ChangeStepLog
 
     @property
-    def client(self) -> Client:
-        return Client(self.socket, self.steps)
+    def client(self) -> SsodClient:
+        return SsodClient(self.socket, self.steps)
 
 
-def get_session(context: typer.Context) -> Session:
+def get_session(context: typer.Context) -> CliSession:
     """The session that main.py has stored in the context."""
-    session: Session = context.obj
+    session: CliSession = context.obj
     return session

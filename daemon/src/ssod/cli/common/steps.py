@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True)
-class Step:
+class ChangeStep:
     """A change: its description, and the command that shows whether it happened."""
 
     description: str
@@ -16,14 +16,14 @@ class Step:
 
 
 @dataclass
-class StepLog:
+class ChangeStepLog:
     """The changes of one run of `ssoctl`, in order."""
 
-    done: list[Step] = field(default_factory=list)
-    running: Step | None = None
+    done: list[ChangeStep] = field(default_factory=list)
+    running: ChangeStep | None = None
 
     @contextmanager
-    def track(self, step: Step) -> Iterator[None]:
+    def track(self, step: ChangeStep) -> Iterator[None]:
         """Record the step when the context ends. After an ordinary exception, it was not done. After Ctrl-C, it may have been."""
         self.running = step
         try:
@@ -34,7 +34,7 @@ class StepLog:
         self.running = None
         self.done.append(step)
 
-    def summary(self) -> list[str]:
+    def interruption_report(self) -> list[str]:
         """The lines to print after an interruption."""
         lines = [f"done: {step.description}" for step in self.done]
         if self.running:

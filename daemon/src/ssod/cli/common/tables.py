@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from ssod.cli.common.client import READ_TIMEOUT
-from ssod.cli.common.output import escape_line
+from ssod.cli.common.client import GET_TIMEOUT_SECONDS
+from ssod.cli.common.output import escape_for_terminal
 from ssod.core.ha import staleness
 from ssod.schemas.access import Roles
 from ssod.schemas.applications import Application, Applications, Config, Configs, UnitCredentials
@@ -22,8 +22,8 @@ from ssod.schemas.status import Environment, Sealing, Status, ThisServer
 if TYPE_CHECKING:
     from rich.table import Table
 
-MASKED = "(masked)"
-NONE = "-"
+MASKED_PLACEHOLDER = "(masked)"
+EMPTY_CELL_TEXT = "-"
 
 
 def build_table(columns: Sequence[str], rows: Iterable[Sequence[str | None]]) -> Table:
@@ -36,7 +36,7 @@ def build_table(columns: Sequence[str], rows: Iterable[Sequence[str | None]]) ->
     for column in columns:
         table.add_column(column, overflow="fold")
     for row in rows:
-        table.add_row(*(Text(escape_line(NONE if cell is None else cell)) for cell in row))
+        table.add_row(*(Text(escape_for_terminal(EMPTY_CELL_TEXT if cell is None else cell)) for cell in row))
     return table
 
 
@@ -49,11 +49,11 @@ def key_value_table(rows: Iterable[tuple[str, str | None]]) -> Table:
     table.add_column(no_wrap=True)
     table.add_column(overflow="fold")
     for name, value in rows:
-        table.add_row(Text(name), Text(escape_line(NONE if value is None else value)))
+        table.add_row(Text(name), Text(escape_for_terminal(EMPTY_CELL_TEXT if value is None else value)))
     return table
 
 
-def yes_no(value: bool | None) -> str | None:
+def format_yes_no(value: bool | None) -> str | None:
     return None if value is None else "yes" if value else "no"
 
 
@@ -77,19 +77,19 @@ def status_table(status: Status) -> Table:
     rows: list[tuple[str, str | None]] = [
         ("this server", f"{server.name}, ssod {server.version}, {server.mastership}, {eligibility}"),
         ("state", server.state + (f" since {server.since}" if server.since else "")),
-        ("encrypts / decrypts", f"{yes_no(server.can_encrypt)} / {yes_no(server.can_decrypt)}"),
+        ("encrypts / decrypts", f"{format_yes_no(server.can_encrypt)} / {format_yes_no(server.can_decrypt)}"),
         ("key id", server.key_id),
-        ("mastership", _format_management(server)),
+        ("mastership", _format_mastership_manager(server)),
         ("sealed copy", format_key_id(server.sealed_key_id, server.key_id)),
-        *_sealing_rows(server.sealing),
-        ("certificate until", _format_certificate(server)),
+        *_sealing_status_rows(server.sealing),
+        ("certificate until", _format_certificate_expiry(server)),
         ("database", ", ".join(part for part in (database.kind, reachability, database.detail) if part)),
     ]
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
     if status.rollback is not None:
         rows += [("DATABASE HAS LOST", each) for each in status.rollback.lost]
         rows += [("MISSING SECRET", each) for each in status.rollback.missing_key_ids]
-    rows += _environment_rows(environment) + _takeover_rows(status)
+    rows += _environment_status_rows(environment) + _takeover_status_rows(status)
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return key_value_table(rows)
 
@@ -99,7 +99,7 @@ def has_no_takeover_candidate(status: Status) -> bool:
     return bool(status.standbys) and all(each.after is None for each in status.standbys or [])
 
 
-def _takeover_rows(status: Status) -> list[tuple[str, str | None]]:
+def _takeover_status_rows(status: Status) -> list[tuple[str, str | None]]:
     takeovers = status.takeovers
     if takeovers is None:
         return []
@@ -115,7 +115,7 @@ def _takeover_rows(status: Status) -> list[tuple[str, str | None]]:
     return rows
 
 
-def _sealing_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
+def _sealing_status_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
     if sealing.key is None:
         return []
     under = sealing.sealed_under
@@ -131,14 +131,14 @@ def _sealing_rows(sealing: Sealing) -> list[tuple[str, str | None]]:
     return rows + [("SEALING", reason) for reason in reasons if reason is not None]
 
 
-def _format_certificate(server: ThisServer) -> str:
+def _format_certificate_expiry(server: ThisServer) -> str:
     validity = f"{server.certificate.days_left} days left" if server.certificate.days_left >= 0 else "EXPIRED"
     authority = server.certificate.expiring_authority
     authority_note = f" (the CA {authority})" if authority else ""
     return f"{server.certificate_expires_at}, {validity}{authority_note}{', REVOKED' if server.certificate.revoked else ''}"
 
 
-def _format_management(server: ThisServer) -> str:
+def _format_mastership_manager(server: ThisServer) -> str:
     if server.promotion == "automatic":
         return "automatic: a standby takes over from a lost master"
     if server.managed_by != "cluster" or not server.may_become_master:
@@ -146,7 +146,7 @@ def _format_management(server: ThisServer) -> str:
     return f"managed by the cluster, which has {'given' if server.mandate else 'not given'} it to this server"
 
 
-def _environment_rows(environment: Environment | None) -> list[tuple[str, str | None]]:
+def _environment_status_rows(environment: Environment | None) -> list[tuple[str, str | None]]:
     if environment is None:
         return [("environment", "not known while the database cannot be reached")]
     disabled = [("SSO", f"DISABLED everywhere since {environment.disabled_at}")] if environment.disabled_at else []
@@ -183,8 +183,8 @@ def servers_table(servers: Iterable[Server], environment: Environment | None) ->
             [
                 server.name,
                 server.address,
-                _format_role(server, master),
-                _format_attached(server),
+                _format_server_role(server, master),
+                _format_attached_state(server),
                 format_key_id(server.key_id, current_key_id),
                 format_key_id(server.sealed_key_id, current_key_id),
                 format_number(server.epoch),
@@ -196,42 +196,42 @@ def servers_table(servers: Iterable[Server], environment: Environment | None) ->
     )
 
 
-def is_silent(server: Server, now: datetime) -> bool:
+def is_server_silent(server: Server, now: datetime) -> bool:
     """Whether the last report of a server is too old to count. `now` is for an older ssod, which does not say this itself."""
     if server.standing is not None:
         return server.standing == "silent"
-    return staleness.is_stale(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
+    return staleness.is_report_stale(datetime.fromisoformat(server.last_seen) if server.last_seen is not None else None, now)
 
 
-def _format_attached(server: Server) -> str | None:
+def _format_attached_state(server: Server) -> str | None:
     """Whether a server is attached. If its last report cannot be trusted, one word that says why."""
-    if (server.attached or server.standing) and is_silent(server, datetime.now(UTC)):
+    if (server.attached or server.standing) and is_server_silent(server, datetime.now(UTC)):
         return "SILENT"
-    return server.standing.upper() if server.standing in {"behind", "lost"} else yes_no(server.attached)
+    return server.standing.upper() if server.standing in {"behind", "lost"} else format_yes_no(server.attached)
 
 
 def stale_reports_warning(status: Status, now: datetime) -> str | None:
     """A warning if ssod could not read the reports of the servers for this status."""
     read_at = status.servers_read_at
-    if read_at is None or (now - datetime.fromisoformat(read_at)).total_seconds() <= READ_TIMEOUT:
+    if read_at is None or (now - datetime.fromisoformat(read_at)).total_seconds() <= GET_TIMEOUT_SECONDS:
         return None
     return f"the reports of the servers are from {read_at}, because their table in the SSO database is locked"
 
 
-def _format_role(server: Server, master: str | None) -> str:
+def _format_server_role(server: Server, master: str | None) -> str:
     if server.name == master:
         return "master"
     return "standby" if server.may_become_master else "server"
 
 
-def notified_table(servers: Iterable[Noticed]) -> Table:
+def notified_servers_table(servers: Iterable[Noticed]) -> Table:
     return build_table(
         ["server", "reachable", "attached", "key id", "epoch", "seconds", "detail"],
         [
             [
                 server.name,
-                yes_no(server.reachable),
-                yes_no(server.attached),
+                format_yes_no(server.reachable),
+                format_yes_no(server.attached),
                 server.key_id,
                 format_number(server.epoch),
                 None if server.seconds is None else f"{server.seconds:.2f}",
@@ -248,7 +248,7 @@ def master_table(master: Master) -> Table:
             ("master", master.master or "none"),
             ("epoch", format_number(master.epoch)),
             ("this server", f"{master.this_server}, {master.mastership}"),
-            ("may become master", yes_no(master.may_become_master)),
+            ("may become master", format_yes_no(master.may_become_master)),
             ("managed by", "automatic takeover" if master.promotion == "automatic" else master.managed_by),
         ]
     )
@@ -287,11 +287,11 @@ def rotation_table(rotation: Rotation) -> Table:
     )
 
 
-def keys_table(keys: Iterable[Key], held_key_ids: Iterable[str]) -> Table:
+def key_ids_table(keys: Iterable[Key], held_key_ids: Iterable[str]) -> Table:
     held_ids = set(held_key_ids)
     return build_table(
         ["key id", "state", "created", "retired", "held here"],
-        [[key.key_id, key.state, key.created_at, key.retired_at or "-", yes_no(key.key_id in held_ids)] for key in keys],
+        [[key.key_id, key.state, key.created_at, key.retired_at or "-", format_yes_no(key.key_id in held_ids)] for key in keys],
     )
 
 
@@ -302,8 +302,8 @@ def applications_table(listing: Applications) -> Table:
             [
                 application.name,
                 application.type,
-                yes_no(application.enabled),
-                _field_names(application),
+                format_yes_no(application.enabled),
+                _format_field_names(application),
                 format_number(application.version),
                 application.description,
             ]
@@ -319,10 +319,10 @@ def application_table(application: Application) -> Table:
             ("description", application.description),
             ("contact", application.contact),
             ("type", application.type),
-            ("enabled", yes_no(application.enabled)),
+            ("enabled", format_yes_no(application.enabled)),
             ("administrators", ", ".join(application.administrators)),
             ("users", ", ".join(application.users)),
-            ("fields", _field_names(application)),
+            ("fields", _format_field_names(application)),
             (
                 "flags",
                 ", ".join(f"{name} {_format_flag(value)}" for name, value in msgspec.structs.asdict(application.flags).items()),
@@ -343,8 +343,8 @@ def roles_table(listing: Roles) -> Table:
     )
 
 
-def _field_names(application: Application) -> str:
-    return ", ".join(f"{field.name} {MASKED}" if field.masked else field.name for field in application.fields)
+def _format_field_names(application: Application) -> str:
+    return ", ".join(f"{field.name} {MASKED_PLACEHOLDER}" if field.masked else field.name for field in application.fields)
 
 
 def configs_table(listing: Configs) -> Table:
@@ -358,7 +358,7 @@ def config_table(config: Config) -> Table:
     hidden = [name for name in config.masked if name not in config.properties]
     return build_table(
         ["field", "value"],
-        sorted([*config.properties.items(), *((name, MASKED) for name in hidden)]),
+        sorted([*config.properties.items(), *((name, MASKED_PLACEHOLDER) for name in hidden)]),
     )
 
 
@@ -377,7 +377,7 @@ def mappings_table(mappings: Iterable[Mapping]) -> Table:
                 m.principal,
                 m.external_id,
                 format_number(m.position),
-                _format_enabled(m),
+                _format_mapping_enabled(m),
                 format_number(m.version),
                 ", ".join(m.fields),
             ]
@@ -392,7 +392,7 @@ def mapping_table(mapping: Mapping) -> Table:
             ("principal", mapping.principal),
             ("account", mapping.external_id),
             ("position", format_number(mapping.position)),
-            ("enabled", _format_enabled(mapping)),
+            ("enabled", _format_mapping_enabled(mapping)),
             ("fields", ", ".join(mapping.fields)),
             ("key id", mapping.key_id),
             ("version", format_number(mapping.version)),
@@ -401,7 +401,7 @@ def mapping_table(mapping: Mapping) -> Table:
     )
 
 
-def _format_enabled(mapping: Mapping) -> str:
+def _format_mapping_enabled(mapping: Mapping) -> str:
     by = [("its user", mapping.disabled_by_user), ("an administrator", mapping.disabled_by_administrator)]
     disabled = [actor for actor, is_disabled in by if is_disabled]
     return f"no: disabled by {' and by '.join(disabled)}" if disabled else "yes"

@@ -8,15 +8,15 @@ from typing import Annotated
 import msgspec
 import typer
 
-from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
-from ssod.cli.common.output import echo, print_document, print_json_or_table
-from ssod.cli.common.principals import exclude_principals, warn_of_unknown
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table
+from ssod.cli.common.principals import exclude_principals, warn_of_unknown_principals
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import application_table, applications_table
 from ssod.schemas.applications import Application, ApplicationDeleted, Applications, ApplicationWritten
 
@@ -55,15 +55,15 @@ def put(  # noqa: PLR0913  the parameters are the flags
     """Create or replace an application. A `version` in the JSON works like --if-version: the application is replaced only if it
     still has this version.
     """
-    body = _request_body(read_json_object(file, "the application"), name)
+    body = _application_put_body(read_json_object(file, "the application"), name)
     if if_version is not None:
         body["if_version"] = if_version
     if accept_data_loss:
         body["data_loss"] = "accept"
-    _put(get_session(context).client, name, body, dry_run=dry_run, as_json=as_json)
+    _put_application(get_session(context).client, name, body, dry_run=dry_run, as_json=as_json)
 
 
-def _request_body(document: dict[str, object], name: str) -> dict[str, object]:
+def _application_put_body(document: dict[str, object], name: str) -> dict[str, object]:
     """Convert the output of `show --json`, which people may have edited, to a request body. Its `version` becomes `if_version`, so
     that ssod does not overwrite a newer version of the application.
     """
@@ -78,13 +78,13 @@ def _request_body(document: dict[str, object], name: str) -> dict[str, object]:
     return body
 
 
-def _put(client: Client, name: str, body: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
+def _put_application(client: SsodClient, name: str, body: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
     path = api_path("applications", name)
-    step = Step(f"application {name} was written", f"ssoctl application show {name}")
-    response = client.change("PUT", path, body, ApplicationWritten, step, dry_run=dry_run)
-    warn_of_unknown([*response.document.administrators, *response.document.users])
+    step = ChangeStep(f"application {name} was written", f"ssoctl application show {name}")
+    response = client.send_change("PUT", path, body, ApplicationWritten, step, dry_run=dry_run)
+    warn_of_unknown_principals([*response.document.administrators, *response.document.users])
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     application, plan = response.document, response.document.plan
     if not plan.changes:
@@ -100,13 +100,13 @@ def _put(client: Client, name: str, body: dict[str, object], *, dry_run: bool, a
 @app.command()
 def enable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
     """Enable an application. This is refused if nobody could use it."""
-    _update(get_session(context).client, name, {"enabled": True}, dry_run=dry_run, as_json=as_json)
+    _patch_application(get_session(context).client, name, {"enabled": True}, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
 def disable(context: typer.Context, *, name: ApplicationName, dry_run: DryRun = False, as_json: AsJson = False) -> None:
     """Disable an application on every server. Nobody is given its data, but the data is kept."""
-    _update(get_session(context).client, name, {"enabled": False}, dry_run=dry_run, as_json=as_json)
+    _patch_application(get_session(context).client, name, {"enabled": False}, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -134,14 +134,14 @@ def users(
     if absent:
         raise UsageError(f"not among the users of {name}, and nothing was changed: {', '.join(absent)}")
     new_users = [*exclude_principals(current, remove or []), *exclude_principals(add or [], current)]
-    _update(client, name, {"users": new_users}, dry_run=dry_run, as_json=as_json)
+    _patch_application(client, name, {"users": new_users}, dry_run=dry_run, as_json=as_json)
 
 
-def _update(client: Client, name: str, members: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
+def _patch_application(client: SsodClient, name: str, members: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
     """Change these members of the application's JSON. ssod refuses this if somebody else has changed the application meanwhile."""
     raw = client.get(api_path("applications", name), Application).raw
     document: dict[str, object] = msgspec.json.decode(raw)
-    _put(client, name, _request_body(document, name) | members, dry_run=dry_run, as_json=as_json)
+    _put_application(client, name, _application_put_body(document, name) | members, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -161,10 +161,10 @@ def delete(
     path = api_path("applications", name) + ("?with_data=true" if with_data else "")
     if not dry_run:
         confirm(f"delete application {name}" + (" and all the data it has" if with_data else ""), yes=yes)
-    step = Step(f"application {name} was deleted", f"ssoctl application show {name}")
-    response = client.change("DELETE", path, None, ApplicationDeleted, step, dry_run=dry_run)
+    step = ChangeStep(f"application {name} was deleted", f"ssoctl application show {name}")
+    response = client.send_change("DELETE", path, None, ApplicationDeleted, step, dry_run=dry_run)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     echo(f"application {name} {'would be' if dry_run else 'is'} deleted")
     for line in response.document.destroys:

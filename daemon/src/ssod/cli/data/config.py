@@ -10,15 +10,15 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import STDIN
-from ssod.cli.common.json_input import read_json_object, require_strings
+from ssod.cli.common.files import STDIN_PATH
+from ssod.cli.common.json_input import read_json_object, require_string_values
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
-from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table, warn_if_cached
-from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text, print_table, warn_if_cached
+from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_without_echo
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import config_table, configs_table
 from ssod.cli.data.execute import CommandWithProgram
 from ssod.cli.data.field_values import read_file_value, read_piped_value
@@ -47,10 +47,10 @@ def get(
     as_json: AsJson = False,
 ) -> None:
     """Show one configuration. Masked values are named, but not shown."""
-    path = _config_path(application, name) + ("?reveal=true" if reveal else "")
+    path = _config_api_path(application, name) + ("?reveal=true" if reveal else "")
     response = get_session(context).client.get(path, Config)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     echo(f"{application}/{name}, version {response.document.version}")
     warn_if_cached(response.document.cached_at)
@@ -106,36 +106,39 @@ def put(  # noqa: PLR0913  the parameters are the flags
     are removed.
     """
     client = get_session(context).client
-    changed = _parse_assignments("--set", "FIELD=VALUE", assignments or [])
+    changed = _parse_field_assignments("--set", "FIELD=VALUE", assignments or [])
     paths = {
-        field: Path(os.path.expanduser(path)) for field, path in _parse_assignments("--file", "FIELD=PATH", files or []).items()
+        field: Path(os.path.expanduser(path))
+        for field, path in _parse_field_assignments("--file", "FIELD=PATH", files or []).items()
     }
     if file is None and not changed and not paths and ask is None:
         raise UsageError(
             "nothing to put", next_step="name a FILE, `-` for standard input, --set FIELD=VALUE, --ask FIELD or --file FIELD=PATH"
         )
-    _reject_overlap(changed, ask, paths, file)
+    _reject_conflicting_inputs(changed, ask, paths, file)
     if changed:
-        _reject_masked(client, application, name, changed)
+        _reject_masked_in_arguments(client, application, name, changed)
     changed |= {field: read_file_value(field, path) for field, path in paths.items()}
     if ask is not None:
-        changed[ask] = prompt_value(f"{ask}: ", f"use --file {ask}=PATH") if is_interactive() else read_piped_value(ask)
+        changed[ask] = prompt_without_echo(f"{ask}: ", f"use --file {ask}=PATH") if is_interactive() else read_piped_value(ask)
     if file is not None:
-        properties = _read_properties(file)
+        properties = _read_properties_file(file)
     else:
-        properties, version = _read_current(client, application, name)
+        properties, version = _fetch_current_config(client, application, name)
         if_version = version if if_version is None else if_version
     body: dict[str, object] = {"properties": properties | changed}
     if if_version is not None:
         body["if_version"] = if_version
-    path = _config_path(application, name)
+    path = _config_api_path(application, name)
     if file is not None and not dry_run and not yes and is_output_on_terminal():
-        _confirm_removals(client, application, name, body)
-    response = client.change("PUT", path, body, ConfigWritten, _step(application, name, "written"), dry_run=dry_run)
+        _confirm_field_removals(client, application, name, body)
+    response = client.send_change(
+        "PUT", path, body, ConfigWritten, _config_change_step(application, name, "written"), dry_run=dry_run
+    )
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
-        _print_result(application, name, response.document, dry_run=dry_run)
+        _print_config_changes(application, name, response.document, dry_run=dry_run)
 
 
 @app.command()
@@ -150,10 +153,10 @@ def delete(
 ) -> None:
     """Delete a configuration and its values."""
     client = get_session(context).client
-    path = _config_path(application, name)
+    path = _config_api_path(application, name)
     if not dry_run:
         confirm(f"delete configuration {application}/{name}: its values are lost", yes=yes)
-    response = client.change("DELETE", path, None, Deleted, _step(application, name, "deleted"), dry_run=dry_run)
+    response = client.send_change("DELETE", path, None, Deleted, _config_change_step(application, name, "deleted"), dry_run=dry_run)
     print_json_or_text(
         response,
         f"{application}/{name}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted",
@@ -161,22 +164,22 @@ def delete(
     )
 
 
-def _confirm_removals(client: Client, application: str, name: str, body: dict[str, object]) -> None:
+def _confirm_field_removals(client: SsodClient, application: str, name: str, body: dict[str, object]) -> None:
     """Ask before fields are removed: people often give one field, and expect to keep the others."""
-    preview = client.preview("PUT", _config_path(application, name), body, ConfigWritten).document
+    preview = client.preview_change("PUT", _config_api_path(application, name), body, ConfigWritten).document
     if preview.changes.removed:
         confirm_on_tty(f"remove {', '.join(preview.changes.removed)} from {application}/{name}: FILE does not name them")
 
 
-def _config_path(application: str, name: str) -> str:
+def _config_api_path(application: str, name: str) -> str:
     return api_path("applications", application, "config", name)
 
 
-def _step(application: str, name: str, verb: str) -> Step:
-    return Step(f"configuration {application}/{name} was {verb}", f"ssoctl config get {application} {name}")
+def _config_change_step(application: str, name: str, verb: str) -> ChangeStep:
+    return ChangeStep(f"configuration {application}/{name} was {verb}", f"ssoctl config get {application} {name}")
 
 
-def _parse_assignments(option: str, form: str, assignments: list[str]) -> dict[str, str]:
+def _parse_field_assignments(option: str, form: str, assignments: list[str]) -> dict[str, str]:
     values: dict[str, str] = {}
     for assignment in assignments:
         field, equals, value = assignment.partition("=")
@@ -189,17 +192,17 @@ def _parse_assignments(option: str, form: str, assignments: list[str]) -> dict[s
     return values
 
 
-def _reject_overlap(changed: dict[str, str], ask: str | None, paths: dict[str, Path], file: Path | None) -> None:
+def _reject_conflicting_inputs(changed: dict[str, str], ask: str | None, paths: dict[str, Path], file: Path | None) -> None:
     fields = [*changed, *paths, *([] if ask is None else [ask])]
     if duplicates := sorted({field for field in fields if fields.count(field) > 1}):
         raise UsageError(
             f"two of --set, --ask and --file name {', '.join(duplicates)}; nothing was changed", next_step="give one of them"
         )
-    if [file, *paths.values()].count(STDIN) + (ask is not None) > 1:
+    if [file, *paths.values()].count(STDIN_PATH) + (ask is not None) > 1:
         raise UsageError("only one of FILE, --ask and --file can read standard input; nothing was changed", next_step="name a file")
 
 
-def _reject_masked(client: Client, application: str, name: str, changed: dict[str, str]) -> None:
+def _reject_masked_in_arguments(client: SsodClient, application: str, name: str, changed: dict[str, str]) -> None:
     document = client.get(api_path("applications", application), Application).document
     masked = {field.name for field in document.fields if field.masked}
     refused = sorted(masked & changed.keys())
@@ -214,26 +217,26 @@ def _reject_masked(client: Client, application: str, name: str, changed: dict[st
         )
 
 
-def _read_properties(file: Path) -> dict[str, str]:
+def _read_properties_file(file: Path) -> dict[str, str]:
     document = read_json_object(file, "the configuration")
     if isinstance(document.get("properties"), dict):
         raise UsageError(
             "the fields are inside `properties`, as `config get` shows them without the masked ones; nothing was changed",
             next_step='change single fields with --set FIELD=VALUE and --ask FIELD, or write all of them as {"field": "text"}',
         )
-    return require_strings(document, "properties")
+    return require_string_values(document, "properties")
 
 
-def _read_current(client: Client, application: str, name: str) -> tuple[dict[str, str], int]:
+def _fetch_current_config(client: SsodClient, application: str, name: str) -> tuple[dict[str, str], int]:
     """The present values, to which --set is applied. Masked values are read only if there are any to keep."""
-    path = _config_path(application, name)
-    config = client.find(path, Config, "config-not-found")
+    path = _config_api_path(application, name)
+    config = client.get_or_none(path, Config, "config-not-found")
     if config and config.masked:
-        config = client.find(path + "?reveal=true", Config, "config-not-found")
+        config = client.get_or_none(path + "?reveal=true", Config, "config-not-found")
     return (config.properties, config.version) if config else ({}, 0)
 
 
-def _print_result(application: str, name: str, result: ConfigWritten, *, dry_run: bool) -> None:
+def _print_config_changes(application: str, name: str, result: ConfigWritten, *, dry_run: bool) -> None:
     changes = result.changes
     lines = [
         f"  {verb}: {', '.join(fields)}"

@@ -11,12 +11,12 @@ import typer
 
 from ssod.cli.common.client import Response, api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import STDIN, read_line_file
+from ssod.cli.common.files import STDIN_PATH, read_single_line_file
 from ssod.cli.common.options import ApplicationName, AsJson, path_option
 from ssod.cli.common.output import (
     echo,
     print_bytes,
-    print_document,
+    print_indented_json,
     print_json_or_text,
     print_table,
     warn_if_cached,
@@ -41,7 +41,7 @@ def get(context: typer.Context, application: ApplicationName, field: FieldOption
 @ticket_app.command()
 def issue(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """Print a ticket. Give it to a trusted program, which can exchange the ticket for your credentials within a few minutes."""
-    response = get_session(context).client.query(api_path("applications", application, "tickets"), {}, Ticket)
+    response = get_session(context).client.post_read_only(api_path("applications", application, "tickets"), {}, Ticket)
     print_json_or_text(response, response.document.ticket, as_json=as_json)
 
 
@@ -56,14 +56,14 @@ def redeem(
             "--sender", metavar="PRINCIPAL", help="The principal that sent the ticket. The ticket must have been issued to it."
         ),
     ] = None,
-    file: Annotated[Path, path_option("--file", "Read the ticket from this file. Default: standard input.")] = STDIN,
+    file: Annotated[Path, path_option("--file", "Read the ticket from this file. Default: standard input.")] = STDIN_PATH,
     field: FieldOption = None,
     as_json: AsJson = False,
 ) -> None:
     """Redeem a ticket and print the credentials of its holder. Only trusted programs may do this."""
-    body = {"ticket": read_line_file(file, "the ticket"), "sender": sender}
+    body = {"ticket": read_single_line_file(file, "the ticket"), "sender": sender}
     path = api_path("applications", application, "tickets", "redeem")
-    _print_credentials(get_session(context).client.query(path, body, Credentials), field, as_json=as_json)
+    _print_credentials(get_session(context).client.post_read_only(path, body, Credentials), field, as_json=as_json)
 
 
 def _print_credentials(response: Response[Credentials], field: str | None, *, as_json: bool) -> None:
@@ -76,7 +76,7 @@ def _print_credentials(response: Response[Credentials], field: str | None, *, as
             )
         print_bytes(document.credentials[field].encode())
     elif as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
         echo(f"{document.application}/{document.principal} is {document.external_id}")
         echo("")

@@ -12,7 +12,7 @@ from typing import Annotated, Any
 import typer
 from typer.core import TyperCommand
 
-from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.options import ApplicationName
 from ssod.cli.common.output import warn_if_cached
@@ -22,10 +22,10 @@ from ssod.cli.data.startup_retry import retry_during_startup
 from ssod.schemas.applications import Config
 from ssod.schemas.mappings import Credentials
 
-PROGRAM_KEY = "ssod.program"
-_VARIABLE_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
+PROGRAM_ARGV_CONTEXT_KEY = "ssod.program"
+_ENV_VARIABLE_NAME_PATTERN = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 # Variables that can make the dynamic linker, a shell or an interpreter run other code before the program.
-_UNSAFE_VARIABLES = re.compile(
+_UNSAFE_ENV_VARIABLES = re.compile(
     r"(LD_|GLIBC_|GCONV_|BASH_|PYTHON|PERL5|RUBY).*|ENV|IFS|PS4|NODE_(OPTIONS|PATH)|(JAVA_TOOL|JDK_JAVA|_JAVA)_OPTIONS"
 )
 
@@ -35,7 +35,7 @@ class CommandWithProgram(TyperCommand):
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         end = args.index("--") if "--" in args else len(args)
-        ctx.meta[PROGRAM_KEY] = args[end + 1 :]
+        ctx.meta[PROGRAM_ARGV_CONTEXT_KEY] = args[end + 1 :]
         return super().parse_args(ctx, args[:end])
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:
@@ -61,7 +61,7 @@ def execute(
 
     The program also gets the masked values. ssod audits this as a disclosure.
     """
-    program: list[str] = context.meta[PROGRAM_KEY]
+    program: list[str] = context.meta[PROGRAM_ARGV_CONTEXT_KEY]
     if not program:
         raise UsageError("no program was named", next_step="ssoctl exec APP [NAME] -- PROGRAM [ARGUMENT]...")
     executable = shutil.which(program[0])
@@ -71,15 +71,15 @@ def execute(
     if files:
         if prefix:
             raise UsageError("--prefix is for variables, and with --files the values are in files")
-        _check_variable(variable, "--files", "name another one: --variable SECRETS_DIRECTORY")
+        _check_env_variable_name(variable, "--files", "name another one: --variable SECRETS_DIRECTORY")
     client = get_session(context).client
-    values = retry_during_startup(client, lambda: _fetch_values(client, application, name))
+    values = retry_during_startup(client, lambda: _fetch_config_or_credentials(client, application, name))
     if files:
         directory = create_ramfs({field: value.encode() for field, value in values.items()})
         # Do not use /proc/self: in a child process of the program, it means the child, which may have closed the directory.
         environment = {variable: f"/proc/{os.getpid()}/fd/{directory}"}
     else:
-        environment = _to_variables(values, prefix)
+        environment = _to_env_variables(values, prefix)
     sys.stdout.flush()
     sys.stderr.flush()
     try:
@@ -88,7 +88,7 @@ def execute(
         raise UsageError(f"{program[0]} cannot be run: {error.strerror}") from None
 
 
-def _fetch_values(client: Client, application: str, name: str | None) -> dict[str, str]:
+def _fetch_config_or_credentials(client: SsodClient, application: str, name: str | None) -> dict[str, str]:
     if name is None:
         own = client.get(api_path("applications", application, "credentials"), Credentials).document
         cached_at, values = own.cached_at, {"external_id": own.external_id} | own.credentials
@@ -99,14 +99,14 @@ def _fetch_values(client: Client, application: str, name: str | None) -> dict[st
     return values
 
 
-def _to_variables(values: Mapping[str, str], prefix: str) -> dict[str, str]:
+def _to_env_variables(values: Mapping[str, str], prefix: str) -> dict[str, str]:
     """The variables for the program. Raises UsageError for a value that cannot be in a variable, and for the names in
-    _UNSAFE_VARIABLES.
+    _UNSAFE_ENV_VARIABLES.
     """
     variables: dict[str, str] = {}
     for field, value in values.items():
         variable = prefix + re.sub(r"[^A-Z0-9_]", "_", field.upper())
-        _check_variable(variable, f"field {field}", "add a prefix to their names, such as --prefix DB_; or use --files")
+        _check_env_variable_name(variable, f"field {field}", "add a prefix to their names, such as --prefix DB_; or use --files")
         if variable in variables:
             raise UsageError(f"two fields would both be variable {variable}", next_step="use --files")
         if "\0" in value:
@@ -115,10 +115,10 @@ def _to_variables(values: Mapping[str, str], prefix: str) -> dict[str, str]:
     return variables
 
 
-def _check_variable(variable: str, source: str, next_step: str) -> None:
-    if not _VARIABLE_NAME.fullmatch(variable):
+def _check_env_variable_name(variable: str, source: str, next_step: str) -> None:
+    if not _ENV_VARIABLE_NAME_PATTERN.fullmatch(variable):
         raise UsageError(f"{source}: {variable} is not a valid variable name", next_step=next_step)
-    if _UNSAFE_VARIABLES.fullmatch(variable):
+    if _UNSAFE_ENV_VARIABLES.fullmatch(variable):
         raise UsageError(f"{source}: {variable} would control a shell, an interpreter or the linker", next_step=next_step)
     if variable in os.environ:
         raise UsageError(f"{source}: variable {variable} is already set", next_step=next_step)

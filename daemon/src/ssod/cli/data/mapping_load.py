@@ -17,44 +17,44 @@ from typing import Annotated, BinaryIO
 import msgspec
 import typer
 
-from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import CliError, ProblemError, UsageError
-from ssod.cli.common.files import STDIN, read_error, warn_if_readable, write_file
+from ssod.cli.common.files import STDIN_PATH, unreadable_file_error, warn_if_others_can_read, write_private_file
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, Yes, path_argument
-from ssod.cli.common.output import echo, print_document, warn
-from ssod.cli.common.principals import BulkPrincipalCheck
+from ssod.cli.common.output import echo, print_indented_json, warn
+from ssod.cli.common.principals import UnknownPrincipalCollector
 from ssod.cli.common.progress import ProgressCallback, progress_bar
 from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
-from ssod.cli.common.session import Session, get_session
-from ssod.cli.common.steps import Step
-from ssod.cli.formats.csv_reader import LineError, MappingEntry
-from ssod.cli.formats.mapping_reader import Format, read_mappings
-from ssod.core.mappings import has_paste_error
-from ssod.errors import DECODE_ERRORS
+from ssod.cli.common.session import CliSession, get_session
+from ssod.cli.common.steps import ChangeStep
+from ssod.cli.formats.csv_reader import InputLineError, MappingEntry
+from ssod.cli.formats.mapping_reader import MappingFileFormat, read_mappings
+from ssod.core.mappings import has_copy_paste_error
+from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.schemas.applications import Application
 from ssod.schemas.mappings import Loaded, MappingWritten
 
 # A request is full when it has this many mappings, or when their credentials have more than this many characters. ssod accepts much
 # larger requests (16 MiB).
-BATCH_SIZE = 1000
+MAX_MAPPINGS_PER_BATCH = 1000
 BATCH_CHARACTERS = 2 << 20
 # How many mappings are tried first, to see whether the file would remove credentials.
-PREVIEW_SIZE = 20
+MAX_PREVIEWED_MAPPINGS = 20
 CHECKPOINT_FORMAT = "holdfast progress 1"
 FORMAT_BY_SUFFIX = {
-    ".yml": Format.YAML,
-    ".yaml": Format.YAML,
-    ".json": Format.JSON,
-    ".csv": Format.CSV,
-    ".tsv": Format.CSV,
-    ".txt": Format.CSV,  # Excel's "Unicode text"
+    ".yml": MappingFileFormat.YAML,
+    ".yaml": MappingFileFormat.YAML,
+    ".json": MappingFileFormat.JSON,
+    ".csv": MappingFileFormat.CSV,
+    ".tsv": MappingFileFormat.CSV,
+    ".txt": MappingFileFormat.CSV,  # Excel's "Unicode text"
 }
-WORKBOOK_SUFFIXES = (".xlsx", ".xls", ".xlsm", ".ods")
+UNSUPPORTED_WORKBOOK_SUFFIXES = (".xlsx", ".xls", ".xlsm", ".ods")
 # The place of a wrong mapping in the body, such as `$.mappings[3]`, as ssod's message names it.
-_MAPPING_INDEX = re.compile(r"\$\.mappings\[(\d+)\]")
+_MAPPING_INDEX_IN_ERROR = re.compile(r"\$\.mappings\[(\d+)\]")
 
 
-class Checkpoint(msgspec.Struct):
+class MappingLoadCheckpoint(msgspec.Struct):
     """The content of FILE.progress: how many mappings are loaded, and their hash, which shows whether the file was changed."""
 
     format: str
@@ -69,7 +69,7 @@ def load(  # noqa: PLR0913  the parameters are the flags
     application: ApplicationName,
     file: Annotated[Path, path_argument("A list of mappings in YAML, JSON or CSV; `-` for standard input.")],
     file_format: Annotated[
-        Format | None,
+        MappingFileFormat | None,
         typer.Option("--format", help="The format. Default: from the file's name (.yml, .yaml, .json, .csv, .tsv or .txt)."),
     ] = None,
     encoding: Annotated[
@@ -87,18 +87,18 @@ def load(  # noqa: PLR0913  the parameters are the flags
     """Create and replace mappings from FILE, 1,000 at a time. After an interruption, run the command again: it continues where it
     stopped.
     """
-    file_format = file_format or _detect_format(file)
-    _check_encoding(encoding)
+    file_format = file_format or _format_from_suffix(file)
+    _require_known_encoding(encoding)
     client = get_session(context).client
 
     def fields() -> list[str]:
         return [field.name for field in client.get(api_path("applications", application), Application).document.fields]
 
-    with _open_input(file) as stream:
+    with _open_file_or_stdin(file) as stream:
         if stream.seekable() and (dry_run or (not yes and is_output_on_terminal())):
             start = stream.tell()
-            with suppress(LineError), closing(read_mappings(stream, file_format, fields, encoding)) as source:
-                _confirm_removals(client, application, islice(source, PREVIEW_SIZE), dry_run=dry_run)
+            with suppress(InputLineError), closing(read_mappings(stream, file_format, fields, encoding)) as source:
+                _confirm_credential_removals(client, application, islice(source, MAX_PREVIEWED_MAPPINGS), dry_run=dry_run)
             stream.seek(start)
         loader = _MappingLoader(get_session(context), application, file, dry_run=dry_run)
         quiet = as_json or not sys.stderr.isatty()  # show progress only on a terminal
@@ -116,23 +116,23 @@ def load(  # noqa: PLR0913  the parameters are the flags
         )
     document = loader.total
     if as_json:
-        print_document(msgspec.json.encode(document))
+        print_indented_json(msgspec.json.encode(document))
         return
     skipped_text = f", {loader.skipped} were loaded before" if loader.skipped else ""
     echo(
         f"{application}: {document.created} {'would be ' if dry_run else ''}created, {document.changed} changed, "
-        f"{document.unchanged} unchanged{skipped_text}; {loader.seconds:.1f} s"
+        f"{document.unchanged} unchanged{skipped_text}; {loader.elapsed_seconds:.1f} s"
     )
 
 
-def _confirm_removals(client: Client, application: str, first: Iterable[MappingEntry], *, dry_run: bool) -> None:
+def _confirm_credential_removals(client: SsodClient, application: str, first: Iterable[MappingEntry], *, dry_run: bool) -> None:
     """Ask before credentials are removed. Each row replaces all credentials of a mapping, even if it has only a new password."""
     removed: set[str] = set()
     for entry in first:
         body = {name: value for name, value in entry.mapping.items() if name != "principal"}
         path = api_path("applications", application, "mappings", entry.mapping["principal"])
         with suppress(ProblemError):  # the real load reports the same refusal later, with the line number
-            removed.update(client.preview("PUT", path, body, MappingWritten).document.changes.removed)
+            removed.update(client.preview_change("PUT", path, body, MappingWritten).document.changes.removed)
     loss = f"remove {', '.join(sorted(removed))} from mappings of {application}, because the file gives them only other credentials"
     if removed and dry_run:
         warn(f"this would {loss}")
@@ -140,9 +140,9 @@ def _confirm_removals(client: Client, application: str, first: Iterable[MappingE
         confirm_on_tty(loss)
 
 
-def _detect_format(file: Path) -> Format:
+def _format_from_suffix(file: Path) -> MappingFileFormat:
     suffix = file.suffix.lower()
-    if suffix in WORKBOOK_SUFFIXES:
+    if suffix in UNSUPPORTED_WORKBOOK_SUFFIXES:
         raise UsageError(f"{file} is a workbook; nothing was changed", next_step='save the sheet as "CSV UTF-8", and load that')
     if suffix == ".xml":
         raise UsageError(
@@ -154,7 +154,7 @@ def _detect_format(file: Path) -> Format:
     return FORMAT_BY_SUFFIX[suffix]
 
 
-def _check_encoding(encoding: str | None) -> None:
+def _require_known_encoding(encoding: str | None) -> None:
     try:
         "".encode(encoding or "utf-8")
     except LookupError:
@@ -162,38 +162,38 @@ def _check_encoding(encoding: str | None) -> None:
 
 
 @contextmanager
-def _open_input(file: Path) -> Iterator[BinaryIO]:
-    if file == STDIN:
+def _open_file_or_stdin(file: Path) -> Iterator[BinaryIO]:
+    if file == STDIN_PATH:
         yield sys.stdin.buffer
         return
     try:
         stream = file.open("rb")
     except OSError as error:
-        raise read_error(file, error) from None
+        raise unreadable_file_error(file, error) from None
     with stream:
-        warn_if_readable(file)
+        warn_if_others_can_read(file)
         yield stream
 
 
 class _MappingLoader:
-    def __init__(self, session: Session, application: str, file: Path, *, dry_run: bool) -> None:
+    def __init__(self, session: CliSession, application: str, file: Path, *, dry_run: bool) -> None:
         self._steps = session.steps
         self._client = session.client
         self._application = application
         self._file = file
         self._dry_run = dry_run
         self._digest = hashlib.sha256()
-        self._checkpoint_file = None if dry_run or file == STDIN else file.with_name(f"{file.name}.progress")
+        self._checkpoint_file = None if dry_run or file == STDIN_PATH else file.with_name(f"{file.name}.progress")
         self._started = time.monotonic()
         self.skipped = self._read_checkpoint()
         self._loaded = 0
-        self.principals = BulkPrincipalCheck()
+        self.principals = UnknownPrincipalCollector()
         # The first line that has a credential with a space or line end around it.
         self.suspicious_line = 0
         self.total = Loaded(created=0, changed=0, unchanged=0)
 
     @property
-    def seconds(self) -> float:
+    def elapsed_seconds(self) -> float:
         return time.monotonic() - self._started
 
     def _read_checkpoint(self) -> int:
@@ -201,13 +201,13 @@ class _MappingLoader:
         if self._checkpoint_file is None:
             return 0
         try:
-            self._checkpoint = msgspec.json.decode(self._checkpoint_file.read_bytes(), type=Checkpoint)
+            self._checkpoint = msgspec.json.decode(self._checkpoint_file.read_bytes(), type=MappingLoadCheckpoint)
         except FileNotFoundError:
             if not os.access(self._checkpoint_file.parent, os.W_OK | os.X_OK):
                 warn(f"{self._checkpoint_file} cannot be written: after an interruption, the load starts from the beginning")
                 self._checkpoint_file = None
             return 0
-        except (OSError, *DECODE_ERRORS):
+        except (OSError, *MSGSPEC_DECODE_ERRORS):
             raise self._checkpoint_error("is not a valid progress file") from None
         if (self._checkpoint.format, self._checkpoint.application) != (CHECKPOINT_FORMAT, self._application):
             raise self._checkpoint_error("belongs to another application")
@@ -220,14 +220,14 @@ class _MappingLoader:
         )
 
     def load(self, source: Iterable[MappingEntry], stream: BinaryIO, advance: ProgressCallback) -> None:
-        position = stream.tell if self._file != STDIN else lambda: 0
+        position = stream.tell if self._file != STDIN_PATH else lambda: 0
         try:
-            batches = _batches(self._skip_loaded(source))
+            batches = _batch_mappings(self._skip_loaded(source))
             # Do not read ahead from a pipe: its writer may be slow, and would delay the report of an error.
-            for batch in batches if self._file == STDIN else _prefetch(batches):
+            for batch in batches if self._file == STDIN_PATH else _prefetch_batches(batches):
                 self._load_batch(batch)
                 advance(position(), self._loaded)
-        except LineError as line_error:
+        except InputLineError as line_error:
             raise UsageError(
                 f"{self._file}:{line_error.line}: {line_error.message}",
                 conditions=self._progress_summary(),
@@ -255,9 +255,9 @@ class _MappingLoader:
         path = api_path("applications", self._application, "mappings", "load")
         body = {"mappings": [entry.mapping for entry in batch]}
         check_command = f"ssoctl mapping list {self._application}"
-        step = Step(f"{len(batch)} mappings from line {batch[0].line} of {self._file} were loaded", check_command)
+        step = ChangeStep(f"{len(batch)} mappings from line {batch[0].line} of {self._file} were loaded", check_command)
         try:
-            loaded = self._client.change("POST", path, body, Loaded, step, dry_run=self._dry_run).document
+            loaded = self._client.send_change("POST", path, body, Loaded, step, dry_run=self._dry_run).document
         except ProblemError as problem:
             raise self._add_line_numbers(problem, batch) from None
         except CliError as error:
@@ -269,17 +269,19 @@ class _MappingLoader:
             unchanged=self.total.unchanged + loaded.unchanged,
         )
         self._loaded += len(batch)
-        self.principals.check(entry.mapping["principal"] for entry in batch)
+        self.principals.collect_unknown(entry.mapping["principal"] for entry in batch)
         for entry in batch:
             self._hash_entry(entry)
-            if not self.suspicious_line and any(map(has_paste_error, (entry.mapping.get("credentials") or {}).values())):
+            if not self.suspicious_line and any(map(has_copy_paste_error, (entry.mapping.get("credentials") or {}).values())):
                 self.suspicious_line = entry.line
         if not self._dry_run:
             # After an interruption, report one line for all batches together.
-            self._steps.done[:] = [Step(f"{self._loaded + self.skipped} mappings of {self._file} are loaded", check_command)]
+            self._steps.done[:] = [ChangeStep(f"{self._loaded + self.skipped} mappings of {self._file} are loaded", check_command)]
         if self._checkpoint_file is not None:
-            checkpoint = Checkpoint(CHECKPOINT_FORMAT, self._application, self._loaded + self.skipped, self._digest.hexdigest())
-            write_file(self._checkpoint_file, msgspec.json.encode(checkpoint))
+            checkpoint = MappingLoadCheckpoint(
+                CHECKPOINT_FORMAT, self._application, self._loaded + self.skipped, self._digest.hexdigest()
+            )
+            write_private_file(self._checkpoint_file, msgspec.json.encode(checkpoint))
 
     def _progress_summary(self) -> list[str]:
         loaded = self._loaded + self.skipped
@@ -295,7 +297,7 @@ class _MappingLoader:
         for condition in problem.conditions:
             principal = next((each for each in lines if condition.startswith(f"{each}: ")), None)
             located.append(f"{self._file}:{lines[principal]}: {condition}" if principal else condition)
-        index = _MAPPING_INDEX.search(problem.message)
+        index = _MAPPING_INDEX_IN_ERROR.search(problem.message)
         if index and int(index[1]) < len(batch):
             located.append(f"{self._file}:{batch[int(index[1])].line}: this mapping")
         first, last = batch[0].line, batch[-1].line
@@ -309,20 +311,20 @@ class _MappingLoader:
         )
 
 
-def _batches(source: Iterable[MappingEntry]) -> Iterator[list[MappingEntry]]:
+def _batch_mappings(source: Iterable[MappingEntry]) -> Iterator[list[MappingEntry]]:
     batch: list[MappingEntry] = []
     characters = 0
     for entry in source:
         batch.append(entry)
         characters += sum(map(len, (entry.mapping.get("credentials") or {}).values()))
-        if len(batch) == BATCH_SIZE or characters > BATCH_CHARACTERS:
+        if len(batch) == MAX_MAPPINGS_PER_BATCH or characters > BATCH_CHARACTERS:
             yield batch
             batch, characters = [], 0
     if batch:
         yield batch
 
 
-def _prefetch(batches: Iterator[list[MappingEntry]]) -> Iterator[list[MappingEntry]]:
+def _prefetch_batches(batches: Iterator[list[MappingEntry]]) -> Iterator[list[MappingEntry]]:
     """The same batches. The next one is read while one is being loaded."""
     with ThreadPoolExecutor(1) as reader:
         pending = reader.submit(next, batches, None)

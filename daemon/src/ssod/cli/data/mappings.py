@@ -9,15 +9,15 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.json_input import read_json_object, require_strings
+from ssod.cli.common.json_input import read_json_object, require_string_values
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_option
-from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table, warn
-from ssod.cli.common.principals import warn_of_unknown
-from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_value
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text, print_table, warn
+from ssod.cli.common.principals import warn_of_unknown_principals
+from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_without_echo
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import mapping_table, mappings_table
 from ssod.cli.data.mapping_load import load
 from ssod.schemas.applications import Application
@@ -27,7 +27,7 @@ from ssod.schemas.mappings import Mapping, Mappings, MappingWritten
 app = typer.Typer(no_args_is_help=True, help="Map users to their external accounts and credentials.")
 
 # Used instead of a principal: the user who runs ssoctl.
-OWN = "own"
+OWN_MAPPING_KEYWORD = "own"
 
 Principal = Annotated[
     str, typer.Argument(metavar="PRINCIPAL", help="user:NAME, group:NAME or certificate:NAME; `own` for your own mapping.")
@@ -47,9 +47,9 @@ def list_mappings(
     as_json: AsJson = False,
 ) -> None:
     """List the mappings of an application, ordered by principal, without values."""
-    response = get_session(context).client.get(_list_path(application, after, limit, external_id), Mappings)
+    response = get_session(context).client.get(_mapping_list_api_path(application, after, limit, external_id), Mappings)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     print_table(mappings_table(response.document.mappings))
     if response.document.next is not None:
@@ -59,7 +59,7 @@ def list_mappings(
 @app.command("show")
 def show_mapping(context: typer.Context, application: ApplicationName, principal: Principal, as_json: AsJson = False) -> None:
     """Show one mapping: which fields are set, but no values."""
-    response = get_session(context).client.get(_mapping_path(application, principal), Mapping)
+    response = get_session(context).client.get(_mapping_api_path(application, principal), Mapping)
     print_json_or_table(response, mapping_table, as_json=as_json)
 
 
@@ -98,18 +98,18 @@ def put(  # noqa: PLR0913  the parameters are the flags
         raise UsageError("--ask and --credentials cannot be used together", next_step="give one of them")
     options = {"external_id": external_id, "position": position, "if_version": if_version}
     body: dict[str, object] = {name: value for name, value in options.items() if value is not None}
-    if principal == OWN and (position is not None or if_version is not None):
+    if principal == OWN_MAPPING_KEYWORD and (position is not None or if_version is not None):
         raise UsageError("--position and --if-version cannot be used for your own mapping")
-    if principal != OWN:
-        body = _read_current(client, application, principal) | body
+    if principal != OWN_MAPPING_KEYWORD:
+        body = _fetch_current_mapping(client, application, principal) | body
     if credentials is not None:
-        body["credentials"] = require_strings(read_json_object(credentials, "the credentials"), "credentials")
+        body["credentials"] = require_string_values(read_json_object(credentials, "the credentials"), "credentials")
     elif ask:
         body["credentials"] = _prompt_credentials(client, application)
-    exists = principal == OWN or body.get("if_version") != 0
+    exists = principal == OWN_MAPPING_KEYWORD or body.get("if_version") != 0
     if credentials is not None and exists and not dry_run and not yes and is_output_on_terminal():
-        _confirm_removals(client, application, principal, body)
-    _put(context, application, principal, body, dry_run=dry_run, as_json=as_json)
+        _confirm_credential_removals(client, application, principal, body)
+    _put_mapping(context, application, principal, body, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -117,7 +117,7 @@ def enable(
     context: typer.Context, application: ApplicationName, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
 ) -> None:
     """Enable a disabled mapping. Users enable what they have disabled, and administrators what administrators have disabled."""
-    _set_enabled(context, application, principal, enabled=True, dry_run=dry_run, as_json=as_json)
+    _set_mapping_enabled(context, application, principal, enabled=True, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -125,7 +125,7 @@ def disable(
     context: typer.Context, application: ApplicationName, principal: Principal, dry_run: DryRun = False, as_json: AsJson = False
 ) -> None:
     """Disable a mapping on every server. Nobody is given its credentials, but they are kept."""
-    _set_enabled(context, application, principal, enabled=False, dry_run=dry_run, as_json=as_json)
+    _set_mapping_enabled(context, application, principal, enabled=False, dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -140,10 +140,12 @@ def delete(
 ) -> None:
     """Delete a mapping and its credentials."""
     client = get_session(context).client
-    path = _mapping_path(application, principal)
+    path = _mapping_api_path(application, principal)
     if not dry_run:
         confirm(f"delete mapping {application}/{principal}: its credentials are lost", yes=yes)
-    response = client.change("DELETE", path, None, Deleted, _step(application, principal, "deleted"), dry_run=dry_run)
+    response = client.send_change(
+        "DELETE", path, None, Deleted, _mapping_change_step(application, principal, "deleted"), dry_run=dry_run
+    )
     print_json_or_text(
         response,
         f"{application}/{principal}, version {response.document.version}, {'would be' if dry_run else 'is'} deleted",
@@ -154,72 +156,76 @@ def delete(
 app.command("load")(load)
 
 
-def _mapping_path(application: str, principal: str) -> str:
-    if principal == OWN:
+def _mapping_api_path(application: str, principal: str) -> str:
+    if principal == OWN_MAPPING_KEYWORD:
         return api_path("applications", application, "mapping")
     return api_path("applications", application, "mappings", principal)
 
 
-def _list_path(application: str, after: str, limit: int, external_id: str | None) -> str:
+def _mapping_list_api_path(application: str, after: str, limit: int, external_id: str | None) -> str:
     query: dict[str, object] = {"after": after, "limit": limit}
     if external_id is not None:
         query["external_id"] = external_id
     return api_path("applications", application, "mappings", query=query)
 
 
-def _step(application: str, principal: str, verb: str) -> Step:
-    return Step(f"mapping {application}/{principal} was {verb}", f"ssoctl mapping show {application} {principal}")
+def _mapping_change_step(application: str, principal: str, verb: str) -> ChangeStep:
+    return ChangeStep(f"mapping {application}/{principal} was {verb}", f"ssoctl mapping show {application} {principal}")
 
 
-def _read_current(client: Client, application: str, principal: str) -> dict[str, object]:
+def _fetch_current_mapping(client: SsodClient, application: str, principal: str) -> dict[str, object]:
     """The present settings and version of a mapping, for a request that changes it. Version 0 if the mapping does not exist yet."""
-    mapping = client.find(_mapping_path(application, principal), Mapping, "mapping-not-found")
+    mapping = client.get_or_none(_mapping_api_path(application, principal), Mapping, "mapping-not-found")
     if mapping is None:
         return {"if_version": 0}
     return {"external_id": mapping.external_id, "position": mapping.position, "if_version": mapping.version}
 
 
-def _set_enabled(context: typer.Context, application: str, principal: str, *, enabled: bool, dry_run: bool, as_json: bool) -> None:
-    if principal == OWN:
+def _set_mapping_enabled(
+    context: typer.Context, application: str, principal: str, *, enabled: bool, dry_run: bool, as_json: bool
+) -> None:
+    if principal == OWN_MAPPING_KEYWORD:
         body: dict[str, object] = {"enabled": enabled}
     else:
-        mapping = get_session(context).client.get(_mapping_path(application, principal), Mapping).document
+        mapping = get_session(context).client.get(_mapping_api_path(application, principal), Mapping).document
         body = {
             "external_id": mapping.external_id,
             "position": mapping.position,
             "disabled_by_administrator": not enabled,
             "if_version": mapping.version,
         }
-    _put(context, application, principal, body, dry_run=dry_run, as_json=as_json)
+    _put_mapping(context, application, principal, body, dry_run=dry_run, as_json=as_json)
 
 
-def _confirm_removals(client: Client, application: str, principal: str, body: dict[str, object]) -> None:
+def _confirm_credential_removals(client: SsodClient, application: str, principal: str, body: dict[str, object]) -> None:
     """Ask before credentials are removed: people often give one field, and expect to keep the others."""
-    preview = client.preview("PUT", _mapping_path(application, principal), body, MappingWritten).document
+    preview = client.preview_change("PUT", _mapping_api_path(application, principal), body, MappingWritten).document
     if preview.changes.removed:
         confirm_on_tty(
             f"remove {', '.join(preview.changes.removed)} from {application}/{principal}, because you gave only the others"
         )
 
 
-def _put(
+def _put_mapping(
     context: typer.Context, application: str, principal: str, body: dict[str, object], *, dry_run: bool, as_json: bool
 ) -> None:
-    if principal != OWN and "external_id" not in body:
+    if principal != OWN_MAPPING_KEYWORD and "external_id" not in body:
         raise UsageError(
             f"{application} has no mapping of {principal} yet", next_step="name the external account with --external-id"
         )
     client = get_session(context).client
-    path = _mapping_path(application, principal)
-    response = client.change("PUT", path, body, MappingWritten, _step(application, principal, "written"), dry_run=dry_run)
-    warn_of_unknown([response.document.principal])
+    path = _mapping_api_path(application, principal)
+    response = client.send_change(
+        "PUT", path, body, MappingWritten, _mapping_change_step(application, principal, "written"), dry_run=dry_run
+    )
+    warn_of_unknown_principals([response.document.principal])
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
-        _print_result(application, response.document, dry_run=dry_run)
+        _print_mapping_changes(application, response.document, dry_run=dry_run)
 
 
-def _print_result(application: str, result: MappingWritten, *, dry_run: bool) -> None:
+def _print_mapping_changes(application: str, result: MappingWritten, *, dry_run: bool) -> None:
     changes = result.changes
     lines = [
         f"  {verb}: {', '.join(names)}"
@@ -240,11 +246,12 @@ def _print_result(application: str, result: MappingWritten, *, dry_run: bool) ->
         echo(line)
 
 
-def _prompt_credentials(client: Client, application: str) -> dict[str, str]:
+def _prompt_credentials(client: SsodClient, application: str) -> dict[str, str]:
     if not is_interactive():
         raise UsageError("standard input is not a terminal, so nobody can be asked", next_step="give --credentials FILE")
     fields = client.get(api_path("applications", application), Application).document.fields
     answers = {
-        field.name: prompt_value(f"{field.label or field.name} (empty: not set): ", "give --credentials FILE") for field in fields
+        field.name: prompt_without_echo(f"{field.label or field.name} (empty: not set): ", "give --credentials FILE")
+        for field in fields
     }
     return {name: value for name, value in answers.items() if value}

@@ -22,9 +22,9 @@ _libc = ctypes.CDLL(None, use_errno=True)
 _CLONE_NEWNS = 0x00020000
 _CLONE_NEWUSER = 0x10000000
 # The numbers of three system calls. They are the same on every architecture of Debian.
-_FSOPEN, _FSCONFIG, _FSMOUNT = 430, 431, 432
-_CLOSE_ON_EXEC = 1
-_SET_STRING, _CREATE = 1, 6
+_SYS_FSOPEN, _SYS_FSCONFIG, _SYS_FSMOUNT = 430, 431, 432
+_FSOPEN_CLOEXEC = 1
+_FSCONFIG_SET_STRING, _FSCONFIG_CMD_CREATE = 1, 6
 _NOSUID_NODEV_NOEXEC = 0x2 | 0x4 | 0x8
 
 
@@ -51,7 +51,7 @@ def _create_empty_ramfs() -> int:
     with ours, theirs:
         helper = os.fork()
         if helper == 0:
-            _run_helper(theirs)
+            _run_ramfs_helper(theirs)
         theirs.close()
         try:
             message, descriptors, _, _ = socket.recv_fds(ours, 16, 1)
@@ -63,13 +63,13 @@ def _create_empty_ramfs() -> int:
     return descriptors[0]
 
 
-def _run_helper(channel: socket.socket) -> NoReturn:
+def _run_ramfs_helper(channel: socket.socket) -> NoReturn:
     try:
         try:
-            directory = _mount()
+            directory = _mount_detached_ramfs()
         except PermissionError:
-            _enter_namespaces()
-            directory = _mount()
+            _enter_user_mount_namespaces()
+            directory = _mount_detached_ramfs()
         socket.send_fds(channel, [b"0"], [directory])
     except OSError as error:
         with suppress(OSError):
@@ -78,7 +78,7 @@ def _run_helper(channel: socket.socket) -> NoReturn:
         os._exit(0)
 
 
-def _enter_namespaces() -> None:
+def _enter_user_mount_namespaces() -> None:
     """Enter new namespaces, in which this user keeps its uid and may mount."""
     user, group = os.geteuid(), os.getegid()
     _check_errno(_libc.unshare(_CLONE_NEWUSER | _CLONE_NEWNS))
@@ -87,11 +87,11 @@ def _enter_namespaces() -> None:
             file.write(text)
 
 
-def _mount() -> int:
-    filesystem = _check_errno(_libc.syscall(_FSOPEN, b"ramfs", _CLOSE_ON_EXEC))
-    _check_errno(_libc.syscall(_FSCONFIG, filesystem, _SET_STRING, b"mode", b"0700", 0))
-    _check_errno(_libc.syscall(_FSCONFIG, filesystem, _CREATE, None, None, 0))
-    return _check_errno(_libc.syscall(_FSMOUNT, filesystem, _CLOSE_ON_EXEC, _NOSUID_NODEV_NOEXEC))
+def _mount_detached_ramfs() -> int:
+    filesystem = _check_errno(_libc.syscall(_SYS_FSOPEN, b"ramfs", _FSOPEN_CLOEXEC))
+    _check_errno(_libc.syscall(_SYS_FSCONFIG, filesystem, _FSCONFIG_SET_STRING, b"mode", b"0700", 0))
+    _check_errno(_libc.syscall(_SYS_FSCONFIG, filesystem, _FSCONFIG_CMD_CREATE, None, None, 0))
+    return _check_errno(_libc.syscall(_SYS_FSMOUNT, filesystem, _FSOPEN_CLOEXEC, _NOSUID_NODEV_NOEXEC))
 
 
 def _check_errno(result: int) -> int:

@@ -8,10 +8,10 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, Yes
-from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import unit_credentials_table
 from ssod.schemas.applications import UnitCredential, UnitCredentials, UnitCredentialWritten
 
@@ -24,14 +24,14 @@ Credential = Annotated[str, typer.Argument(metavar="CREDENTIAL", help="The name 
 
 
 @app.command("list")
-def list_credentials(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
+def list_unit_credentials(context: typer.Context, application: ApplicationName, as_json: AsJson = False) -> None:
     """List what an application gives to units: names, but no values."""
     response = get_session(context).client.get(api_path("applications", application, "unit-credentials"), UnitCredentials)
     print_json_or_table(response, unit_credentials_table, as_json=as_json)
 
 
 @app.command("set")
-def set_credential(  # noqa: PLR0913  the parameters are the flags
+def set_unit_credential(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     application: ApplicationName,
@@ -44,12 +44,17 @@ def set_credential(  # noqa: PLR0913  the parameters are the flags
 ) -> None:
     """Give a unit one field of a configuration. The unit file must contain LoadCredential=CREDENTIAL:/run/ssod/credentials.sock."""
     client = get_session(context).client
-    path, body = _credential_path(application, unit, credential), {"config": name, "field": field}
-    response = client.change(
-        "PUT", path, body, UnitCredentialWritten, _step(application, unit, credential, "given"), dry_run=dry_run
+    path, body = _unit_credential_api_path(application, unit, credential), {"config": name, "field": field}
+    response = client.send_change(
+        "PUT",
+        path,
+        body,
+        UnitCredentialWritten,
+        _unit_credential_change_step(application, unit, credential, "given"),
+        dry_run=dry_run,
     )
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     verb = "would be given" if dry_run else "is given"
     echo(f"{unit} {verb if response.document.changed else 'is given already'}: {credential} = {application}/{name}/{field}")
@@ -68,18 +73,23 @@ def delete(  # noqa: PLR0913  the parameters are the flags
 ) -> None:
     """Stop giving a unit a value. The unit cannot start until you remove the LoadCredential= line for that value."""
     client = get_session(context).client
-    path = _credential_path(application, unit, credential)
+    path = _unit_credential_api_path(application, unit, credential)
     if not dry_run:
         confirm(f"stop giving {credential} to {unit}, which cannot start while it loads that credential", yes=yes)
-    response = client.change(
-        "DELETE", path, None, UnitCredential, _step(application, unit, credential, "taken away"), dry_run=dry_run
+    response = client.send_change(
+        "DELETE",
+        path,
+        None,
+        UnitCredential,
+        _unit_credential_change_step(application, unit, credential, "taken away"),
+        dry_run=dry_run,
     )
     print_json_or_text(response, f"{credential} {'would be' if dry_run else 'is'} taken away from {unit}", as_json=as_json)
 
 
-def _credential_path(application: str, unit: str, credential: str) -> str:
+def _unit_credential_api_path(application: str, unit: str, credential: str) -> str:
     return api_path("applications", application, "unit-credentials", unit, credential)
 
 
-def _step(application: str, unit: str, credential: str, verb: str) -> Step:
-    return Step(f"credential {credential} of {unit} was {verb}", f"ssoctl unit-credential list {application}")
+def _unit_credential_change_step(application: str, unit: str, credential: str, verb: str) -> ChangeStep:
+    return ChangeStep(f"credential {credential} of {unit} was {verb}", f"ssoctl unit-credential list {application}")

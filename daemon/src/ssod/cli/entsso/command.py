@@ -10,26 +10,26 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_new_path, write_file
+from ssod.cli.common.files import require_unused_path, write_private_file
 from ssod.cli.common.options import DryRun, path_argument, path_option
-from ssod.cli.common.output import echo, print_document, warn
+from ssod.cli.common.output import echo, print_indented_json, warn
 from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
-from ssod.cli.entsso.accounts import AccountMap, add_missing_accounts, read_accounts
+from ssod.cli.common.steps import ChangeStep
+from ssod.cli.entsso.accounts import WindowsAccountMap, extend_accounts_file, read_accounts_file
 from ssod.cli.entsso.plan import Plan
-from ssod.cli.entsso.reader import ExportReader, build_plan, parse_options
-from ssod.cli.entsso.runner import PlanRunner, write_credential_templates
-from ssod.entsso.accounts import is_placeholder
-from ssod.entsso.merge import ImportOptions, merge_files
-from ssod.entsso.names import unique_names
-from ssod.entsso.principals import find_account_uses
+from ssod.cli.entsso.reader import EntssoFileReader, build_import_plan, parse_import_options
+from ssod.cli.entsso.runner import ImportPlanRunner, write_credential_templates
+from ssod.entsso.accounts import is_sample_placeholder
+from ssod.entsso.merge import ImportOptions, merge_entsso_files
+from ssod.entsso.names import assign_unique_names
+from ssod.entsso.principals import find_windows_account_uses
 from ssod.schemas.applications import Applications
 
 app = typer.Typer(no_args_is_help=True, help="Import from Microsoft's Enterprise Single Sign-On.")
 
 # More problems than this are only counted.
-MAX_LISTED = 50
+MAX_LISTED_IN_IMPORT_REPORT = 50
 
 Files = Annotated[list[Path], path_argument("XML of ssomanage, exports of the snap-in, or settings of BTDF.", metavar="FILE...")]
 NewNames = Annotated[
@@ -74,11 +74,11 @@ def key(
     """
     import pyrage
 
-    check_new_path(output, "name a new file: a key is never replaced")
+    require_unused_path(output, "name a new file: a key is never replaced")
     identity = pyrage.x25519.Identity.generate()
-    step = Step(f"key {output} was made", f"ls -l {output}")
+    step = ChangeStep(f"key {output} was made", f"ls -l {output}")
     with get_session(context).steps.track(step):
-        write_file(output, f"# {identity.to_public()}\n{identity}\n".encode())
+        write_private_file(output, f"# {identity.to_public()}\n{identity}\n".encode())
     echo(str(identity.to_public()))
 
 
@@ -92,10 +92,10 @@ def decrypt(
     identity: IdentityFile = None,
 ) -> None:
     """Decrypt an export, so that you can correct what the import refuses. The new file has all values in clear text."""
-    check_new_path(output, "name a new file")
-    content = ExportReader(password, None, None, identity).decrypt(file)
-    with get_session(context).steps.track(Step(f"{output} was written", f"ls -l {output}")):
-        write_file(output, content)
+    require_unused_path(output, "name a new file")
+    content = EntssoFileReader(password, None, None, identity).decrypt(file)
+    with get_session(context).steps.track(ChangeStep(f"{output} was written", f"ls -l {output}")):
+        write_private_file(output, content)
     echo(f"{output} has all values in clear text: delete it after the import")
 
 
@@ -109,20 +109,22 @@ def accounts(
     encoding: Encoding = None,
 ) -> None:
     """List the Windows accounts in the files, so that you can fill in which user or group each of them is here."""
-    exports = ExportReader(None, environment, encoding).read_all(files, encrypted=False)
+    exports = EntssoFileReader(None, environment, encoding).read_all(files, encrypted=False)
     # The import needs the accounts of all applications, also of those that it renames with --name.
-    names = unique_names(each.name or name for name, content in exports for each in content.applications)
-    uses = list(find_account_uses(merge_files(exports, ImportOptions(renamed=names, excluded=frozenset(without or [])))))
-    for account in dict.fromkeys(account for account, _ in uses if is_placeholder(account)):
+    names = assign_unique_names(each.name or name for name, content in exports for each in content.applications)
+    uses = list(
+        find_windows_account_uses(merge_entsso_files(exports, ImportOptions(renamed=names, excluded=frozenset(without or []))))
+    )
+    for account in dict.fromkeys(account for account, _ in uses if is_sample_placeholder(account)):
         warn(f"{account} is a placeholder of a sample, and is left out: write the real account into the file")
-    new, total = add_missing_accounts(output, ((account, use) for account, use in uses if not is_placeholder(account)))
+    new, total = extend_accounts_file(output, ((account, use) for account, use in uses if not is_sample_placeholder(account)))
     echo(f"{output}: {new} new account{'' if new == 1 else 's'}, {total} in all")
     if new:
         echo("next: fill in the principal for each account")
 
 
 @app.command("import")
-def import_files(  # noqa: PLR0913  the parameters are the flags
+def import_entsso_files(  # noqa: PLR0913  the parameters are the flags
     context: typer.Context,
     *,
     files: Files,
@@ -162,37 +164,39 @@ def import_files(  # noqa: PLR0913  the parameters are the flags
     command again: it continues where it stopped.
     """
     session = get_session(context)
-    reader = ExportReader(password, environment, encoding, identity)
+    reader = EntssoFileReader(password, environment, encoding, identity)
     exports = reader.read_all(files)
     existing = {each.name: each for each in session.client.get(api_path("applications"), Applications).document.applications}
-    options = parse_options(name or [], without or [], unmasked or [], accept_placeholders=accept_placeholders, replace=replace)
-    account_map = AccountMap(read_accounts(accounts) if accounts else {}, accounts)
-    merged = merge_files(exports, options, existing)
+    options = parse_import_options(
+        name or [], without or [], unmasked or [], accept_placeholders=accept_placeholders, replace=replace
+    )
+    account_map = WindowsAccountMap(read_accounts_file(accounts) if accounts else {}, accounts)
+    merged = merge_entsso_files(exports, options, existing)
     with progress_bar(None, "comparisons", quiet=as_json) as advance:
-        plan, problems = build_plan(session.client, existing, merged, options, account_map, advance)
+        plan, problems = build_import_plan(session.client, existing, merged, options, account_map, advance)
     if not as_json:
         for line in plan.lines:
             echo(line)
     if problems:
-        more = [f"and {len(problems) - MAX_LISTED} more"] if len(problems) > MAX_LISTED else []
+        more = [f"and {len(problems) - MAX_LISTED_IN_IMPORT_REPORT} more"] if len(problems) > MAX_LISTED_IN_IMPORT_REPORT else []
         raise UsageError(
             "nothing was imported, because something is missing or not supported",
-            conditions=[*problems[:MAX_LISTED], *more],
+            conditions=[*problems[:MAX_LISTED_IN_IMPORT_REPORT], *more],
             next_step=reader.add_decrypt_hint("fix each of these, and run it again"),
         )
     templates: list[Path] = []
     if not dry_run:
         with progress_bar(plan.step_count(), "entries", quiet=as_json) as advance:
-            PlanRunner(session, plan, advance).run()
+            ImportPlanRunner(session, plan, advance).run()
         templates = write_credential_templates(tables or (accounts or Path()).parent / "mappings", plan)
     if as_json:
         document = {"changes": plan.step_count(), "equal": plan.equal, "plan": plan.lines, "tables": list(map(str, templates))}
-        print_document(msgspec.json.encode(document))
+        print_indented_json(msgspec.json.encode(document))
         return
-    _print_summary(plan, templates, dry_run=dry_run)
+    _print_import_summary(plan, templates, dry_run=dry_run)
 
 
-def _print_summary(plan: Plan, tables: list[Path], *, dry_run: bool) -> None:
+def _print_import_summary(plan: Plan, tables: list[Path], *, dry_run: bool) -> None:
     if plan.equal:
         echo(f"{plan.equal} {'application is' if plan.equal == 1 else 'applications are'} equal")
     if not plan.step_count():
@@ -200,7 +204,7 @@ def _print_summary(plan: Plan, tables: list[Path], *, dry_run: bool) -> None:
     else:
         entries, are = ("1 entry", "is") if plan.step_count() == 1 else (f"{plan.step_count()} entries", "are")
         echo(f"{entries} {'would be' if dry_run else are} imported")
-    if len(tables) > MAX_LISTED:
+    if len(tables) > MAX_LISTED_IN_IMPORT_REPORT:
         echo(f"next: fill in the credentials in {tables[0].parent}, then for each file: ssoctl mapping load APP FILE")
         return
     for path in tables:

@@ -8,23 +8,25 @@ from collections.abc import Container, Sequence
 
 from ssod.cli.common.errors import UsageError
 
-_NO_SYNCHRONISATION = "`ssoctl mapping put APP PRINCIPAL --ask` for each new password: Holdfast does not synchronise them"
-_NO_FEATURES = "`ssoctl application enable APP` or `disable`: there is no host-initiated SSO, and no password synchronisation"
-_OWN_SERVER = "`ssoctl status`: a program asks the ssod of its own host"
+_NO_SYNCHRONISATION_HINT = "`ssoctl mapping put APP PRINCIPAL --ask` for each new password: Holdfast does not synchronise them"
+_UNSUPPORTED_FEATURES_HINT = (
+    "`ssoctl application enable APP` or `disable`: there is no host-initiated SSO, and no password synchronisation"
+)
+_LOCAL_SERVER_HINT = "`ssoctl status`: a program asks the ssod of its own host"
 # Recognize these commands of ssops only with their dash, such as `-list`. The word `list` alone could mean something else.
 _SSOPS_COMMANDS = ("list", "display", "create", "update", "delete", "reset")
 # In lower case, as in ssomanage, ssoclient, ssoconfig and ssops.
-HINTS = {
-    "server": _OWN_SERVER,
-    "serverall": _OWN_SERVER,
-    "showserver": _OWN_SERVER,
+HINT_BY_ENTSSO_COMMAND = {
+    "server": _LOCAL_SERVER_HINT,
+    "serverall": _LOCAL_SERVER_HINT,
+    "showserver": _LOCAL_SERVER_HINT,
     "displaydb": "`ssoctl status`",
     "showdb": "`ssoctl status`",
     "updatedb": "`ssoctl original import FILE --accounts accounts.yml`",
     "enablesso": "`ssoctl sso enable`",
     "disablesso": "`ssoctl sso disable`",
-    "enable": _NO_FEATURES,
-    "disable": _NO_FEATURES,
+    "enable": _UNSUPPORTED_FEATURES_HINT,
+    "disable": _UNSUPPORTED_FEATURES_HINT,
     "tickets": "`ssoctl application put APP FILE`, with tickets_allowed and tickets_validated in its flags",
     "createapps": "`ssoctl original import FILE --accounts accounts.yml`",
     "updateapps": "`ssoctl original import FILE --accounts accounts.yml --replace`",
@@ -52,23 +54,23 @@ HINTS = {
     "discover": "`ssoctl servers list`",
     "status": "`ssoctl status`",
     "remotelookup": "a certificate for each program on another host",
-    "allowps": _NO_SYNCHRONISATION,
-    "replayfiles": _NO_SYNCHRONISATION,
-    "syncage": _NO_SYNCHRONISATION,
-    "addapp": _NO_SYNCHRONISATION,
-    "addtogroup": _NO_SYNCHRONISATION,
-    "deletefromgroup": _NO_SYNCHRONISATION,
-    "setprops": _NO_SYNCHRONISATION,
-    **dict.fromkeys(_SSOPS_COMMANDS, _NO_SYNCHRONISATION),
+    "allowps": _NO_SYNCHRONISATION_HINT,
+    "replayfiles": _NO_SYNCHRONISATION_HINT,
+    "syncage": _NO_SYNCHRONISATION_HINT,
+    "addapp": _NO_SYNCHRONISATION_HINT,
+    "addtogroup": _NO_SYNCHRONISATION_HINT,
+    "deletefromgroup": _NO_SYNCHRONISATION_HINT,
+    "setprops": _NO_SYNCHRONISATION_HINT,
+    **dict.fromkeys(_SSOPS_COMMANDS, _NO_SYNCHRONISATION_HINT),
 }
 
 
-def find_hint(words: Sequence[str], commands: Container[str]) -> UsageError | None:
+def find_entsso_command_hint(words: Sequence[str], commands: Container[str]) -> UsageError | None:
     """A hint if the first word is a command of Enterprise Single Sign-On, with or without its dash, but not one of `commands`."""
     if not words or words[0] in commands or words[0].startswith("--"):
         return None
     word = words[0].lstrip("-/\u2010\u2011\u2012\u2013\u2014")
-    hint = HINTS.get(word.lower())
+    hint = HINT_BY_ENTSSO_COMMAND.get(word.lower())
     if hint is None or words[0].lower() in _SSOPS_COMMANDS:
         return None
     return UsageError(f"{word} is a command of Enterprise Single Sign-On", next_step=f"use {hint}")

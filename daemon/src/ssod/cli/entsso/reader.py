@@ -8,37 +8,37 @@ from functools import partial
 from getpass import getpass
 from pathlib import Path
 
-from ssod.cli.common.client import Client
+from ssod.cli.common.client import SsodClient
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import STDIN, read_input, read_line_file, warn_if_readable
+from ssod.cli.common.files import STDIN_PATH, read_file_or_stdin, read_single_line_file, warn_if_others_can_read
 from ssod.cli.common.output import warn
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.common.prompts import is_interactive
-from ssod.cli.entsso.accounts import MAX_FILE_BYTES, AccountMap
-from ssod.cli.entsso.plan import Plan, Planner
-from ssod.cli.secret.backup_keys import AGE_HEADERS, read_backup_keys
+from ssod.cli.entsso.accounts import MAX_IMPORT_FILE_BYTES, WindowsAccountMap
+from ssod.cli.entsso.plan import ImportPlanner, Plan
+from ssod.cli.secret.backup_keys import AGE_FILE_HEADERS, read_backup_keys
 from ssod.entsso import server_export, snapin_export
-from ssod.entsso.detect import decrypt_export, parse_file
-from ssod.entsso.merge import ImportOptions, MergedFiles
-from ssod.entsso.model import InvalidFile, ParsedFile
-from ssod.entsso.placeholders import placeholder_problem
-from ssod.entsso.principals import MappingSpec, translate_principals
+from ssod.entsso.detect import decrypt_snapin_export, parse_entsso_file
+from ssod.entsso.merge import ImportOptions, MergedEntssoFiles
+from ssod.entsso.model import InvalidEntssoFile, ParsedEntssoFile
+from ssod.entsso.placeholders import find_placeholder_problem
+from ssod.entsso.principals import DesiredMapping, translate_mappings_and_roles
 from ssod.entsso.ssomanage_xml import parse_minutes
-from ssod.entsso.translate import ApplicationSpec, translate_application
+from ssod.entsso.translate import DesiredApplication, translate_entsso_application
 from ssod.schemas.applications import Application
 
-_KNOWN_SUFFIXES = (".xml", ".sso", ".txt")
+_SNAPIN_EXPORT_SUFFIXES = (".xml", ".sso", ".txt")
 
 
-class _Skipped(Exception):
+class _EncryptedFileSkipped(Exception):
     """The file is encrypted, and its content is not needed."""
 
 
-def _skip() -> str:
-    raise _Skipped
+def _skip_encrypted_file() -> str:
+    raise _EncryptedFileSkipped
 
 
-class ExportReader:
+class EntssoFileReader:
     """Reads files of Enterprise Single Sign-On. It asks for the password of encrypted files at most once."""
 
     def __init__(
@@ -51,29 +51,29 @@ class ExportReader:
         self._password: str | None = None
         self._encrypted: list[Path] = []
 
-    def read_all(self, files: Iterable[Path], *, encrypted: bool = True) -> list[tuple[str, ParsedFile]]:
+    def read_all(self, files: Iterable[Path], *, encrypted: bool = True) -> list[tuple[str, ParsedEntssoFile]]:
         """The content of each file, and a name for its application if the file does not contain one. Raises UsageError.
 
         `encrypted=False` is for a caller that needs only the Windows accounts. Encrypted exports contain none, so they are skipped.
         Files of BTDF (BizTalk Deployment Framework) do not name their application. With `encrypted=False`, each of them gets its
         path as the name, so that the accounts in one file do not replace those in another.
         """
-        parsed: list[tuple[str, ParsedFile]] = []
+        parsed: list[tuple[str, ParsedEntssoFile]] = []
         failures: list[tuple[str, str]] = []
         for path in files:
-            content = read_input(path, "the file", MAX_FILE_BYTES)
-            if not encrypted and content.startswith(AGE_HEADERS):
+            content = read_file_or_stdin(path, "the file", MAX_IMPORT_FILE_BYTES)
+            if not encrypted and content.startswith(AGE_FILE_HEADERS):
                 continue
             try:
-                content = self._decrypt_with_identity(path, content) if content.startswith(AGE_HEADERS) else content
-                password = partial(self._get_password, path) if encrypted else _skip
-                each = parse_file(content, password, encoding=self._encoding, environment=self._environment)
-            except _Skipped:
+                content = self._decrypt_with_identity(path, content) if content.startswith(AGE_FILE_HEADERS) else content
+                password = partial(self._get_password, path) if encrypted else _skip_encrypted_file
+                each = parse_entsso_file(content, password, encoding=self._encoding, environment=self._environment)
+            except _EncryptedFileSkipped:
                 continue
-            except InvalidFile as refusal:
+            except InvalidEntssoFile as refusal:
                 step = (
                     refusal.next_step
-                    if isinstance(refusal, snapin_export.WrongPassword)
+                    if isinstance(refusal, snapin_export.WrongExportPassword)
                     else self.add_decrypt_hint(refusal.next_step, path)
                 )
                 failures.append((f"{path}: {refusal.message}", step))
@@ -82,7 +82,7 @@ class ExportReader:
             for note in each.notes:
                 warn(f"{path}: {self.add_decrypt_hint(note, path)}")
             name = "" if encrypted else str(path)
-            parsed.append((_name_from_path(path) if each.kind == snapin_export.KIND else name, each))
+            parsed.append((_application_name_from_path(path) if each.kind == snapin_export.SNAPIN_EXPORT_FILE_KIND else name, each))
         if len(failures) == 1:
             raise UsageError(f"{failures[0][0]}; nothing was changed", next_step=failures[0][1])
         if failures:
@@ -98,20 +98,20 @@ class ExportReader:
         file = next((each for each in self._encrypted if path in (None, each)), None)
         if file is None:
             return step
-        copy = shlex.quote(f"{_name_from_path(file) or 'APP'}.txt")
+        copy = shlex.quote(f"{_application_name_from_path(file) or 'APP'}.txt")
         hint = f"to edit an encrypted file, run `ssoctl original decrypt {shlex.quote(str(file))} --output {copy}`, and import that"
         return "; ".join(filter(None, [step, hint]))
 
     def decrypt(self, path: Path) -> bytes:
         """The content of an encrypted export. Raises UsageError."""
-        content = read_input(path, "the file", MAX_FILE_BYTES)
+        content = read_file_or_stdin(path, "the file", MAX_IMPORT_FILE_BYTES)
         try:
             plain = (
                 self._decrypt_with_identity(path, content)
-                if content.startswith(AGE_HEADERS)
-                else decrypt_export(content, partial(self._get_password, path))
+                if content.startswith(AGE_FILE_HEADERS)
+                else decrypt_snapin_export(content, partial(self._get_password, path))
             )
-        except InvalidFile as refusal:
+        except InvalidEntssoFile as refusal:
             raise UsageError(f"{path}: {refusal.message}; nothing was changed", next_step=refusal.next_step) from None
         if plain is None:
             raise UsageError(f"{path} is not an encrypted export; nothing was changed", next_step="edit the file itself")
@@ -122,18 +122,18 @@ class ExportReader:
         import pyrage
 
         if self._identity_file is None:
-            raise InvalidFile(
+            raise InvalidEntssoFile(
                 "it is encrypted for an age recipient", "name the key that `ssoctl original key` made: --identity-file KEY"
             )
         identity = str(read_backup_keys(None, self._identity_file, None)[0]["identity"])
         try:
             plain = bytes(pyrage.decrypt(content, [pyrage.x25519.Identity.from_str(identity)]))
         except pyrage.IdentityError:
-            raise InvalidFile(
+            raise InvalidEntssoFile(
                 f"{self._identity_file} is not an age identity", "name the file that `ssoctl original key` made"
             ) from None
         except pyrage.DecryptError:
-            raise InvalidFile(
+            raise InvalidEntssoFile(
                 f"{self._identity_file} does not decrypt it", "export it again, for the recipient of this key"
             ) from None
         self._encrypted.append(path)
@@ -143,7 +143,7 @@ class ExportReader:
         self._encrypted.append(path)
         if self._password is None:
             if self._passphrase_file is not None:
-                self._password = read_line_file(self._passphrase_file, "the passphrase file")
+                self._password = read_single_line_file(self._passphrase_file, "the passphrase file")
             elif is_interactive():
                 self._password = getpass("Password of the encrypted export: ")
             else:
@@ -151,20 +151,20 @@ class ExportReader:
         return self._password
 
 
-def _warn_if_values_are_readable(path: Path, parsed: ParsedFile) -> None:
+def _warn_if_values_are_readable(path: Path, parsed: ParsedEntssoFile) -> None:
     has_values = any(each.value is not None for application in parsed.applications for each in application.settings)
-    if has_values and parsed.kind != server_export.KIND:
-        warn_if_readable(path)
+    if has_values and parsed.kind != server_export.SERVER_EXPORT_FILE_KIND:
+        warn_if_others_can_read(path)
 
 
-def _name_from_path(path: Path) -> str:
+def _application_name_from_path(path: Path) -> str:
     """The name of the application: Microsoft's snap-in names the exported file after it."""
-    if path == STDIN:
+    if path == STDIN_PATH:
         return ""
-    return path.stem if path.suffix.lower() in _KNOWN_SUFFIXES else path.name
+    return path.stem if path.suffix.lower() in _SNAPIN_EXPORT_SUFFIXES else path.name
 
 
-def parse_options(
+def parse_import_options(
     names: Sequence[str], without: Iterable[str], unmasked: Iterable[str], *, accept_placeholders: bool, replace: bool
 ) -> ImportOptions:
     renamed = dict(each.split("=", 1) for each in names if "=" in each)
@@ -175,55 +175,55 @@ def parse_options(
     return ImportOptions(plain[0] if plain else "", renamed, frozenset(without), lowered, accept_placeholders, replace)
 
 
-def build_plan(
-    client: Client,
+def build_import_plan(
+    client: SsodClient,
     existing: Mapping[str, Application],
-    merged: MergedFiles,
+    merged: MergedEntssoFiles,
     options: ImportOptions,
-    account_map: AccountMap,
+    account_map: WindowsAccountMap,
     advance: ProgressCallback,
 ) -> tuple[Plan, list[str]]:
     """The plan, and the problems that prevent it. Nothing is changed."""
     problems = list(merged.problems)
-    planner = Planner(client, existing, advance, replace=options.replace)
+    planner = ImportPlanner(client, existing, advance, replace=options.replace)
     types: dict[str, str] = {each.name: each.type for each in existing.values()}
-    lifetime = _ticket_minutes(merged, problems)
+    lifetime = _parse_ticket_timeout_minutes(merged, problems)
     unknown = set(options.unmasked)
     for name, application in merged.applications.items():
-        spec, application_problems = translate_application(
+        spec, application_problems = translate_entsso_application(
             name, application, account_map, options.unmasked, lifetime, existing.get(name)
         )
         types[name] = spec.type if options.replace else types.get(name, spec.type)
         unknown -= {text.lower() for each in spec.fields for text in (each.name, each.label)}
         if not options.accept_placeholders:
-            problems += _placeholder_problems(spec)
+            problems += _config_placeholder_problems(spec)
         if application_problems:
             problems += application_problems
         else:
             planner.add_application(spec)
     problems += [f"--open {each}: no application has this field" for each in sorted(unknown)]
-    principals = translate_principals(merged, types, account_map, {each.name: each.users for each in existing.values()})
+    principals = translate_mappings_and_roles(merged, types, account_map, {each.name: each.users for each in existing.values()})
     if not options.accept_placeholders:
         problems += filter(None, map(_mapping_placeholder_problem, principals.mappings))
     planner.add_roles(principals.roles)
     planner.add_mappings(principals.mappings)
     planner.plan.lines += [*merged.notes, *principals.notes]
-    return planner.plan, [*problems, *planner.problems, *principals.problems, *account_map.problems()]
+    return planner.plan, [*problems, *planner.problems, *principals.problems, *account_map.find_unresolved()]
 
 
-def _placeholder_problems(spec: ApplicationSpec) -> Iterator[str]:
+def _config_placeholder_problems(spec: DesiredApplication) -> Iterator[str]:
     for values in spec.configs.values():
-        yield from filter(None, (placeholder_problem(f"{spec.name}: {field}", value) for field, value in values.items()))
+        yield from filter(None, (find_placeholder_problem(f"{spec.name}: {field}", value) for field, value in values.items()))
 
 
-def _mapping_placeholder_problem(mapping: MappingSpec) -> str | None:
-    return placeholder_problem(f"{mapping.application}: the externalUserId of {mapping.principal}", mapping.external_id)
+def _mapping_placeholder_problem(mapping: DesiredMapping) -> str | None:
+    return find_placeholder_problem(f"{mapping.application}: the externalUserId of {mapping.principal}", mapping.external_id)
 
 
-def _ticket_minutes(merged: MergedFiles, problems: list[str]) -> int | None:
+def _parse_ticket_timeout_minutes(merged: MergedEntssoFiles, problems: list[str]) -> int | None:
     text = merged.system.get("tickettimeout")
     try:
         return parse_minutes(text, "ticketTimeout") if text else None
-    except InvalidFile as refusal:
+    except InvalidEntssoFile as refusal:
         problems.append(refusal.message)
         return None

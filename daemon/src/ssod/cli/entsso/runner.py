@@ -16,22 +16,22 @@ from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import temporary_path
 from ssod.cli.common.progress import ProgressCallback
-from ssod.cli.common.session import Session
-from ssod.cli.common.steps import Step
-from ssod.cli.data.export import Importer
-from ssod.cli.entsso.plan import ConfigPlan, Document, Plan
-from ssod.cli.formats.export_format import Item
-from ssod.cli.formats.import_batches import split_batches
-from ssod.core.limits import BATCH
-from ssod.entsso.principals import MappingSpec
+from ssod.cli.common.session import CliSession
+from ssod.cli.common.steps import ChangeStep
+from ssod.cli.data.export import ImportRun
+from ssod.cli.entsso.plan import Document, Plan, PlannedConfigWrite
+from ssod.cli.formats.export_format import ExportFileItem
+from ssod.cli.formats.import_batches import split_import_batches
+from ssod.core.limits import MAX_BATCH_ENTRIES
+from ssod.entsso.principals import DesiredMapping
 from ssod.schemas.access import RoleWritten
 from ssod.schemas.applications import ApplicationWritten, Config, ConfigWritten
 from ssod.schemas.mappings import Loaded
 
-SOURCE = "the ENTSSO files"
+IMPORT_SOURCE_LABEL = "the ENTSSO files"
 
 
-class _PlanEntries:
+class _PlanAsExportEntries:
     """New applications and mappings, in the form of `ssoctl export`."""
 
     disabled: frozenset[bytes] = frozenset()
@@ -40,12 +40,12 @@ class _PlanEntries:
     def __init__(self, plan: Plan) -> None:
         self._plan = plan
 
-    def in_order(self) -> Iterator[Item]:
-        yield from (Item(0, "applications", each) for each in self._plan.created)
-        yield from (Item(0, "mappings", _export_entry(each)) for each in self._plan.mappings)
+    def iter_applications_first(self) -> Iterator[ExportFileItem]:
+        yield from (ExportFileItem(0, "applications", each) for each in self._plan.created)
+        yield from (ExportFileItem(0, "mappings", _mapping_to_export_entry(each)) for each in self._plan.mappings)
 
 
-def _export_entry(each: MappingSpec) -> Document:
+def _mapping_to_export_entry(each: DesiredMapping) -> Document:
     """A mapping without credentials, in the form of `ssoctl export`. It is enabled, so it works as soon as it has credentials."""
     return {
         "application": each.application,
@@ -56,8 +56,8 @@ def _export_entry(each: MappingSpec) -> Document:
     }
 
 
-class PlanRunner:
-    def __init__(self, session: Session, plan: Plan, advance: ProgressCallback) -> None:
+class ImportPlanRunner:
+    def __init__(self, session: CliSession, plan: Plan, advance: ProgressCallback) -> None:
         self._client = session.client
         self._session = session
         self._plan = plan
@@ -66,20 +66,20 @@ class PlanRunner:
 
     def run(self) -> None:
         for role, members in self._plan.roles.items():
-            step = Step(f"members of {role} were added", "ssoctl role list")
-            self._client.change("PUT", api_path("roles", role), {"members": members}, RoleWritten, step)
+            step = ChangeStep(f"members of {role} were added", "ssoctl role list")
+            self._client.send_change("PUT", api_path("roles", role), {"members": members}, RoleWritten, step)
             self._report_progress(1)
         for name, document in self._plan.changed.items():
-            step = Step(f"application {name} was changed", f"ssoctl application show {name}")
-            self._client.change("PUT", api_path("applications", name), document, ApplicationWritten, step)
+            step = ChangeStep(f"application {name} was changed", f"ssoctl application show {name}")
+            self._client.send_change("PUT", api_path("applications", name), document, ApplicationWritten, step)
             self._report_progress(1)
-        importer = Importer(self._session, SOURCE, dry_run=False)
-        for batch in split_batches(_PlanEntries(self._plan), None):
+        importer = ImportRun(self._session, IMPORT_SOURCE_LABEL, dry_run=False)
+        for batch in split_import_batches(_PlanAsExportEntries(self._plan), None):
             importer.import_batch(batch)
             self._report_progress(batch.size)
         for name, mappings in self._plan.changed_mappings.items():
-            for start in range(0, len(mappings), BATCH):
-                self._change_mappings(name, mappings[start : start + BATCH])
+            for start in range(0, len(mappings), MAX_BATCH_ENTRIES):
+                self._change_mappings(name, mappings[start : start + MAX_BATCH_ENTRIES])
         for config in self._plan.configs:
             self._put_config(config)
 
@@ -87,23 +87,23 @@ class PlanRunner:
         self._done += steps
         self._advance(self._done, self._done)
 
-    def _change_mappings(self, application: str, mappings: list[MappingSpec]) -> None:
+    def _change_mappings(self, application: str, mappings: list[DesiredMapping]) -> None:
         """Change these mappings, and keep their credentials."""
         body = {"mappings": [{"principal": e.principal, "external_id": e.external_id, "position": e.position} for e in mappings]}
-        step = Step(f"{len(mappings)} mappings of {application} were changed", f"ssoctl mapping list {application}")
-        self._client.change("POST", api_path("applications", application, "mappings", "load"), body, Loaded, step)
+        step = ChangeStep(f"{len(mappings)} mappings of {application} were changed", f"ssoctl mapping list {application}")
+        self._client.send_change("POST", api_path("applications", application, "mappings", "load"), body, Loaded, step)
         self._report_progress(len(mappings))
 
-    def _put_config(self, config: ConfigPlan) -> None:
+    def _put_config(self, config: PlannedConfigWrite) -> None:
         path = api_path("applications", config.application, "config", config.name)
         values = config.values
         if config.keeps_other_values:
             values = self._client.get(path + "?reveal=true", Config).document.properties | values
-        step = Step(
+        step = ChangeStep(
             f"configuration {config.application}/{config.name} was written",
             f"ssoctl config get {config.application} {config.name}",
         )
-        self._client.change("PUT", path, {"properties": values, "if_version": config.version}, ConfigWritten, step)
+        self._client.send_change("PUT", path, {"properties": values, "if_version": config.version}, ConfigWritten, step)
         self._report_progress(1)
 
 
@@ -115,7 +115,7 @@ def write_credential_templates(directory: Path, plan: Plan) -> list[Path]:
     tables = {directory / f"{name}.csv": name for name in incomplete}
     new = {path: name for path, name in tables.items() if not path.exists()}
     try:
-        _write_files(new, plan.fields, incomplete)
+        _write_csv_templates(new, plan.fields, incomplete)
     except OSError as error:
         raise UsageError(
             f"everything is imported, but the tables for credentials cannot be written into {directory}: {error.strerror}",
@@ -124,17 +124,19 @@ def write_credential_templates(directory: Path, plan: Plan) -> list[Path]:
     return list(new)
 
 
-def _write_files(new: Mapping[Path, str], fields: Mapping[str, list[str]], incomplete: Mapping[str, list[MappingSpec]]) -> None:
+def _write_csv_templates(
+    new: Mapping[Path, str], fields: Mapping[str, list[str]], incomplete: Mapping[str, list[DesiredMapping]]
+) -> None:
     for path, name in new.items():
         path.parent.mkdir(mode=0o700, exist_ok=True)
         # Do not flush each file to the disk: there may be thousands, and another run writes missing ones.
         temporary = temporary_path(path)
         with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-            file.writelines(_render_csv(fields[name], incomplete[name]))
+            file.writelines(_render_credentials_csv(fields[name], incomplete[name]))
         temporary.rename(path)
 
 
-def _render_csv(fields: list[str], mappings: Iterable[MappingSpec]) -> Iterator[bytes]:
+def _render_credentials_csv(fields: list[str], mappings: Iterable[DesiredMapping]) -> Iterator[bytes]:
     rows: Iterator[list[object]] = ([each.principal, each.external_id, each.position, *("" for _ in fields)] for each in mappings)
     yield codecs.BOM_UTF8  # without it, spreadsheets would use the code page of their host
     header: list[object] = ["principal", "external_id", "position", *fields]

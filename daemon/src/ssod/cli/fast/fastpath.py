@@ -17,24 +17,26 @@ from ssod.cli.common.exit_codes import ExitCode
 
 DEFAULT_SOCKET = "/run/ssod/ssod.sock"
 # Time out after this many seconds. ssod answers within one second, even if the database does not answer.
-READ_TIMEOUT = 3.0
+FAST_GET_TIMEOUT_SECONDS = 3.0
 # The time limit for activating a master (seconds). ssod may have to wait until the earlier master has certainly stopped.
-CHANGE_TIMEOUT = 30.0
+FAST_POST_TIMEOUT_SECONDS = 30.0
 
-NOT_RECORDED_WARNING = "the SSO database cannot be reached and still names this server; the next master may have to wait for 6 s"
+UNRECORDED_DEACTIVATION_WARNING = (
+    "the SSO database cannot be reached and still names this server; the next master may have to wait for 6 s"
+)
 
 
-def activation_message(*, changed: bool, master: str | None, epoch: int) -> str:
+def master_activation_message(*, changed: bool, master: str | None, epoch: int) -> str:
     """The message about an activation."""
     return f"{master} {'is now' if changed else 'was already'} the master, epoch {epoch}"
 
 
-def deactivation_message(*, changed: bool, epoch: int) -> str:
+def master_deactivation_message(*, changed: bool, epoch: int) -> str:
     """The message about a deactivation."""
     return f"this server {'has left the role of master' if changed else 'was not the master'}, epoch {epoch}"
 
 
-def _format_fitness(document: dict[str, Any]) -> str:
+def _format_master_fitness(document: dict[str, Any]) -> str:
     reason = "".join(character if character.isprintable() else " " for character in str(document["reason"]))
     return "\n".join(
         [
@@ -51,13 +53,13 @@ def _format_json(document: dict[str, Any]) -> str:
 
 
 def _format_activation(document: dict[str, Any]) -> str:
-    return activation_message(changed=document["changed"], master=document["master"], epoch=document["epoch"])
+    return master_activation_message(changed=document["changed"], master=document["master"], epoch=document["epoch"])
 
 
 def _format_deactivation(document: dict[str, Any]) -> str:
-    message = deactivation_message(changed=document["changed"], epoch=document["epoch"])
+    message = master_deactivation_message(changed=document["changed"], epoch=document["epoch"])
     if not document.get("recorded", True):
-        print(f"ssoctl: warning: {NOT_RECORDED_WARNING}", file=sys.stderr)
+        print(f"ssoctl: warning: {UNRECORDED_DEACTIVATION_WARNING}", file=sys.stderr)
     return message
 
 
@@ -66,28 +68,28 @@ class FastCommand(NamedTuple):
 
     request: bytes
     render: Callable[[dict[str, Any]], str]
-    timeout: float = READ_TIMEOUT
+    timeout: float = FAST_GET_TIMEOUT_SECONDS
     next_step: str = "see `systemctl status ssod`"
 
 
-_COMMON_HEADERS = "HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+_COMMON_HTTP_HEADERS = "HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 
 
-def _get(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
-    return FastCommand(f"GET {path} {_COMMON_HEADERS}\r\n".encode(), render)
+def _build_get_command(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
+    return FastCommand(f"GET {path} {_COMMON_HTTP_HEADERS}\r\n".encode(), render)
 
 
-def _post(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
-    head = f"POST {path} {_COMMON_HEADERS}Content-Type: application/json\r\nContent-Length: 2\r\n\r\n"
+def _build_post_command(path: str, render: Callable[[dict[str, Any]], str]) -> FastCommand:
+    head = f"POST {path} {_COMMON_HTTP_HEADERS}Content-Type: application/json\r\nContent-Length: 2\r\n\r\n"
     next_step = "see `systemctl status ssod`; `ssoctl master status` shows whether the change was made"
-    return FastCommand(f"{head}{{}}".encode(), render, CHANGE_TIMEOUT, next_step)
+    return FastCommand(f"{head}{{}}".encode(), render, FAST_POST_TIMEOUT_SECONDS, next_step)
 
 
-COMMANDS = {
-    ("master", "fitness"): _get("/v1/master/fitness", _format_fitness),
-    ("master", "fitness", "--json"): _get("/v1/master/fitness", _format_json),
-    ("master", "activate", "--brief"): _post("/v1/master/activate", _format_activation),
-    ("master", "deactivate", "--yes", "--brief"): _post("/v1/master/deactivate", _format_deactivation),
+FAST_COMMANDS = {
+    ("master", "fitness"): _build_get_command("/v1/master/fitness", _format_master_fitness),
+    ("master", "fitness", "--json"): _build_get_command("/v1/master/fitness", _format_json),
+    ("master", "activate", "--brief"): _build_post_command("/v1/master/activate", _format_activation),
+    ("master", "deactivate", "--yes", "--brief"): _build_post_command("/v1/master/deactivate", _format_deactivation),
 }
 
 
@@ -102,17 +104,17 @@ def split_socket_option(arguments: Sequence[str]) -> tuple[str, list[str]]:
     return path, rest
 
 
-def match_command(arguments: Sequence[str]) -> tuple[str, FastCommand] | None:
+def match_fast_command(arguments: Sequence[str]) -> tuple[str, FastCommand] | None:
     """The socket and the command, if the command line is exactly one of COMMANDS. Otherwise None."""
     path, words = split_socket_option(arguments)
-    command = COMMANDS.get(tuple(words))
+    command = FAST_COMMANDS.get(tuple(words))
     return (path, command) if command else None
 
 
-def run(path: str, command: FastCommand) -> ExitCode:
+def run_fast_command(path: str, command: FastCommand) -> ExitCode:
     """Run the command, and print ssod's answer."""
     try:
-        status, body = _send(path, command)
+        status, body = _send_raw_request(path, command)
         lines = command.render(json.loads(body)) if status == 200 else ""
     except KeyboardInterrupt:
         print(f"\nssoctl: interrupted\n  next: {command.next_step}", file=sys.stderr)
@@ -122,12 +124,12 @@ def run(path: str, command: FastCommand) -> ExitCode:
         print(f"  next: {command.next_step}", file=sys.stderr)
         return ExitCode.UNREACHABLE
     if status != 200:
-        return _report_refusal(status, body)
+        return _print_refusal(status, body)
     print(lines)
     return ExitCode.OK
 
 
-def _report_refusal(status: int, body: bytes) -> ExitCode:
+def _print_refusal(status: int, body: bytes) -> ExitCode:
     # A refusal need not be fast, so import the slower code that explains errors.
     from ssod.cli.common.client import parse_problem
     from ssod.cli.common.output import print_error
@@ -137,7 +139,7 @@ def _report_refusal(status: int, body: bytes) -> ExitCode:
     return problem.exit_code
 
 
-def _send(path: str, command: FastCommand) -> tuple[int, bytes]:
+def _send_raw_request(path: str, command: FastCommand) -> tuple[int, bytes]:
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
         connection.settimeout(command.timeout)
         connection.connect(path)

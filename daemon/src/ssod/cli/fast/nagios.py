@@ -12,17 +12,17 @@ import sys
 import traceback
 from collections.abc import Callable, Sequence
 
-COMMAND = "check-health"
-UNKNOWN = 3
+HEALTH_CHECK_COMMAND = "check-health"
+NAGIOS_UNKNOWN_EXIT_CODE = 3
 
 
-def is_health_check(arguments: Sequence[str]) -> bool:
+def is_health_check_command(arguments: Sequence[str]) -> bool:
     """Whether this command line calls `check-health`, even with options that do not exist."""
-    before = arguments[: arguments.index(COMMAND)] if COMMAND in arguments else ["another command"]
+    before = arguments[: arguments.index(HEALTH_CHECK_COMMAND)] if HEALTH_CHECK_COMMAND in arguments else ["another command"]
     return all(each.startswith("-") or (index > 0 and before[index - 1].startswith("-")) for index, each in enumerate(before))
 
 
-def run_as_plugin(command: Callable[[], object]) -> int:
+def run_as_nagios_plugin(command: Callable[[], object]) -> int:
     """Return the result of `command` if it is one of the four exit codes of a plugin, and 3 otherwise."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # a monitoring system's locale may have only ASCII
@@ -30,7 +30,7 @@ def run_as_plugin(command: Callable[[], object]) -> int:
     before = signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         code = command()
-        if isinstance(code, int) and 0 <= code <= UNKNOWN:
+        if isinstance(code, int) and 0 <= code <= NAGIOS_UNKNOWN_EXIT_CODE:
             return code
         reason = "interrupted before the state was known"
     except KeyboardInterrupt:
@@ -42,10 +42,10 @@ def run_as_plugin(command: Callable[[], object]) -> int:
         reason = format_message() if format_message is not None else f"ssoctl failed: {type(error).__name__}: {error}"
     finally:
         signal.signal(signal.SIGTERM, before)
-    print(f"SSO UNKNOWN - {sanitize_output(reason)}")
-    return UNKNOWN
+    print(f"SSO UNKNOWN - {sanitize_nagios_output(reason)}")
+    return NAGIOS_UNKNOWN_EXIT_CODE
 
 
-def sanitize_output(text: str) -> str:
+def sanitize_nagios_output(text: str) -> str:
     """Remove line breaks, and the character `|`, which would begin performance data."""
     return " ".join(text.split()).replace("|", "/")

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-FORMAT = "holdfast store 1"
+EXPORT_FORMAT_ID = "holdfast store 1"
 # The sections, in the order in which an import needs them: entries refer only to earlier sections.
-SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
+EXPORT_SECTIONS = ("applications", "roles", "configs", "mappings", "unit_credentials", "disabled_by_user")
 
 Entry = dict[str, Any]
 
 
-class Item(NamedTuple):
+class ExportFileItem(NamedTuple):
     """An entry of a section such as `mappings`, or the value of another key, such as `format`."""
 
     line: int

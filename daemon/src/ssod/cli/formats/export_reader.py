@@ -19,23 +19,23 @@ from typing import IO, Any, BinaryIO, cast
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import STDIN, read_error
+from ssod.cli.common.files import STDIN_PATH, unreadable_file_error
 from ssod.cli.common.progress import ProgressCallback
-from ssod.cli.formats.csv_reader import LineError
-from ssod.cli.formats.export_format import FORMAT, SECTIONS, Entry, Item
-from ssod.core.limits import SEALED_BODY_BYTES
-from ssod.errors import DECODE_ERRORS
+from ssod.cli.formats.csv_reader import InputLineError
+from ssod.cli.formats.export_format import EXPORT_FORMAT_ID, EXPORT_SECTIONS, Entry, ExportFileItem
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
+from ssod.errors import MSGSPEC_DECODE_ERRORS
 
 # The longest line in an export (bytes). This is more than the limit of a request, because an export adds spaces to each entry.
-MAX_LINE_BYTES = SEALED_BODY_BYTES + (2 << 20)
+MAX_EXPORT_LINE_BYTES = MAX_CIPHERTEXT_BODY_BYTES + (2 << 20)
 # A file with more members than this, besides the lists of entries, is not an exported store.
-MAX_EXTRA_KEYS = 10
+MAX_NON_SECTION_KEYS = 10
 # Report progress after this many entries.
-PROGRESS_INTERVAL = 500
-_TOP_LEVEL_LINE = re.compile(rb'(\w+):(?: (\[\]|".*"))?\s*')
+ENTRIES_PER_PROGRESS_UPDATE = 500
+_TOP_LEVEL_KEY_PATTERN = re.compile(rb'(\w+):(?: (\[\]|".*"))?\s*')
 
 
-class _NotCanonical(Exception):
+class _NonCanonicalExport(Exception):
     """A line does not have the form that an export writes."""
 
 
@@ -68,7 +68,7 @@ class _SeekablePipe(io.RawIOBase):
 def open_seekable(path: Path, description: str = "the store") -> Iterator[BinaryIO]:
     """Open the file, or standard input for `-`, as a stream that can seek. `description` names it in a refusal."""
     try:
-        with nullcontext(sys.stdin.buffer) if path == STDIN else path.open("rb") as stream:
+        with nullcontext(sys.stdin.buffer) if path == STDIN_PATH else path.open("rb") as stream:
             if stream.seekable():
                 yield stream
                 return
@@ -76,7 +76,7 @@ def open_seekable(path: Path, description: str = "the store") -> Iterator[Binary
             with TemporaryFile(dir=os.environ.get("TMPDIR", "/var/tmp")) as copy:  # noqa: S108  the file has no name there
                 yield cast("BinaryIO", io.BufferedReader(_SeekablePipe(cast("BinaryIO", stream), copy)))
     except OSError as error:
-        raise read_error(f"{description} {path}", error) from None
+        raise unreadable_file_error(f"{description} {path}", error) from None
 
 
 class ExportFile:
@@ -87,42 +87,42 @@ class ExportFile:
         self._path = path
         self._stream = stream
         self._start = stream.tell()
-        self._parse: Callable[[BinaryIO], Iterator[Item]] = _parse_canonical
+        self._parse: Callable[[BinaryIO], Iterator[ExportFileItem]] = _parse_canonical_export
         try:
             try:
-                self._scan(advance)
-            except _NotCanonical:
-                from ssod.cli.formats.export_yaml import read_items
+                self._validate_and_index(advance)
+            except _NonCanonicalExport:
+                from ssod.cli.formats.export_yaml import read_yaml_items
 
-                self._parse = read_items
-                self._scan(advance)
-        except LineError as error:
+                self._parse = read_yaml_items
+                self._validate_and_index(advance)
+        except InputLineError as error:
             raise self._invalid_file_error(error.message, error.line) from None
 
-    def _scan(self, advance: ProgressCallback) -> None:
+    def _validate_and_index(self, advance: ProgressCallback) -> None:
         self.counts: Counter[str] = Counter()
         # For each application, a short form with the members that other entries refer to, as JSON.
         self.applications: dict[str, msgspec.Raw] = {}
-        # The mappings that users have disabled, as keys from `mapping_key`. The file lists them at its end, but each request to
+        # The mappings that users have disabled, as keys from `mapping_id_hash`. The file lists them at its end, but each request to
         # ssod must say which of its mappings are disabled.
         self.disabled: set[bytes] = set()
         others: dict[str, Any] = {}
-        for number, item in enumerate(self._read()):
-            if item.name in SECTIONS:
+        for number, item in enumerate(self._read_items_from_start()):
+            if item.name in EXPORT_SECTIONS:
                 self._index_item(item)
             else:
                 others[item.name] = item.value
-            if len(others) > MAX_EXTRA_KEYS:
+            if len(others) > MAX_NON_SECTION_KEYS:
                 break
-            if number % PROGRESS_INTERVAL == 0:
+            if number % ENTRIES_PER_PROGRESS_UPDATE == 0:
                 advance(self._stream.tell(), number)
-        if others.pop("format", None) != FORMAT:
-            raise self._invalid_file_error(f"it does not say `format: {FORMAT}`")
+        if others.pop("format", None) != EXPORT_FORMAT_ID:
+            raise self._invalid_file_error(f"it does not say `format: {EXPORT_FORMAT_ID}`")
         others.pop("environment_id", None)
         if others:
             raise self._invalid_file_error(f"it has sections that are not known: {', '.join(sorted(others))}")
 
-    def _index_item(self, item: Item) -> None:
+    def _index_item(self, item: ExportFileItem) -> None:
         entry = item.value
         if not isinstance(entry, dict):
             raise self._invalid_file_error(f"{item.name} is not a list of entries", item.line)
@@ -134,18 +134,18 @@ class ExportFile:
         elif item.name == "disabled_by_user":
             if entry.keys() != {"application", "principal"}:
                 raise self._invalid_file_error(f"{item.name} has an entry that is not an application and a principal", item.line)
-            self.disabled.add(mapping_key(entry))
+            self.disabled.add(mapping_id_hash(entry))
 
-    def in_order(self) -> Iterator[Item]:
+    def iter_applications_first(self) -> Iterator[ExportFileItem]:
         """Yield every entry. Applications come first, because other entries refer to them."""
         is_sorted = next(iter(self.counts), "applications") == "applications" or not self.counts["applications"]
         try:
-            for sections in (SECTIONS,) if is_sorted else (SECTIONS[:1], SECTIONS[1:]):
-                yield from (item for item in self._read() if item.name in sections)
-        except (_NotCanonical, LineError):
+            for sections in (EXPORT_SECTIONS,) if is_sorted else (EXPORT_SECTIONS[:1], EXPORT_SECTIONS[1:]):
+                yield from (item for item in self._read_items_from_start() if item.name in sections)
+        except (_NonCanonicalExport, InputLineError):
             raise UsageError(f"{self._path} was changed while it was imported", next_step="run it again") from None
 
-    def _read(self) -> Iterator[Item]:
+    def _read_items_from_start(self) -> Iterator[ExportFileItem]:
         self._stream.seek(self._start)
         yield from self._parse(self._stream)
 
@@ -163,7 +163,7 @@ class ExportFile:
         )
 
 
-def mapping_key(entry: Entry) -> bytes:
+def mapping_id_hash(entry: Entry) -> bytes:
     """A short key of a mapping, because there may be millions."""
     return blake2b(msgspec.json.encode((entry.get("application"), entry.get("principal"))), digest_size=16).digest()
 
@@ -175,28 +175,28 @@ def _application_stub(application: Entry) -> msgspec.Raw:
     return msgspec.Raw(msgspec.json.encode(stub))
 
 
-def _parse_canonical(stream: BinaryIO) -> Iterator[Item]:
-    """The items of a file in the form of an export: one line for each entry, in JSON. Raises _NotCanonical if the form is
+def _parse_canonical_export(stream: BinaryIO) -> Iterator[ExportFileItem]:
+    """The items of a file in the form of an export: one line for each entry, in JSON. Raises _NonCanonicalExport if the form is
     different.
     """
     name, number = "", 0
-    while line := stream.readline(MAX_LINE_BYTES):
+    while line := stream.readline(MAX_EXPORT_LINE_BYTES):
         number += 1
         if line.startswith(b"  - {") and name:
-            yield Item(number, name, _parse_json(line[4:]))
-        elif match := _TOP_LEVEL_LINE.fullmatch(line):
+            yield ExportFileItem(number, name, _parse_json(line[4:]))
+        elif match := _TOP_LEVEL_KEY_PATTERN.fullmatch(line):
             member, value = match[1].decode(), match[2]
-            if (value in {None, b"[]"}) is not (member in SECTIONS):
-                raise _NotCanonical
-            if member not in SECTIONS:
-                yield Item(number, member, _parse_json(value))
+            if (value in {None, b"[]"}) is not (member in EXPORT_SECTIONS):
+                raise _NonCanonicalExport
+            if member not in EXPORT_SECTIONS:
+                yield ExportFileItem(number, member, _parse_json(value))
             name = member if value is None else ""
         elif line.strip() and not line.startswith(b"#"):
-            raise _NotCanonical
+            raise _NonCanonicalExport
 
 
 def _parse_json(text: bytes) -> Any:
     try:
         return msgspec.json.decode(text)
-    except (*DECODE_ERRORS, RecursionError):
-        raise _NotCanonical from None
+    except (*MSGSPEC_DECODE_ERRORS, RecursionError):
+        raise _NonCanonicalExport from None

@@ -8,48 +8,51 @@ from typing import Any, BinaryIO
 import msgspec
 from yaml import AliasEvent, Event, MappingStartEvent, ScalarEvent, SequenceStartEvent, StreamEndEvent
 
-from ssod.cli.formats.csv_reader import LineError, open_text
-from ssod.cli.formats.export_format import SECTIONS, Item
-from ssod.cli.formats.yaml_events import ANCHOR_MESSAGE, EventReader, Tag, line_number, open_yaml
-from ssod.core.limits import SEALED_BODY_BYTES, format_size
+from ssod.cli.formats.csv_reader import InputLineError, open_decoded_text
+from ssod.cli.formats.export_format import EXPORT_SECTIONS, ExportFileItem
+from ssod.cli.formats.yaml_events import UNQUOTED_YAML_ANCHOR_MESSAGE, YamlEventReader, YamlTag, event_line_number, open_yaml
+from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, format_byte_size
 
 # How deeply lists and dictionaries may be nested. A store needs four levels.
-MAX_DEPTH = 16
+MAX_YAML_DEPTH = 16
 # The size limit of one entry (characters). In YAML, an anchor (`&name`) marks a value, and an alias (`*name`) repeats it. A
 # repeated value counts each time. All marked values together have the same limit as one entry.
-MAX_ENTRY_SIZE = SEALED_BODY_BYTES
+MAX_YAML_ENTRY_CHARACTERS = MAX_CIPHERTEXT_BODY_BYTES
 # Added to the size of each value, because small values need memory, too.
-VALUE_OVERHEAD = 16
-COLLECTION_TAGS = {None, "!", "tag:yaml.org,2002:seq", "tag:yaml.org,2002:map"}
-UNKNOWN_ALIAS = "it is not YAML: an alias (*) refers to an unknown anchor; put text with * in quotes"
-UNSUPPORTED_TYPE = "it is not YAML with only text, numbers and lists: put a date in quotes, and leave out tags (!)"
+SIZE_OVERHEAD_PER_YAML_VALUE = 16
+ALLOWED_YAML_COLLECTION_TAGS = {None, "!", "tag:yaml.org,2002:seq", "tag:yaml.org,2002:map"}
+UNKNOWN_YAML_ALIAS_MESSAGE = "it is not YAML: an alias (*) refers to an unknown anchor; put text with * in quotes"
+UNSUPPORTED_YAML_TYPE_MESSAGE = "it is not YAML with only text, numbers and lists: put a date in quotes, and leave out tags (!)"
 
 
-def read_items(stream: BinaryIO, sections: Collection[str] = SECTIONS) -> Generator[Item, None, None]:
-    """The items of YAML or JSON from a stream that can seek. `sections` are the keys with lists of items. Raises LineError."""
+def read_yaml_items(stream: BinaryIO, sections: Collection[str] = EXPORT_SECTIONS) -> Generator[ExportFileItem, None, None]:
+    """The items of YAML or JSON from a stream that can seek. `sections` are the keys with lists of items. Raises InputLineError."""
     start = stream.tell()
     is_json = stream.read(64).translate(None, b"\xef\xbb\xbf\xff\xfe\0").lstrip().startswith(b"{")
     stream.seek(start)
-    with open_text(stream, None) as text, open_yaml(text, is_json=is_json, max_entry_size=MAX_ENTRY_SIZE) as reader:
+    with (
+        open_decoded_text(stream, None) as text,
+        open_yaml(text, is_json=is_json, max_entry_size=MAX_YAML_ENTRY_CHARACTERS) as reader,
+    ):
         root = reader.start_document()
         if isinstance(root, MappingStartEvent):
-            yield from _ItemBuilder(reader).read_items(sections)
+            yield from _YamlItemBuilder(reader).read_items(sections)
         elif isinstance(root, AliasEvent):
-            raise LineError(line_number(root), UNKNOWN_ALIAS)
-        elif getattr(root, "tag", None) not in COLLECTION_TAGS:
-            raise LineError(line_number(root), UNSUPPORTED_TYPE)
-        elif not sections and not _is_empty(root):  # otherwise, the caller reports what is missing
-            raise LineError(line_number(root), "it has no names with values; in YAML, a space belongs after the colon")
+            raise InputLineError(event_line_number(root), UNKNOWN_YAML_ALIAS_MESSAGE)
+        elif getattr(root, "tag", None) not in ALLOWED_YAML_COLLECTION_TAGS:
+            raise InputLineError(event_line_number(root), UNSUPPORTED_YAML_TYPE_MESSAGE)
+        elif not sections and not _is_empty_yaml_document(root):  # otherwise, the caller reports what is missing
+            raise InputLineError(event_line_number(root), "it has no names with values; in YAML, a space belongs after the colon")
 
 
-def _is_empty(root: Event) -> bool:
+def _is_empty_yaml_document(root: Event) -> bool:
     return isinstance(root, StreamEndEvent) or (isinstance(root, ScalarEvent) and not root.value)
 
 
-class _ItemBuilder:
+class _YamlItemBuilder:
     """Builds values from events, and limits their depth and size."""
 
-    def __init__(self, reader: EventReader) -> None:
+    def __init__(self, reader: YamlEventReader) -> None:
         self._reader = reader
         # The value and the size of each anchor.
         self._anchors: dict[str, tuple[Any, int]] = {}
@@ -58,19 +61,21 @@ class _ItemBuilder:
         self._unused_anchors: dict[str, int] = {}
         self._entry_size = 0
 
-    def read_items(self, sections: Collection[str]) -> Iterator[Item]:
+    def read_items(self, sections: Collection[str]) -> Iterator[ExportFileItem]:
         for key in self._reader.children():
             name, event = self._read_key(key), self._reader.next()
             if name not in sections:
-                yield Item(line_number(event), name, self._read_entry(event))
+                yield ExportFileItem(event_line_number(event), name, self._read_entry(event))
             elif isinstance(event, SequenceStartEvent) and not event.anchor:
-                yield from (Item(line_number(child), name, self._read_entry(child)) for child in self._reader.children())
+                yield from (
+                    ExportFileItem(event_line_number(child), name, self._read_entry(child)) for child in self._reader.children()
+                )
             elif isinstance(entries := self._read_entry(event), list):
-                yield from (Item(line_number(event), name, entry) for entry in entries)
+                yield from (ExportFileItem(event_line_number(event), name, entry) for entry in entries)
             else:
-                raise LineError(line_number(event), f"{name} is not a list of entries")
+                raise InputLineError(event_line_number(event), f"{name} is not a list of entries")
         for line in self._unused_anchors.values():
-            raise LineError(line, f"a value {ANCHOR_MESSAGE}")
+            raise InputLineError(line, f"a value {UNQUOTED_YAML_ANCHOR_MESSAGE}")
         self._reader.end_document()
 
     def _read_entry(self, event: Event) -> Any:
@@ -81,17 +86,19 @@ class _ItemBuilder:
         return value
 
     def _read_value(self, event: Event, depth: int) -> Any:
-        if depth > MAX_DEPTH:
-            raise LineError(line_number(event), f"it is nested more than {MAX_DEPTH} levels deep, and a store has 4")
+        if depth > MAX_YAML_DEPTH:
+            raise InputLineError(
+                event_line_number(event), f"it is nested more than {MAX_YAML_DEPTH} levels deep, and a store has 4"
+            )
         if isinstance(event, AliasEvent):
             return self._resolve_alias(event)
         size_before = self._entry_size
-        self._add_size(VALUE_OVERHEAD, event)
+        self._count_toward_size_limit(SIZE_OVERHEAD_PER_YAML_VALUE, event)
         if isinstance(event, ScalarEvent):
-            self._add_size(len(event.value), event)
+            self._count_toward_size_limit(len(event.value), event)
             value = self._convert_scalar(event)
-        elif event.tag not in COLLECTION_TAGS:
-            raise LineError(line_number(event), UNSUPPORTED_TYPE)
+        elif event.tag not in ALLOWED_YAML_COLLECTION_TAGS:
+            raise InputLineError(event_line_number(event), UNSUPPORTED_YAML_TYPE_MESSAGE)
         elif isinstance(event, SequenceStartEvent):
             value = [self._read_value(child, depth + 1) for child in self._reader.children()]
         else:
@@ -104,24 +111,24 @@ class _ItemBuilder:
         self._anchors_size += size - self._anchors.get(event.anchor, (None, 0))[1]
         self._anchors[event.anchor] = (value, size)
         if isinstance(event, ScalarEvent):
-            self._unused_anchors.setdefault(event.anchor, line_number(event))
-        if self._anchors_size > MAX_ENTRY_SIZE:
-            limit = format_size(MAX_ENTRY_SIZE)
-            raise LineError(line_number(event), f"the values with an anchor (&) have more than {limit}: write them out")
+            self._unused_anchors.setdefault(event.anchor, event_line_number(event))
+        if self._anchors_size > MAX_YAML_ENTRY_CHARACTERS:
+            limit = format_byte_size(MAX_YAML_ENTRY_CHARACTERS)
+            raise InputLineError(event_line_number(event), f"the values with an anchor (&) have more than {limit}: write them out")
 
     def _resolve_alias(self, event: Event) -> Any:
         if event.anchor not in self._anchors:
-            raise LineError(line_number(event), UNKNOWN_ALIAS)
+            raise InputLineError(event_line_number(event), UNKNOWN_YAML_ALIAS_MESSAGE)
         value, size = self._anchors[event.anchor]
         self._unused_anchors.pop(event.anchor, None)
-        self._add_size(size, event)
+        self._count_toward_size_limit(size, event)
         return value
 
-    def _add_size(self, size: int, event: Event) -> None:
+    def _count_toward_size_limit(self, size: int, event: Event) -> None:
         self._entry_size += size
-        if self._entry_size > MAX_ENTRY_SIZE:
-            limit = format_size(MAX_ENTRY_SIZE)
-            raise LineError(line_number(event), f"with its aliases (*) expanded, this entry has more than {limit}")
+        if self._entry_size > MAX_YAML_ENTRY_CHARACTERS:
+            limit = format_byte_size(MAX_YAML_ENTRY_CHARACTERS)
+            raise InputLineError(event_line_number(event), f"with its aliases (*) expanded, this entry has more than {limit}")
 
     def _read_dict(self, depth: int) -> dict[str, Any]:
         own: dict[str, Any] = {}
@@ -129,35 +136,37 @@ class _ItemBuilder:
         for key in self._reader.children():
             name, event = self._read_key(key), self._reader.next()
             value = self._read_value(event, depth + 1)
-            if isinstance(value, str) and isinstance(event, ScalarEvent) and (problem := self._reader.find_misreading(event)):
-                raise LineError(line_number(event), f"{name} {problem}")
+            if isinstance(value, str) and isinstance(event, ScalarEvent) and (problem := self._reader.find_quoting_mistake(event)):
+                raise InputLineError(event_line_number(event), f"{name} {problem}")
             if name in own:
-                raise LineError(line_number(key), "a name appears twice")
+                raise InputLineError(event_line_number(key), "a name appears twice")
             if name != "<<" or not key.implicit[0]:
                 own[name] = value
                 continue
             for defaults in value if isinstance(value, list) else [value]:
                 if not isinstance(defaults, dict):
-                    raise LineError(line_number(key), "it is not YAML: << can merge only dictionaries")
+                    raise InputLineError(event_line_number(key), "it is not YAML: << can merge only dictionaries")
                 merged = defaults | merged
         return merged | own
 
     def _read_key(self, event: Event) -> str:
         if not isinstance(event, ScalarEvent):
-            raise LineError(line_number(event), "a YAML key must be plain text")
-        self._add_size(VALUE_OVERHEAD + len(event.value), event)
+            raise InputLineError(event_line_number(event), "a YAML key must be plain text")
+        self._count_toward_size_limit(SIZE_OVERHEAD_PER_YAML_VALUE + len(event.value), event)
         return str(event.value)
 
     def _convert_scalar(self, scalar: Event) -> Any:
         """Convert a value as YAML specifies. A number with leading zeros is decimal, as in `mapping load`."""
         tag = self._reader.resolve_tag(scalar)
-        if tag == Tag.STR:
+        if tag == YamlTag.STR:
             return scalar.value
-        if tag not in {Tag.INT, Tag.FLOAT, Tag.NULL, Tag.BOOL}:
-            raise LineError(line_number(scalar), UNSUPPORTED_TYPE)
+        if tag not in {YamlTag.INT, YamlTag.FLOAT, YamlTag.NULL, YamlTag.BOOL}:
+            raise InputLineError(event_line_number(scalar), UNSUPPORTED_YAML_TYPE_MESSAGE)
         try:
-            value = int(scalar.value) if tag == Tag.INT and scalar.value.isdecimal() else self._reader.construct(scalar, tag)
+            value = (
+                int(scalar.value) if tag == YamlTag.INT and scalar.value.isdecimal() else self._reader.construct_scalar(scalar, tag)
+            )
             msgspec.json.encode(value)
         except (ValueError, LookupError, OverflowError):  # `!!int x`, or a number with a hundred digits
-            raise LineError(line_number(scalar), UNSUPPORTED_TYPE) from None
+            raise InputLineError(event_line_number(scalar), UNSUPPORTED_YAML_TYPE_MESSAGE) from None
         return value

@@ -7,14 +7,14 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from ssod.cli.formats.export_format import FORMAT, Entry, Item
-from ssod.cli.formats.export_reader import mapping_key
+from ssod.cli.formats.export_format import EXPORT_FORMAT_ID, Entry, ExportFileItem
+from ssod.cli.formats.export_reader import mapping_id_hash
 
 # The limits of one request: the number of entries, and their size in bytes. A larger entry is sent alone.
-MAX_ENTRIES, MAX_BYTES = 500, 4 << 20
+MAX_IMPORT_BATCH_ENTRIES, MAX_IMPORT_BATCH_BYTES = 500, 4 << 20
 
 
-class EntrySource(Protocol):
+class ImportEntrySource(Protocol):
     """The entries of an exported store, such as ExportFile."""
 
     @property
@@ -23,7 +23,7 @@ class EntrySource(Protocol):
     @property
     def applications(self) -> Mapping[str, msgspec.Raw]: ...
 
-    def in_order(self) -> Iterator[Item]: ...
+    def iter_applications_first(self) -> Iterator[ExportFileItem]: ...
 
 
 class ImportBatch(NamedTuple):
@@ -34,17 +34,17 @@ class ImportBatch(NamedTuple):
     size: int
 
 
-def split_batches(entries: EntrySource, application_exists: Callable[[str], bool] | None) -> Iterator[ImportBatch]:
+def split_import_batches(entries: ImportEntrySource, application_exists: Callable[[str], bool] | None) -> Iterator[ImportBatch]:
     """Yield the requests that import these entries. For a dry run, `application_exists` must return whether ssod has the
     application with a given name. A dry run creates no applications, so each request then also contains the missing applications
     that its entries need.
     """
     disabled = set(entries.disabled)
-    for section, chunk in _chunks(entries):
-        body: dict[str, object] = {"format": FORMAT, section: chunk}
+    for section, chunk in _chunk_entries_by_section(entries):
+        body: dict[str, object] = {"format": EXPORT_FORMAT_ID, section: chunk}
         if section == "mappings":
-            body["disabled_by_user"] = [_mapping_reference(entry) for entry in chunk if mapping_key(entry) in disabled]
-            disabled.difference_update(map(mapping_key, chunk))
+            body["disabled_by_user"] = [_mapping_reference(entry) for entry in chunk if mapping_id_hash(entry) in disabled]
+            disabled.difference_update(map(mapping_id_hash, chunk))
         if application_exists and section not in {"applications", "roles"}:
             needed = sorted({str(entry.get("application")) for entry in chunk} & entries.applications.keys())
             body["applications"] = [entries.applications[name] for name in needed if not application_exists(name)]
@@ -52,23 +52,25 @@ def split_batches(entries: EntrySource, application_exists: Callable[[str], bool
     if disabled:
         # These entries name mappings that are not in the file. Send them anyway, so that ssod refuses them with its own message.
         rest = [
-            item.value for item in entries.in_order() if item.name == "disabled_by_user" and mapping_key(item.value) in disabled
+            item.value
+            for item in entries.iter_applications_first()
+            if item.name == "disabled_by_user" and mapping_id_hash(item.value) in disabled
         ]
-        yield ImportBatch({"format": FORMAT, "disabled_by_user": rest[:MAX_ENTRIES]}, "", 0)
+        yield ImportBatch({"format": EXPORT_FORMAT_ID, "disabled_by_user": rest[:MAX_IMPORT_BATCH_ENTRIES]}, "", 0)
 
 
 def _mapping_reference(mapping: Entry) -> Entry:
     return {"application": mapping.get("application"), "principal": mapping.get("principal")}
 
 
-def _chunks(entries: EntrySource) -> Iterator[tuple[str, list[Entry]]]:
+def _chunk_entries_by_section(entries: ImportEntrySource) -> Iterator[tuple[str, list[Entry]]]:
     chunk: list[Entry] = []
     section, size = "", 0
-    for item in entries.in_order():
+    for item in entries.iter_applications_first():
         if item.name == "disabled_by_user":
             continue
         entry_size = len(msgspec.json.encode(item.value))
-        if chunk and (item.name != section or len(chunk) == MAX_ENTRIES or size + entry_size > MAX_BYTES):
+        if chunk and (item.name != section or len(chunk) == MAX_IMPORT_BATCH_ENTRIES or size + entry_size > MAX_IMPORT_BATCH_BYTES):
             yield section, chunk
             chunk, size = [], 0
         chunk.append(item.value)

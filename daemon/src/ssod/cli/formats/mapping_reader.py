@@ -6,25 +6,25 @@ from collections.abc import Generator
 from enum import StrEnum
 from typing import BinaryIO
 
-from ssod.cli.formats.csv_reader import FieldLookup, MappingEntry, open_text, read_rows
+from ssod.cli.formats.csv_reader import FieldLookup, MappingEntry, open_decoded_text, read_csv_mappings
 
 
-class Format(StrEnum):
+class MappingFileFormat(StrEnum):
     YAML = "yaml"
     JSON = "json"
     CSV = "csv"
 
 
 def read_mappings(
-    stream: BinaryIO, file_format: Format, fields: FieldLookup = lambda: (), encoding: str | None = None
+    stream: BinaryIO, file_format: MappingFileFormat, fields: FieldLookup = lambda: (), encoding: str | None = None
 ) -> Generator[MappingEntry, None, None]:
-    """Yield the mappings. Raises LineError at the first invalid line; the mappings before it are valid. Close this generator before
-    you close `stream`.
+    """Yield the mappings. Raises InputLineError at the first invalid line; the mappings before it are valid. Close this generator
+    before you close `stream`.
     """
-    with open_text(stream, encoding) as text:
-        if file_format is Format.CSV:
-            yield from read_rows(text, fields)
+    with open_decoded_text(stream, encoding) as text:
+        if file_format is MappingFileFormat.CSV:
+            yield from read_csv_mappings(text, fields)
         else:
             from ssod.cli.formats.mapping_yaml import read_yaml_mappings
 
-            yield from read_yaml_mappings(text, is_json=file_format is Format.JSON)
+            yield from read_yaml_mappings(text, is_json=file_format is MappingFileFormat.JSON)

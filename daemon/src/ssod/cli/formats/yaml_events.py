@@ -15,15 +15,15 @@ from enum import StrEnum
 import yaml
 from yaml import Event
 
-from ssod.cli.formats.csv_reader import LineError
-from ssod.core.limits import format_size
+from ssod.cli.formats.csv_reader import InputLineError
+from ssod.core.limits import format_byte_size
 from ssod.core.text import find_corruption, has_curly_quotes, has_lost_backslash
 from ssod.core.validation_messages import unusual_character_hint
 
-BARE_TAG_MESSAGE = "begins with !, which marks a tag in YAML: put it in quotes"
-ANCHOR_MESSAGE = "begins with &, which marks an anchor in YAML: put it in quotes"
+UNQUOTED_YAML_TAG_MESSAGE = "begins with !, which marks a tag in YAML: put it in quotes"
+UNQUOTED_YAML_ANCHOR_MESSAGE = "begins with &, which marks an anchor in YAML: put it in quotes"
 # How many characters to read at most to complete a line.
-MAX_LINE_REST = 65536
+MAX_LINE_READAHEAD_CHARACTERS = 65536
 
 # Escapes in JSON. The pattern has three parts: a pair such as \ud83d\ude00, which is one character; an incomplete escape or pair at
 # the end of the text, if the rest has not been read yet; and any other escape.
@@ -32,14 +32,14 @@ _JSON_ESCAPE = re.compile(
     re.DOTALL | re.IGNORECASE,
 )
 # Characters that JSON allows in a text, but that YAML refuses or reads as a line break.
-_JSON_ONLY_CHARACTER = re.compile("[\x7f-\x9f\u2028\u2029\ufffe\uffff]")
+_YAML_UNSAFE_JSON_CHARACTER = re.compile("[\x7f-\x9f\u2028\u2029\ufffe\uffff]")
 # YAML reads these characters as line breaks. It replaces the first one, and drops spaces around the others.
 _UNICODE_LINE_BREAK = re.compile("\x85|[ \t][\u2028\u2029]|[\u2028\u2029][ \t]")
 # A comment that may be a part of the value, as in `password: abc #1`. Real comments have a space after the #, or are the mark
 # `#gitleaks:allow`, which a scanner for secrets reads.
-_SUSPICIOUS_COMMENT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
+_ACCIDENTAL_YAML_COMMENT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
 # What libyaml says about unquoted or badly quoted values, and the fix.
-_QUOTING_HINTS = {
+_QUOTING_HINT_BY_YAML_ERROR = {
     "found unknown escape character": r"; in double quotes, write \\ for a backslash",
     "found character that cannot start any token": "; put a value that begins with @, % or ` in quotes",
     "mapping values are not allowed in this context": "; put a value with a colon and a space in quotes",
@@ -49,7 +49,7 @@ _QUOTING_HINTS = {
 }
 
 
-class Tag(StrEnum):
+class YamlTag(StrEnum):
     STR = "tag:yaml.org,2002:str"
     INT = "tag:yaml.org,2002:int"
     FLOAT = "tag:yaml.org,2002:float"
@@ -58,34 +58,36 @@ class Tag(StrEnum):
 
 
 @contextmanager
-def open_yaml(text: io.TextIOWrapper, *, is_json: bool, max_entry_size: int | None = None) -> Iterator[EventReader]:
-    """A reader of `text`. Errors of the parser become LineError. `max_entry_size` is in characters."""
-    source = TextSource(JsonAsYaml(text) if is_json else text, max_entry_size)
+def open_yaml(text: io.TextIOWrapper, *, is_json: bool, max_entry_size: int | None = None) -> Iterator[YamlEventReader]:
+    """A reader of `text`. Errors of the parser become InputLineError. `max_entry_size` is in characters."""
+    source = YamlInputBuffer(JsonAsYaml(text) if is_json else text, max_entry_size)
     loader = yaml.CSafeLoader(source)
     try:
-        yield EventReader(loader, source, is_json=is_json)
+        yield YamlEventReader(loader, source, is_json=is_json)
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark
-        hint = _QUOTING_HINTS.get(error.problem, "") or (unusual_character_hint(source.text_before(mark.index)) if mark else "")
-        raise LineError(mark.line + 1 if mark else source.entry_line, f"it is not YAML ({error.problem}){hint}") from None
+        hint = _QUOTING_HINT_BY_YAML_ERROR.get(error.problem, "") or (
+            unusual_character_hint(source.text_before(mark.index)) if mark else ""
+        )
+        raise InputLineError(mark.line + 1 if mark else source.entry_line, f"it is not YAML ({error.problem}){hint}") from None
     except (yaml.YAMLError, UnicodeError):
-        raise LineError(source.entry_line, "it is not YAML in UTF-8, here or soon after: save the file as UTF-8") from None
+        raise InputLineError(source.entry_line, "it is not YAML in UTF-8, here or soon after: save the file as UTF-8") from None
     finally:
         loader.dispose()
 
 
-def line_number(event: Event) -> int:
+def event_line_number(event: Event) -> int:
     return int(event.start_mark.line) + 1
 
 
-def has_bare_tag(scalar: Event) -> bool:
+def has_bare_yaml_tag(scalar: Event) -> bool:
     return bool(scalar.tag == "!" and not scalar.style)
 
 
-class EventReader:
+class YamlEventReader:
     """The events of one document. The caller decides which structure and which types it accepts."""
 
-    def __init__(self, loader: yaml.CSafeLoader, source: TextSource, *, is_json: bool) -> None:
+    def __init__(self, loader: yaml.CSafeLoader, source: YamlInputBuffer, *, is_json: bool) -> None:
         self._loader = loader
         self.source = source
         self.is_json = is_json
@@ -102,7 +104,7 @@ class EventReader:
     def end_document(self) -> None:
         self.next()
         if not isinstance(event := self.next(), yaml.StreamEndEvent):
-            raise LineError(line_number(event), "there is more than one document")
+            raise InputLineError(event_line_number(event), "there is more than one document")
 
     def children(self) -> Iterator[Event]:
         """The first event of each item, or of each key, of the open collection. Read each completely before the next."""
@@ -113,15 +115,15 @@ class EventReader:
         is_explicit = scalar.tag not in {None, "!"}
         return str(scalar.tag if is_explicit else self._loader.resolve(yaml.ScalarNode, scalar.value, scalar.implicit))
 
-    def construct(self, scalar: Event, tag: str) -> object:
+    def construct_scalar(self, scalar: Event, tag: str) -> object:
         return self._loader.yaml_constructors[tag](self._loader, yaml.ScalarNode(tag, scalar.value))
 
-    def find_misreading(self, scalar: Event, *, is_line: bool = False) -> str | None:
+    def find_quoting_mistake(self, scalar: Event, *, is_line: bool = False) -> str | None:
         """Why the text that YAML has read probably differs from what the author meant. None if there is no sign of that."""
         is_unquoted = scalar.implicit[0]
-        if has_bare_tag(scalar):
-            return BARE_TAG_MESSAGE
-        if is_unquoted and self.source.matches_at(scalar.end_mark.index, _SUSPICIOUS_COMMENT):
+        if has_bare_yaml_tag(scalar):
+            return UNQUOTED_YAML_TAG_MESSAGE
+        if is_unquoted and self.source.matches_at(scalar.end_mark.index, _ACCIDENTAL_YAML_COMMENT):
             return "ends before a #, which begins a comment in YAML: put it in quotes"
         if is_unquoted and has_curly_quotes(scalar.value):
             return "is in curly quotes, which become a part of it: use plain quotes"
@@ -144,7 +146,7 @@ class JsonAsYaml:
             text, self._incomplete_escape = self._incomplete_escape + chunk, ""
             text = _JSON_ESCAPE.sub(self._convert_escape, text) if chunk else text
             if text or not chunk:
-                return _JSON_ONLY_CHARACTER.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
+                return _YAML_UNSAFE_JSON_CHARACTER.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
 
     def _convert_escape(self, match: re.Match[str]) -> str:
         if match[3]:
@@ -155,7 +157,7 @@ class JsonAsYaml:
         return match[0] if match[0][1] in '"\\/bfnrtu' else r"\?"  # JSON does not have this escape; YAML refuses `\?`
 
 
-class TextSource:
+class YamlInputBuffer:
     """The parser's input, in whole lines. It keeps the lines read last, to check text that the parser drops."""
 
     def __init__(self, text: io.TextIOWrapper | JsonAsYaml, max_entry_size: int | None) -> None:
@@ -168,16 +170,16 @@ class TextSource:
     def read(self, size: int, /) -> str:
         chunk = self._text.read(size)
         if isinstance(self._text, io.TextIOWrapper):
-            chunk += self._text.readline(MAX_LINE_REST)
+            chunk += self._text.readline(MAX_LINE_READAHEAD_CHARACTERS)
         if match := _UNICODE_LINE_BREAK.search(chunk):
             code = format(ord(match[0].strip(" \t")), "04X")
-            raise LineError(
+            raise InputLineError(
                 self._line + chunk.count("\n", 0, match.start()),
                 f"it has the character U+{code}, which YAML reads as a line break: remove it, or write \\u{code} in double quotes",
             )
         self._entry_size += len(chunk)
         if (limit := self._max_entry_size) and self._entry_size > limit:
-            raise LineError(self.entry_line, f"there is an entry of more than {format_size(limit)} here or soon after")
+            raise InputLineError(self.entry_line, f"there is an entry of more than {format_byte_size(limit)} here or soon after")
         self._line += chunk.count("\n")
         while self._chunks and self._chunks_start + len(self._chunks[0]) <= self._position:
             self._chunks_start += len(self._chunks.popleft())
@@ -186,7 +188,7 @@ class TextSource:
 
     def start_entry(self, event: Event) -> None:
         """The next read drops the text before this entry."""
-        self._position, self.entry_line = event.start_mark.index, line_number(event)
+        self._position, self.entry_line = event.start_mark.index, event_line_number(event)
 
     def end_entry(self) -> None:
         self._entry_size = 0

@@ -7,21 +7,21 @@ from pathlib import Path
 
 import msgspec
 
-from ssod.cli.common.client import Client, Response, api_path
-from ssod.cli.common.errors import CliError, Refused, UsageError
-from ssod.cli.common.files import publish, read_back, staged_file
-from ssod.cli.common.session import Session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.client import Response, SsodClient, api_path
+from ssod.cli.common.errors import CliError, CommandRefused, UsageError
+from ssod.cli.common.files import move_into_place, read_back_from_disk, staged_file
+from ssod.cli.common.session import CliSession
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.secret.backup_keys import BackupProtection
 from ssod.core.text import decode_file
-from ssod.schemas.decoding import decode_partial
+from ssod.schemas.decoding import decode_answer_with_defaults
 from ssod.schemas.master import Master
 from ssod.schemas.secret import About, Backup, BackupVerified
 
-CHECK_COMMAND = "ssoctl secret show"
+SHOW_KEYRING_COMMAND = "ssoctl secret show"
 
 
-def create_backup(session: Session, output: Path, protection: BackupProtection) -> Response[BackupVerified]:
+def create_backup(session: CliSession, output: Path, protection: BackupProtection) -> Response[BackupVerified]:
     """Write `output` and `output`.about.json (both 0600), verify the backup, and record it.
 
     ssod decrypts the new file while the file still has a temporary name. If this fails, an older file `output` is unchanged.
@@ -29,30 +29,30 @@ def create_backup(session: Session, output: Path, protection: BackupProtection) 
     """
     client = session.client
     place = f"{_require_active_master(client)}:{output}"
-    response = client.query(api_path("secret", "backup"), protection.create_fields, Backup)
+    response = client.post_read_only(api_path("secret", "backup"), protection.create_fields, Backup)
     # Store `about` exactly as ssod sent it, because a newer ssod may have added members.
     about = msgspec.json.format(bytes(msgspec.json.decode(response.raw, type=dict[str, msgspec.Raw])["about"]), indent=2) + b"\n"
     about_file = output.with_name(output.name + ".about.json")
     with staged_file(output, response.document.backup) as new, staged_file(about_file, about) as new_about:
-        _verify(client, read_back(new), protection, place, record=None)
-        publish_step = Step(f"{output} was replaced by the new backup, which ssod had opened", CHECK_COMMAND)
+        _verify_backup(client, read_back_from_disk(new), protection, place, record=None)
+        publish_step = ChangeStep(f"{output} was replaced by the new backup, which ssod had opened", SHOW_KEYRING_COMMAND)
         with session.steps.track(publish_step):
-            publish(new, output)
-            publish(new_about, about_file)
-    record_step = Step(f"{place} was recorded as the verified backup", CHECK_COMMAND)
+            move_into_place(new, output)
+            move_into_place(new_about, about_file)
+    record_step = ChangeStep(f"{place} was recorded as the verified backup", SHOW_KEYRING_COMMAND)
     try:
-        return _verify(client, _read_published(output), protection, place, record=record_step)
+        return _verify_backup(client, _read_back_backup(output), protection, place, record=record_step)
     except CliError as error:
         error.message = f"{output} is the new backup, which ssod could open; recording it failed: {error.message}"
         error.next_step = error.next_step or "run this again"
         raise
 
 
-def _require_active_master(client: Client) -> str:
+def _require_active_master(client: SsodClient) -> str:
     """The name of this server. Raises Refused if it is not the active master, because only the active master records backups."""
     master = client.get(api_path("master"), Master).document
     if master.mastership != "active":
-        raise Refused(
+        raise CommandRefused(
             f"{master.this_server} is not the active master, so no backup made here can be recorded; nothing was done",
             conditions=[master.sentence],
             next_step=f"run this on {master.master}" if master.master else "activate a master first",
@@ -65,7 +65,7 @@ def describe_backup(file: Path) -> list[str]:
     try:
         # People edit the reminder in this file, so accept every encoding that their editors write.
         text = decode_file(file.with_name(file.name + ".about.json").read_bytes())
-        about = decode_partial(text, About, format="", key_ids=[], made_by="", protection="", reminder=None, sha256="")
+        about = decode_answer_with_defaults(text, About, format="", key_ids=[], made_by="", protection="", reminder=None, sha256="")
     except (OSError, ValueError):
         return []
     lines = [
@@ -75,8 +75,8 @@ def describe_backup(file: Path) -> list[str]:
     return [*lines, f"  reminder: {about.reminder}"] if about.reminder else lines
 
 
-def _verify(
-    client: Client, data: bytes, protection: BackupProtection, place: str, *, record: Step | None
+def _verify_backup(
+    client: SsodClient, data: bytes, protection: BackupProtection, place: str, *, record: ChangeStep | None
 ) -> Response[BackupVerified]:
     body: dict[str, object] = {
         "backup": base64.b64encode(data).decode(),
@@ -86,12 +86,12 @@ def _verify(
     }
     path = api_path("secret", "backup", "verify")
     if record is None:
-        return client.query(path, body, BackupVerified)
-    return client.change("POST", path, body, BackupVerified, record)
+        return client.post_read_only(path, body, BackupVerified)
+    return client.send_change("POST", path, body, BackupVerified, record)
 
 
-def _read_published(output: Path) -> bytes:
+def _read_back_backup(output: Path) -> bytes:
     try:
-        return read_back(output)
+        return read_back_from_disk(output)
     except OSError as error:
         raise UsageError(f"cannot read {output} back: {error.strerror}", next_step="check the disk") from None

@@ -10,7 +10,7 @@ from typing import Annotated, TypeGuard, TypeVar
 import typer
 
 from ssod.cli.common.errors import ProblemError, UsageError
-from ssod.cli.common.files import parse_line, read_input, warn_if_readable
+from ssod.cli.common.files import decode_single_line, read_file_or_stdin, warn_if_others_can_read
 from ssod.cli.common.options import path_option
 from ssod.cli.common.output import warn
 from ssod.cli.common.prompts import is_interactive, prompt_new_passphrase, prompt_passphrase
@@ -39,7 +39,7 @@ Reminder = Annotated[
     str | None, typer.Option("--reminder", help="A text that reminds you of the passphrase. It is stored unencrypted!")
 ]
 
-AGE_HEADERS = (b"age-encryption.org/", b"-----BEGIN AGE ENCRYPTED FILE-----")
+AGE_FILE_HEADERS = (b"age-encryption.org/", b"-----BEGIN AGE ENCRYPTED FILE-----")
 
 T = TypeVar("T")
 # The member of a request that opens a backup.
@@ -54,7 +54,7 @@ class BackupProtection:
     verify_fields: Mapping[str, str] = field(repr=False)
 
 
-def read_protection(passphrase_file: Path | None, recipients: Sequence[str], reminder: str | None) -> BackupProtection:
+def read_backup_protection(passphrase_file: Path | None, recipients: Sequence[str], reminder: str | None) -> BackupProtection:
     """Ask for a passphrase if no option gives one and a person is at the terminal."""
     if passphrase_file is not None and recipients:
         raise UsageError("a backup is for recipients or has a passphrase, not both", next_step="make two backups")
@@ -67,27 +67,31 @@ def read_protection(passphrase_file: Path | None, recipients: Sequence[str], rem
                 next_step="give its public key, which begins with age1 (`age-keygen -y FILE` prints it)",
             )
         return BackupProtection({"recipients": list(recipients), **extra}, {})
-    passphrase = _read_passphrases(passphrase_file)[0] if _is_given(passphrase_file) else prompt_new_passphrase()
+    passphrase = _read_passphrases(passphrase_file)[0] if _has_file_or_can_prompt(passphrase_file) else prompt_new_passphrase()
     return BackupProtection({"passphrase": passphrase, **extra}, {"passphrase": passphrase})
 
 
 def read_backup_keys(
     passphrase_file: Path | None, identity_file: Path | None, share_files: Sequence[Path] | None
 ) -> list[BackupKey]:
-    """The keys that `try_keys` tries on a backup. There are several if earlier versions of ssoctl would have read another
+    """The keys that `try_backup_keys` tries on a backup. There are several if earlier versions of ssoctl would have read another
     passphrase from the same file.
     """
     if [passphrase_file is not None, identity_file is not None, bool(share_files)].count(True) > 1:
         raise UsageError("a backup is opened with a passphrase, an identity or shares", next_step="give one of the three")
     if identity_file is not None:
-        return [{"identity": _read_identity(identity_file)}]
+        return [{"identity": _read_age_identity(identity_file)}]
     if share_files:
-        return [{"shares": [_read_share(file) for file in share_files]}]
-    passphrases = _read_passphrases(passphrase_file, include_legacy=True) if _is_given(passphrase_file) else [prompt_passphrase()]
+        return [{"shares": [_read_share_file(file) for file in share_files]}]
+    passphrases = (
+        _read_passphrases(passphrase_file, include_legacy=True)
+        if _has_file_or_can_prompt(passphrase_file)
+        else [prompt_passphrase()]
+    )
     return [{"passphrase": passphrase} for passphrase in passphrases]
 
 
-def try_keys(keys: Sequence[BackupKey], attempt: Callable[[BackupKey], T]) -> T:
+def try_backup_keys(keys: Sequence[BackupKey], attempt: Callable[[BackupKey], T]) -> T:
     """Return the result with the first key that opens the backup. If none does, raise the error for the first key."""
     refusals = []
     for key in keys:
@@ -102,11 +106,11 @@ def try_keys(keys: Sequence[BackupKey], attempt: Callable[[BackupKey], T]) -> T:
 
 def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
     """The passphrase in a file. With `include_legacy`, also the text that earlier versions would have read from it."""
-    warn_if_readable(file)
-    content = read_input(file, "the passphrase file")
+    warn_if_others_can_read(file)
+    content = read_file_or_stdin(file, "the passphrase file")
     legacy = legacy_passphrases(content) if include_legacy else []
     try:
-        passphrase = parse_line(content, f"the passphrase file {file}")
+        passphrase = decode_single_line(content, f"the passphrase file {file}")
         if passphrase != passphrase.strip():
             warn(f"the passphrase in {file} has a space before or after it, which is part of the passphrase")
         if not include_legacy and (hint := unusual_character_hint(passphrase)):
@@ -118,7 +122,7 @@ def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
         return legacy
 
 
-def _is_given(file: Path | None) -> TypeGuard[Path]:
+def _has_file_or_can_prompt(file: Path | None) -> TypeGuard[Path]:
     """Return whether a file is given. If not, the person at the terminal must be asked."""
     if file is not None:
         return True
@@ -130,10 +134,10 @@ def _is_given(file: Path | None) -> TypeGuard[Path]:
     )
 
 
-def _read_identity(file: Path) -> str:
+def _read_age_identity(file: Path) -> str:
     """The only identity in an age identity file."""
-    warn_if_readable(file)
-    identities = find_identities(read_input(file, "the identity file"))
+    warn_if_others_can_read(file)
+    identities = find_identities(read_file_or_stdin(file, "the identity file"))
     if len(identities) != 1:
         raise UsageError(
             f"the identity file {file} must hold exactly one identity, and holds {len(identities)}",
@@ -142,11 +146,11 @@ def _read_identity(file: Path) -> str:
     return identities[0]
 
 
-def _read_share(file: Path) -> str:
+def _read_share_file(file: Path) -> str:
     """The text of a share. ssod checks its content."""
-    warn_if_readable(file)
-    content = read_input(file, "the share")
-    if content.lstrip().startswith(AGE_HEADERS):
+    warn_if_others_can_read(file)
+    content = read_file_or_stdin(file, "the share")
+    if content.lstrip().startswith(AGE_FILE_HEADERS):
         raise UsageError(f"the share {file} is still encrypted for its holder", next_step="its holder opens it: age -d -i KEY FILE")
     try:
         return decode_file(content)

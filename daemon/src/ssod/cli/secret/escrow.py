@@ -15,13 +15,13 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import check_new_path, fsync_path, read_back, temporary_path, write_file
+from ssod.cli.common.files import fsync_path, read_back_from_disk, require_unused_path, temporary_path, write_private_file
 from ssod.core.crypto import shares
 from ssod.errors import InvalidValue, SharesRefused
 
-FORMAT = "holdfast escrow 1"
-MANIFEST_FILE = "escrow.json"
-HOLDER_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
+ESCROW_FORMAT_ID = "holdfast escrow 1"
+ESCROW_MANIFEST_FILE = "escrow.json"
+SHARE_HOLDER_NAME_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 
 
 class EscrowManifest(msgspec.Struct, frozen=True):
@@ -50,28 +50,28 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
     """
     import pyrage
 
-    check_new_path(directory, "name a new directory: shares are never replaced")
-    recipients = {name: _parse_recipient(name, text) for name, text in holders}
+    require_unused_path(directory, "name a new directory: shares are never replaced")
+    recipients = {name: _parse_age_recipient(name, text) for name, text in holders}
     if len(recipients) != len(holders):
         raise UsageError("a holder is named twice", next_step="name each once")
     identity, test_identity = pyrage.x25519.Identity.generate(), pyrage.x25519.Identity.generate()
     secret = str(identity).encode()
     try:
-        texts = shares.split(secret, threshold, list(recipients))
+        texts = shares.split_into_shares(secret, threshold, list(recipients))
     except InvalidValue as refusal:
         raise UsageError(refusal.detail, next_step=refusal.next_step or "") from None
     recipient = str(identity.to_public())
     made_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
-    manifest = EscrowManifest(FORMAT, recipient, shares.fingerprint(secret), threshold, dict(holders), made_at)
+    manifest = EscrowManifest(ESCROW_FORMAT_ID, recipient, shares.secret_fingerprint(secret), threshold, dict(holders), made_at)
     raw = msgspec.json.format(msgspec.json.encode(manifest), indent=2) + b"\n"
 
     draft = temporary_path(directory)
     try:
         draft.mkdir(0o700)
         for (name, key), text in zip(recipients.items(), texts, strict=True):
-            write_file(draft / f"{name}.age", pyrage.encrypt(text, [key, test_identity.to_public()]))
+            write_private_file(draft / f"{name}.age", pyrage.encrypt(text, [key, test_identity.to_public()]))
         _verify_shares([draft / f"{name}.age" for name in recipients], threshold, test_identity, secret)
-        write_file(draft / MANIFEST_FILE, raw)
+        write_private_file(draft / ESCROW_MANIFEST_FILE, raw)
         fsync_path(draft)
         os.rename(draft, directory)
         fsync_path(directory.parent)
@@ -84,10 +84,10 @@ def create_escrow(directory: Path, threshold: int, holders: Sequence[tuple[str, 
     return CreatedEscrow(recipient, raw)
 
 
-def _parse_recipient(name: str, text: str) -> object:
+def _parse_age_recipient(name: str, text: str) -> object:
     import pyrage
 
-    if not HOLDER_NAME.fullmatch(name):
+    if not SHARE_HOLDER_NAME_PATTERN.fullmatch(name):
         raise UsageError(f"{name!r} cannot be the name of a file", next_step="use letters, digits, dot, dash and underscore")
     try:
         return pyrage.x25519.Recipient.from_str(text)
@@ -102,9 +102,9 @@ def _verify_shares(files: Sequence[Path], threshold: int, test_identity: object,
     import pyrage
 
     try:
-        texts = [pyrage.decrypt(read_back(file), [test_identity]) for file in files]
+        texts = [pyrage.decrypt(read_back_from_disk(file), [test_identity]) for file in files]
         groups = [[texts[(start + step) % len(texts)] for step in range(threshold)] for start in range(len(texts))]
-        if all(shares.join(run) == secret for run in groups):
+        if all(shares.combine_shares(run) == secret for run in groups):
             return
     except (pyrage.DecryptError, SharesRefused):
         pass  # the error is reported below

@@ -15,18 +15,18 @@ import msgspec
 import typer
 
 from ssod.cli.common.errors import CliError, ProblemError, UsageError
-from ssod.cli.common.files import check_output_path, fsync_path, publish, read_input, temporary_path
+from ssod.cli.common.files import check_output_path, fsync_path, move_into_place, read_file_or_stdin, temporary_path
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import AsJson, path_argument, path_option
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import build_table
-from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_keys
-from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
+from ssod.cli.secret.backup_keys import BackupKey, IdentityFile, PassphraseFile, ShareFiles, read_backup_keys, try_backup_keys
+from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
 from ssod.schemas.recovery import RecoveryResponse, TakeOverReport, VerificationReport
 
-SQLITE_PREFIX = "sqlite:///"
+SQLITE_URL_PREFIX = "sqlite:///"
 
 BackupFile = Annotated[Path, path_argument("The backup of the master secret.", metavar="BACKUP")]
 ConfigFile = Annotated[Path, path_option("--config", "The configuration file with the URL of the database.")]
@@ -52,10 +52,10 @@ def prove(  # noqa: PLR0913  the parameters are the flags
 ) -> None:
     """Prove that a backup opens a restored copy of the SSO database. Prints counts, and never a value. Needs no ssod."""
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
-    response = try_keys(keys, lambda key: _run_worker("prove", backup, database, key, sample=sample))
+    response = try_backup_keys(keys, lambda key: _run_recovery_worker("prove", backup, database, key, sample=sample))
     proof = cast("VerificationReport", response.proof)
     if as_json:
-        print_document(msgspec.json.encode(proof))
+        print_indented_json(msgspec.json.encode(proof))
         return
     echo(f"{backup} opens the database of environment {proof.environment_id}: current key id {proof.current_key_id}")
     echo(f"  it decrypts {proof.opened} of {proof.values} values; schema {proof.schema_revision}")
@@ -80,13 +80,13 @@ def recover(  # noqa: PLR0913  the parameters are the flags
     """Prepare a restored copy of the SSO database for new servers: remove the master and the old servers, and set an epoch above
     all earlier ones. Needs no ssod.
     """
-    renamed = {} if principals is None else _read_renames(principals)
+    renamed = {} if principals is None else _read_principal_renames(principals)
     keys = read_backup_keys(passphrase_file, identity_file, share_files)
-    with get_session(context).steps.track(Step("the copy was changed", "ssoctl secret prove")):
-        response = try_keys(keys, lambda key: _run_worker("take over", backup, database, key, renamed=renamed))
+    with get_session(context).steps.track(ChangeStep("the copy was changed", "ssoctl secret prove")):
+        response = try_backup_keys(keys, lambda key: _run_recovery_worker("take over", backup, database, key, renamed=renamed))
     result = cast("TakeOverReport", response.taken)
     if as_json:
-        print_document(msgspec.json.encode(result))
+        print_indented_json(msgspec.json.encode(result))
         return
     echo(f"the copy is ready for other servers: epoch {result.epoch}, no master, no server")
     echo(f"  removed: {', '.join(result.removed_servers) or 'no server'}; renamed mappings: {result.moved_mappings}")
@@ -95,19 +95,19 @@ def recover(  # noqa: PLR0913  the parameters are the flags
 def dump(
     *,
     output: Annotated[Path, path_option("--output", "The file for the copy (mode 0600).")],
-    config: ConfigFile = DEFAULT_CONFIGURATION,
+    config: ConfigFile = DEFAULT_CONFIG_PATH,
 ) -> None:
     """Copy an SQLite database in a consistent state, while it is being used. For PostgreSQL, use its own pg_dump."""
     url = load_config(config).database.url
-    if not url.startswith(SQLITE_PREFIX):
+    if not url.startswith(SQLITE_URL_PREFIX):
         raise UsageError("the SSO database is in PostgreSQL", next_step="run pg_dump --format=custom on its host")
     check_output_path(output)
     new = temporary_path(output)
     try:
         new.touch(mode=0o600, exist_ok=False)
-        copy_sqlite(Path(url.removeprefix(SQLITE_PREFIX)), new)
+        copy_sqlite(Path(url.removeprefix(SQLITE_URL_PREFIX)), new)
         fsync_path(new)
-        publish(new, output)
+        move_into_place(new, output)
     except OSError as error:
         raise UsageError(f"cannot write {output}: {error.strerror}", next_step="check the disk") from None
     finally:
@@ -134,7 +134,7 @@ def copy_sqlite(database: Path, new: Path) -> None:
         ) from None
 
 
-def check_copy_url(url: str) -> str:
+def check_restored_database_url(url: str) -> str:
     """Check the URL of a restored copy. It must contain no password, because every user can read a command's arguments."""
     try:
         password, scheme = urlsplit(url).password, urlsplit(url).scheme
@@ -148,14 +148,14 @@ def check_copy_url(url: str) -> str:
     if scheme not in ("sqlite", "postgresql+psycopg"):
         raise UsageError(
             "--database is not a database URL",
-            next_step=f"write {SQLITE_PREFIX}/FILE or postgresql+psycopg://USER@/NAME?host=...",
+            next_step=f"write {SQLITE_URL_PREFIX}/FILE or postgresql+psycopg://USER@/NAME?host=...",
         )
-    if scheme == "sqlite" and not Path(url.removeprefix(SQLITE_PREFIX)).is_file():
-        raise UsageError(f"there is no file {url.removeprefix(SQLITE_PREFIX)}", next_step="restore the copy first")
+    if scheme == "sqlite" and not Path(url.removeprefix(SQLITE_URL_PREFIX)).is_file():
+        raise UsageError(f"there is no file {url.removeprefix(SQLITE_URL_PREFIX)}", next_step="restore the copy first")
     return url
 
 
-def _read_renames(file: Path) -> dict[str, str]:
+def _read_principal_renames(file: Path) -> dict[str, str]:
     document = read_json_object(file, "the new names")
     renamed = {before: after for before, after in document.items() if isinstance(after, str)}
     if len(renamed) != len(document):
@@ -163,14 +163,14 @@ def _read_renames(file: Path) -> dict[str, str]:
     return renamed
 
 
-def _run_worker(
+def _run_recovery_worker(
     action: str, backup: Path, database: str, key: BackupKey, *, sample: int = 0, renamed: dict[str, str] | None = None
 ) -> RecoveryResponse:
     """A separate process opens the backup, so that the keyring is gone when it ends."""
-    content = base64.b64encode(read_input(backup, "the backup")).decode()
+    content = base64.b64encode(read_file_or_stdin(backup, "the backup")).decode()
     request = {
         "act": action,
-        "url": check_copy_url(database),
+        "url": check_restored_database_url(database),
         "backup": content,
         "opener": key,
         "sample": sample,

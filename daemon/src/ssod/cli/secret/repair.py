@@ -7,9 +7,9 @@ import typer
 from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.options import AsJson, DryRun
-from ssod.cli.common.output import echo, print_document
+from ssod.cli.common.output import echo, print_indented_json
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.schemas.rollback import Repaired
 
 
@@ -18,13 +18,13 @@ def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = Fa
     the master. If the database has lost a change of master too, this server becomes the master.
     """
     client, path, body = get_session(context).client, api_path("master", "repair"), {"dry_run": dry_run}
-    step = Step("the SSO database was repaired", "ssoctl status")
-    response = client.query(path, body, Repaired) if dry_run else client.change("POST", path, body, Repaired, step)
+    step = ChangeStep("the SSO database was repaired", "ssoctl status")
+    response = client.post_read_only(path, body, Repaired) if dry_run else client.send_change("POST", path, body, Repaired, step)
     result = response.document
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
-        _print_result(result, dry_run=dry_run)
+        _print_repair_result(result, dry_run=dry_run)
     if result.lost or result.missing_key_ids:
         raise CliError(
             "the repair is not complete",
@@ -36,7 +36,7 @@ def repair(context: typer.Context, dry_run: DryRun = False, as_json: AsJson = Fa
         )
 
 
-def _print_result(result: Repaired, *, dry_run: bool) -> None:
+def _print_repair_result(result: Repaired, *, dry_run: bool) -> None:
     for each in result.repaired:
         echo(f"{'would write' if dry_run else 'wrote'} back {each}")
     if not result.changed and not result.lost:

@@ -11,24 +11,24 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.errors import Refused
+from ssod.cli.common.errors import CommandRefused
 from ssod.cli.common.files import check_output_path
 from ssod.cli.common.options import AsJson, DryRun, Yes
-from ssod.cli.common.output import echo, print_document, print_json_or_table, warn
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, warn
 from ssod.cli.common.progress import progress_bar
 from ssod.cli.common.prompts import confirm
-from ssod.cli.common.session import Session, get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.session import CliSession, get_session
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import rotation_table
 from ssod.cli.secret import backup_file
-from ssod.cli.secret.backup_keys import BackupProtection, OutputFile, PassphraseFile, Recipients, Reminder, read_protection
+from ssod.cli.secret.backup_keys import BackupProtection, OutputFile, PassphraseFile, Recipients, Reminder, read_backup_protection
 from ssod.schemas.secret import Prepared, Pruned, RenewedValues, Rotation, Switched, ValuePlace
 
-CHECK_COMMAND = "ssoctl secret rotation"
-BATCH_SIZE = 250
+SHOW_ROTATION_COMMAND = "ssoctl secret rotation"
+RE_ENCRYPT_BATCH_SIZE = 250
 # Re-encrypt all values in at most this many passes. A pass skips a value that somebody is writing at that moment. If this value is
 # still encrypted with an old secret afterwards, the next pass re-encrypts it.
-MAX_PASSES = 10
+MAX_RE_ENCRYPT_PASSES = 10
 
 Rate = Annotated[
     int,
@@ -72,54 +72,54 @@ def rotate(  # noqa: PLR0913  the parameters are the flags
     rotation = session.client.get(api_path("secret", "rotation"), Rotation).document
     if rotation.next is None and rotation.left:
         echo(f"the rotation to {rotation.current_key_id} is not finished, and continues now. To rotate again, run this once more")
-        protection = read_protection(passphrase_file, recipients or [], reminder)
+        protection = read_backup_protection(passphrase_file, recipients or [], reminder)
     else:
         confirm("rotate the master secret of this environment", yes=yes)
-        protection = read_protection(passphrase_file, recipients or [], reminder)
-        _switch(session, output, protection, without or [])
+        protection = read_backup_protection(passphrase_file, recipients or [], reminder)
+        _switch_to_new_secret(session, output, protection, without or [])
     _re_encrypt_all(session, rate)
     verified = backup_file.create_backup(session, output.absolute(), protection).document
     echo(f"{output} is a verified backup with {verified.current_key_id} as the current secret: take a copy to another place")
     echo("the retired secret stays in the keyring, for older copies of the database; see `ssoctl secret prune`")
 
 
-def _switch(session: Session, output: OutputFile, protection: BackupProtection, without: list[str]) -> None:
+def _switch_to_new_secret(session: CliSession, output: OutputFile, protection: BackupProtection, without: list[str]) -> None:
     client = session.client
     path = ("secret", "rotation")
-    prepare = Step("the next master secret was generated", CHECK_COMMAND)
-    prepared = client.change("POST", api_path(*path, "prepare"), {}, Prepared, prepare).document
+    prepare = ChangeStep("the next master secret was generated", SHOW_ROTATION_COMMAND)
+    prepared = client.send_change("POST", api_path(*path, "prepare"), {}, Prepared, prepare).document
     echo(f"1/5 the next secret is {prepared.next_key_id}" + ("" if prepared.changed else ", generated before"))
     verified = backup_file.create_backup(session, output.absolute(), protection).document
     echo(f"2/5 {output} is a verified backup, with {', '.join(verified.key_ids)}")
-    switch = Step(f"{prepared.next_key_id} became the current secret", CHECK_COMMAND)
-    switched = client.change("POST", api_path(*path, "switch"), {"without": without}, Switched, switch).document
+    switch = ChangeStep(f"{prepared.next_key_id} became the current secret", SHOW_ROTATION_COMMAND)
+    switched = client.send_change("POST", api_path(*path, "switch"), {"without": without}, Switched, switch).document
     echo(f"3/5 {len(switched.servers)} servers hold it" + (f", and not: {', '.join(without)}" if without else ""))
     echo(f"4/5 it is the current secret: {switched.current_key_id}")
 
 
-def _re_encrypt_all(session: Session, rate: int) -> None:
+def _re_encrypt_all(session: CliSession, rate: int) -> None:
     path = api_path("secret", "rotation")
     remaining = session.client.get(path, Rotation).document.left
     started, count = time.monotonic(), 0
     earlier_steps = list(session.steps.done)
     damaged: list[ValuePlace] = []
     with progress_bar(remaining, "values") as advance:
-        for _ in range(MAX_PASSES):
+        for _ in range(MAX_RE_ENCRYPT_PASSES):
             damaged = []
             for batch in _re_encrypt_batches(session):
                 count += batch.renewed
                 damaged += batch.damaged
                 # After an interruption, report one line for all batches together.
-                session.steps.done[:] = [*earlier_steps, Step(f"{count} values were re-encrypted", CHECK_COMMAND)]
+                session.steps.done[:] = [*earlier_steps, ChangeStep(f"{count} values were re-encrypted", SHOW_ROTATION_COMMAND)]
                 advance(count, count)
-                _throttle(started, count, rate)
+                _sleep_to_limit_rate(started, count, rate)
             remaining = session.client.get(path, Rotation).document.left
             if remaining <= len(damaged):
                 break
     for place in damaged:
         warn(f"{place.kind} {place.application}/{place.owner}, field {place.field} cannot be decrypted, and was not changed")
     if remaining:
-        raise Refused(
+        raise CommandRefused(
             f"{remaining} values are still encrypted with a retired secret, which stays in the keyring",
             conditions=[f"{len(damaged)} of them are damaged and cannot be decrypted"] if damaged else [],
             next_step="write the damaged values again, then repeat this command" if damaged else "run this again",
@@ -127,19 +127,19 @@ def _re_encrypt_all(session: Session, rate: int) -> None:
     echo(f"5/5 {count} values were re-encrypted in {time.monotonic() - started:.1f} s; none is under a retired secret")
 
 
-def _re_encrypt_batches(session: Session) -> Iterator[RenewedValues]:
+def _re_encrypt_batches(session: CliSession) -> Iterator[RenewedValues]:
     after = None
-    step = Step("a batch of values was re-encrypted", CHECK_COMMAND)
+    step = ChangeStep("a batch of values was re-encrypted", SHOW_ROTATION_COMMAND)
     while True:
-        body = {"after": after, "limit": BATCH_SIZE}
-        batch = session.client.change("POST", api_path("secret", "rotation", "renew"), body, RenewedValues, step).document
+        body = {"after": after, "limit": RE_ENCRYPT_BATCH_SIZE}
+        batch = session.client.send_change("POST", api_path("secret", "rotation", "renew"), body, RenewedValues, step).document
         yield batch
         if batch.last is None:
             return
         after = batch.last
 
 
-def _throttle(started: float, count: int, rate: int) -> None:
+def _sleep_to_limit_rate(started: float, count: int, rate: int) -> None:
     if rate:
         time.sleep(max(0.0, started + count / rate - time.monotonic()))  # the caller asked for this rate, to spare the database
 
@@ -161,13 +161,13 @@ def prune(
     client = get_session(context).client
     body = {"days": days, "count": keep}
     path = api_path("secret", "prune")
-    preview = client.query(path, {**body, "dry_run": True}, Pruned)
+    preview = client.post_read_only(path, {**body, "dry_run": True}, Pruned)
     if preview.document.pruned and not dry_run:
         confirm(f"forget {len(preview.document.pruned)} retired secrets: {', '.join(preview.document.pruned)}", yes=yes)
-    step = Step("retired secrets were forgotten", "ssoctl secret show")
-    response = client.change("POST", path, body, Pruned, step) if preview.document.pruned and not dry_run else preview
+    step = ChangeStep("retired secrets were forgotten", "ssoctl secret show")
+    response = client.send_change("POST", path, body, Pruned, step) if preview.document.pruned and not dry_run else preview
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     for key_id in response.document.pruned:
         echo(f"{key_id} {'would be' if dry_run else 'is'} forgotten")

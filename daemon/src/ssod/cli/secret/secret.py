@@ -9,13 +9,13 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.client import Response, api_path
-from ssod.cli.common.files import check_output_path, read_input
+from ssod.cli.common.files import check_output_path, read_file_or_stdin
 from ssod.cli.common.options import AsJson, DryRun, Yes, path_argument
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
-from ssod.cli.common.tables import keys_table, secret_table
+from ssod.cli.common.steps import ChangeStep
+from ssod.cli.common.tables import key_ids_table, secret_table
 from ssod.cli.secret import backup_file, recovery, rotation
 from ssod.cli.secret.backup_keys import (
     BackupKey,
@@ -26,8 +26,8 @@ from ssod.cli.secret.backup_keys import (
     Reminder,
     ShareFiles,
     read_backup_keys,
-    read_protection,
-    try_keys,
+    read_backup_protection,
+    try_backup_keys,
 )
 from ssod.schemas.secret import Restored, Secret
 
@@ -37,7 +37,7 @@ app.command("rotation")(rotation.show_rotation)
 app.command("prune")(rotation.prune)
 app.command("prove")(recovery.prove)
 
-CHECK_COMMAND = "ssoctl secret show"
+SHOW_KEYRING_COMMAND = "ssoctl secret show"
 
 
 @app.command("show")
@@ -45,20 +45,20 @@ def show_secret(context: typer.Context, as_json: AsJson = False) -> None:
     """Show the key ids, and the last verified backup."""
     response = get_session(context).client.get(api_path("secret"), Secret)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     print_table(secret_table(response.document))
     echo("")
-    print_table(keys_table(response.document.keys, response.document.held_key_ids))
+    print_table(key_ids_table(response.document.keys, response.document.held_key_ids))
 
 
 @app.command()
 def generate(context: typer.Context, as_json: AsJson = False) -> None:
     """Generate the first master secret of the environment, on the active master."""
-    step = Step("the master secret was generated", CHECK_COMMAND)
-    response = get_session(context).client.change("POST", api_path("secret", "generate"), {}, Secret, step)
+    step = ChangeStep("the master secret was generated", SHOW_KEYRING_COMMAND)
+    response = get_session(context).client.send_change("POST", api_path("secret", "generate"), {}, Secret, step)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     echo(f"the master secret is generated: key id {response.document.current_key_id}")
     if response.document.backup is None:
@@ -77,10 +77,10 @@ def backup(
 ) -> None:
     """Back up the master secret, read the file back from the disk, let ssod verify it, and record that."""
     check_output_path(output)
-    protection = read_protection(passphrase_file, recipients or [], reminder)
+    protection = read_backup_protection(passphrase_file, recipients or [], reminder)
     verified = backup_file.create_backup(get_session(context), output.absolute(), protection)
     if as_json:
-        print_document(verified.raw)
+        print_indented_json(verified.raw)
         return
     echo(f"{output} is a verified backup, and recorded as such")
     echo(f"  key ids:  {', '.join(verified.document.key_ids)} (current: {verified.document.current_key_id})")
@@ -101,7 +101,7 @@ def restore(  # noqa: PLR0913  the parameters are the flags
     as_json: AsJson = False,
 ) -> None:
     """Restore the master secret from a backup on this server, which must be one that may become the master."""
-    data = read_input(file, "the backup")
+    data = read_file_or_stdin(file, "the backup")
     if not as_json:
         for line in backup_file.describe_backup(file):
             echo(line)
@@ -111,16 +111,16 @@ def restore(  # noqa: PLR0913  the parameters are the flags
     body: dict[str, object] = {"backup": base64.b64encode(data).decode(), "dry_run": dry_run}
     client = get_session(context).client
     path = api_path("secret", "restore")
-    step = Step(f"the keyring was restored from {file}", CHECK_COMMAND)
+    step = ChangeStep(f"the keyring was restored from {file}", SHOW_KEYRING_COMMAND)
 
     def attempt(key: BackupKey) -> Response[Restored]:
         if dry_run:
-            return client.query(path, {**body, **key}, Restored)
-        return client.change("POST", path, {**body, **key}, Restored, step)
+            return client.post_read_only(path, {**body, **key}, Restored)
+        return client.send_change("POST", path, {**body, **key}, Restored, step)
 
-    response = try_keys(keys, attempt)
+    response = try_backup_keys(keys, attempt)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     restored = response.document
     if restored.changed:

@@ -11,24 +11,24 @@ from typing import Annotated
 import msgspec
 import typer
 
-from ssod.audit.files import READ_ERRORS, find_log_files, read_lines, sort_by_sequence
-from ssod.cli.common.client import Client, api_path
+from ssod.audit.files import LOG_READ_ERRORS, find_audit_log_files, read_log_file_lines, sort_log_files_by_sequence
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.durations import parse_duration
 from ssod.cli.common.errors import CliError, NotAllowed, UsageError
 from ssod.cli.common.options import path_argument, path_option
-from ssod.cli.common.output import echo, escape_line, print_json, warn
+from ssod.cli.common.output import echo, escape_for_terminal, print_json, warn
 from ssod.cli.common.session import get_session
-from ssod.cli.server.check import DEFAULT_CONFIGURATION, load_config
-from ssod.core.audit import AuditLine, ChainVerifier, Head, parse_line
-from ssod.errors import DECODE_ERRORS
+from ssod.cli.server.check import DEFAULT_CONFIG_PATH, load_config
+from ssod.core.audit import AuditChainVerifier, AuditLine, AuditLogHead, parse_audit_line
+from ssod.errors import MSGSPEC_DECODE_ERRORS
 from ssod.schemas.status import AuditHead, Status
 
 app = typer.Typer(no_args_is_help=True, help="Show the audit log, and check it for tampering.")
 
 # Print at most this many findings, and only count the others: a file that was replaced has a finding for each of its lines.
-MAX_FINDINGS = 100
+MAX_PRINTED_AUDIT_FINDINGS = 100
 # The file in ssod's state directory that stores where the log ends.
-ANCHOR_FILE = "audit.anchor"
+AUDIT_ANCHOR_FILE = "audit.anchor"
 
 LogFiles = Annotated[
     list[Path] | None, path_argument("All files of one log. They may be compressed. Default: this host's log.", metavar="[FILE...]")
@@ -48,28 +48,28 @@ def verify(
         list[str] | None,
         typer.Option("--anchor", metavar="NUMBER:CHAIN", help="A line of the log that was recorded elsewhere; can be repeated."),
     ] = None,
-    config: ConfigFile = DEFAULT_CONFIGURATION,
+    config: ConfigFile = DEFAULT_CONFIG_PATH,
 ) -> None:
     """Check whether lines were changed, removed, moved or inserted, and whether the end is missing. Exit code 1 if so."""
     client = get_session(context).client
-    anchors = {f"--anchor {text}": _parse_anchor(text) for text in anchor or ()}
+    anchors = {f"--anchor {text}": _parse_audit_anchor(text) for text in anchor or ()}
     # First ask for the last line of the log, and then read the files. In the opposite order, lines that ssod writes in between
     # would seem to be missing.
     if files:
-        anchors |= _database_anchors(client, server) if server else {}
+        anchors |= _audit_anchors_from_database(client, server) if server else {}
     else:
-        anchors |= _local_anchors(client, config)
-    checker, finding_count = ChainVerifier(anchors), 0
+        anchors |= _collect_local_audit_anchors(client, config)
+    checker, finding_count = AuditChainVerifier(anchors), 0
     findings: list[str] = []
-    ordered = _find_log_files(files, config)
-    for location, raw in _read_lines(ordered):
+    ordered = _find_audit_log_files(files, config)
+    for location, raw in _read_audit_lines(ordered):
         if not raw.endswith(b"\n") and location.startswith(f"{ordered[-1]}:"):
             warn(f"{location}: the beginning of a line, left by a crash; ssod removes it when it starts")
             continue
         problems = checker.check_line(location, raw.removesuffix(b"\n"))
         finding_count += len(problems)
-        findings += problems[: MAX_FINDINGS - len(findings)]
-    missing = checker.check_end()
+        findings += problems[: MAX_PRINTED_AUDIT_FINDINGS - len(findings)]
+    missing = checker.check_end_against_anchors()
     if finding_count or missing:
         more = [f"and {finding_count - len(findings)} more"] if finding_count > len(findings) else []
         raise CliError(
@@ -106,12 +106,12 @@ def show(  # noqa: PLR0913  the parameters are the flags
         str, typer.Option("--subject", metavar="PATTERN", help="Show only these subjects, such as 'billing/*'.")
     ] = "*",
     as_json: Annotated[bool, typer.Option("--json", help="Print the lines unchanged, as JSON.")] = False,
-    config: ConfigFile = DEFAULT_CONFIGURATION,
+    config: ConfigFile = DEFAULT_CONFIG_PATH,
 ) -> None:
     """Show who did what, oldest first."""
-    earliest = _parse_time(since, datetime.now(UTC)).timestamp() * 1e9 if since else 0
-    for location, raw in _read_lines(_find_log_files(files, config)):
-        entry = parse_line(raw.removesuffix(b"\n"))
+    earliest = _parse_since_option(since, datetime.now(UTC)).timestamp() * 1e9 if since else 0
+    for location, raw in _read_audit_lines(_find_audit_log_files(files, config)):
+        entry = parse_audit_line(raw.removesuffix(b"\n"))
         if entry is None:
             warn(f"{location}: this line was not written by ssod")
             continue
@@ -122,69 +122,69 @@ def show(  # noqa: PLR0913  the parameters are the flags
         if as_json:
             print_json(raw.rstrip(b"\n"))
         else:
-            print(escape_line(_format_line(line)))  # not `echo`, which would continue after `| head` has ended
+            print(escape_for_terminal(_format_audit_line(line)))  # not `echo`, which would continue after `| head` has ended
 
 
-def _format_line(line: AuditLine) -> str:
+def _format_audit_line(line: AuditLine) -> str:
     timestamp = datetime.fromtimestamp(line.time // 1_000_000 / 1000, UTC)
     cells = (line.caller, line.act, line.subject or "-", line.outcome, line.key_id[:8] or "-", line.tracking_id or "-")
     # A line break in a name must not start a new line.
     return "  ".join((f"{timestamp:%Y-%m-%dT%H:%M:%S}.{timestamp.microsecond // 1000:03}Z", *cells)).replace("\n", "\\n")
 
 
-def _find_log_files(files: Sequence[Path] | None, config: Path) -> list[Path]:
+def _find_audit_log_files(files: Sequence[Path] | None, config: Path) -> list[Path]:
     try:
-        paths = sort_by_sequence(list(files)) if files else find_log_files(Path(load_config(config).audit.file))
-    except READ_ERRORS as error:
-        raise _read_error(error) from None
+        paths = sort_log_files_by_sequence(list(files)) if files else find_audit_log_files(Path(load_config(config).audit.file))
+    except LOG_READ_ERRORS as error:
+        raise _unreadable_audit_log_error(error) from None
     if not paths:
         raise UsageError(f"there is no audit log at {load_config(config).audit.file}", next_step="name its files, or --config")
     return paths
 
 
-def _read_lines(files: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
+def _read_audit_lines(files: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
     for path in files:
         try:
-            for number, raw in enumerate(read_lines(path), 1):
+            for number, raw in enumerate(read_log_file_lines(path), 1):
                 yield f"{path}:{number}", raw
-        except READ_ERRORS as error:
-            raise _read_error(error, path) from None
+        except LOG_READ_ERRORS as error:
+            raise _unreadable_audit_log_error(error, path) from None
 
 
-def _read_error(error: Exception, path: Path | None = None) -> CliError:
+def _unreadable_audit_log_error(error: Exception, path: Path | None = None) -> CliError:
     location = path or getattr(error, "filename", None) or "the audit log"
     if isinstance(error, PermissionError):
         return NotAllowed(f"your user may not read {location}", next_step="run this as root, or as the user of ssod")
     return UsageError(f"cannot read {location}: {getattr(error, 'strerror', None) or error}")
 
 
-def _parse_anchor(text: str) -> Head:
+def _parse_audit_anchor(text: str) -> AuditLogHead:
     sequence, _, chain = text.partition(":")
     try:
-        return msgspec.convert((int(sequence), chain), Head)
+        return msgspec.convert((int(sequence), chain), AuditLogHead)
     except (ValueError, msgspec.ValidationError):
         raise UsageError(f"{text!r} is not a valid anchor", next_step="write NUMBER:CHAIN, where CHAIN has 64 digits") from None
 
 
-def _local_anchors(client: Client, config: Path) -> dict[str, Head]:
+def _collect_local_audit_anchors(client: SsodClient, config: Path) -> dict[str, AuditLogHead]:
     """The end of this host's log according to ssod, the database, and the anchor file."""
     anchors = {}
     settings = load_config(config)
     try:
         head = client.get(api_path("audit", "head"), AuditHead).document
-        anchors["ssod"] = Head(head.sequence, head.head)
+        anchors["ssod"] = AuditLogHead(head.sequence, head.head)
     except CliError as error:
         warn(f"could not ask ssod where its log ends: {error.message}")
-    anchors |= _database_anchors(client, settings.server.name)
+    anchors |= _audit_anchors_from_database(client, settings.server.name)
     try:
-        path = Path(settings.server.state_directory) / ANCHOR_FILE
-        anchors[str(path)] = msgspec.json.decode(path.read_bytes(), type=Head)
-    except (OSError, *DECODE_ERRORS) as error:
+        path = Path(settings.server.state_directory) / AUDIT_ANCHOR_FILE
+        anchors[str(path)] = msgspec.json.decode(path.read_bytes(), type=AuditLogHead)
+    except (OSError, *MSGSPEC_DECODE_ERRORS) as error:
         warn(f"the anchor {path} was not compared: {getattr(error, 'strerror', None) or error}")
     return anchors
 
 
-def _database_anchors(client: Client, name: str) -> dict[str, Head]:
+def _audit_anchors_from_database(client: SsodClient, name: str) -> dict[str, AuditLogHead]:
     try:
         servers = client.get(api_path("status"), Status).document.servers
     except CliError as error:
@@ -195,12 +195,12 @@ def _database_anchors(client: Client, name: str) -> dict[str, Head]:
         return {}
     for server in servers:
         if server.name == name and server.audit_sequence is not None and server.audit_head is not None:
-            return {f"the SSO database ({name})": Head(server.audit_sequence, server.audit_head)}
+            return {f"the SSO database ({name})": AuditLogHead(server.audit_sequence, server.audit_head)}
     warn(f"the SSO database does not know where the log of {name} ends")
     return {}
 
 
-def _parse_time(text: str, now: datetime) -> datetime:
+def _parse_since_option(text: str, now: datetime) -> datetime:
     try:
         ago = parse_duration(text)
         if ago is not None:

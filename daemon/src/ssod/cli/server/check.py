@@ -6,37 +6,37 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 from ssod.cli.common.errors import UsageError
-from ssod.cli.common.files import read_error
+from ssod.cli.common.files import unreadable_file_error
 from ssod.cli.common.options import path_argument
 from ssod.cli.common.output import echo, warn
-from ssod.cli.common.principals import warn_of_unknown
+from ssod.cli.common.principals import warn_of_unknown_principals
 
 if TYPE_CHECKING:
     from ssod.config import Config
 
-DEFAULT_CONFIGURATION = Path("/etc/ssod/ssod.toml")
+DEFAULT_CONFIG_PATH = Path("/etc/ssod/ssod.toml")
 
 
 def check(
-    file: Annotated[Path, path_argument("The configuration file.", metavar="[FILE]")] = DEFAULT_CONFIGURATION,
+    file: Annotated[Path, path_argument("The configuration file.", metavar="[FILE]")] = DEFAULT_CONFIG_PATH,
 ) -> None:
     """Check a configuration file of ssod.
 
     Lists its problems, but no secret. Exit code 0 or 2.
     """
-    from ssod.config import find_warnings
+    from ssod.config import find_config_warnings
 
     config = load_config(file)
-    for mistake in find_warnings(config):
+    for mistake in find_config_warnings(config):
         warn(mistake)
     access = config.access
-    warn_of_unknown([*access.sso_administrators, *access.sso_affiliate_administrators, *access.sso_auditors])
+    warn_of_unknown_principals([*access.sso_administrators, *access.sso_affiliate_administrators, *access.sso_auditors])
     echo(f"{file} is valid")
 
 
 def load_config(file: Path) -> Config:
     """Read the file in the same way as the daemon, so that a valid file also starts there."""
-    from ssod.config import load as load_configuration
+    from ssod.config import read_config_file as load_configuration
     from ssod.errors import ConfigurationRefused
 
     try:
@@ -48,4 +48,4 @@ def load_config(file: Path) -> Config:
             next_step="docs/reference/configuration.md describes every key; nothing was changed",
         ) from None
     except OSError as error:
-        raise read_error(file, error) from None
+        raise unreadable_file_error(file, error) from None

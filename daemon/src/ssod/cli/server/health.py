@@ -10,15 +10,15 @@ from typing import Annotated, NamedTuple
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.errors import CliError, UnexpectedResponse, Unreachable
-from ssod.cli.common.output import abbreviate, echo
+from ssod.cli.common.errors import CliError, SsodUnreachable, UnexpectedResponse
+from ssod.cli.common.output import abbreviate_list, echo
 from ssod.cli.common.session import get_session
-from ssod.cli.common.tables import has_no_takeover_candidate, is_silent, stale_reports_warning
-from ssod.cli.fast.nagios import sanitize_output
+from ssod.cli.common.tables import has_no_takeover_candidate, is_server_silent, stale_reports_warning
+from ssod.cli.fast.nagios import sanitize_nagios_output
 from ssod.schemas.status import Environment, Status, ThisServer
 
 # How many servers one finding names at most. NRPE cuts a line off after 1,024 bytes, including the performance data.
-MAX_NAMES = 10
+MAX_SERVERS_PER_FINDING = 10
 
 
 class Health(IntEnum):
@@ -30,7 +30,7 @@ class Health(IntEnum):
     UNKNOWN = 3
 
 
-class Finding(NamedTuple):
+class HealthFinding(NamedTuple):
     health: Health
     text: str
 
@@ -52,74 +52,78 @@ def check_health(
         status = get_session(context).client.get(api_path("status"), Status).document
     except CliError as error:
         # No answer means that ssod is down. A refusal or an unreadable answer says nothing about its state.
-        is_down = isinstance(error, Unreachable) and not isinstance(error, UnexpectedResponse)
+        is_down = isinstance(error, SsodUnreachable) and not isinstance(error, UnexpectedResponse)
         health = Health.CRITICAL if is_down else Health.UNKNOWN
-        echo(f"SSO {health.name} - {sanitize_output(error.message)}")
+        echo(f"SSO {health.name} - {sanitize_nagios_output(error.message)}")
         raise typer.Exit(health) from None
-    problems = sorted(find_problems(status, certificate_days, datetime.now(UTC)), key=lambda finding: -finding.health)
+    problems = sorted(find_health_problems(status, certificate_days, datetime.now(UTC)), key=lambda finding: -finding.health)
     worst = problems[0].health if problems else Health.OK
     text = "; ".join(finding.text for finding in problems) or status.server.sentence
-    echo(f"SSO {worst.name} - {sanitize_output(text)} | {performance_data(status, certificate_days)}")
+    echo(f"SSO {worst.name} - {sanitize_nagios_output(text)} | {nagios_performance_data(status, certificate_days)}")
     raise typer.Exit(worst)
 
 
-def find_problems(status: Status, certificate_days: int, now: datetime) -> Iterator[Finding]:
-    yield from _server_problems(status)
-    yield from _certificate_problems(status.server, certificate_days)
+def find_health_problems(status: Status, certificate_days: int, now: datetime) -> Iterator[HealthFinding]:
+    yield from _local_server_findings(status)
+    yield from _certificate_health_findings(status.server, certificate_days)
     if not status.database.reachable:
-        yield Finding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
+        yield HealthFinding(Health.WARNING, f"the SSO database cannot be reached: {status.database.detail or 'no detail'}")
     if status.environment is None:
         return
-    yield from _environment_problems(status, status.environment)
+    yield from _environment_health_findings(status, status.environment)
     if status.server.mastership == "active":
         stale = stale_reports_warning(status, now)
-        texts = [stale] if stale else _peer_problems(status, status.environment.current_key_id, now)
-        yield from (Finding(Health.WARNING, text) for text in texts)
+        texts = [stale] if stale else _find_peer_server_problems(status, status.environment.current_key_id, now)
+        yield from (HealthFinding(Health.WARNING, text) for text in texts)
 
 
-def _server_problems(status: Status) -> Iterator[Finding]:
+def _local_server_findings(status: Status) -> Iterator[HealthFinding]:
     server = status.server
     if not server.can_encrypt or not server.can_decrypt:
-        yield Finding(Health.CRITICAL, server.sentence)
+        yield HealthFinding(Health.CRITICAL, server.sentence)
     elif server.state != "attached":
-        yield Finding(Health.WARNING, server.sentence)
+        yield HealthFinding(Health.WARNING, server.sentence)
     elif server.audit_problem and (server.mastership == "active" or server.audit_problem not in server.unfit):
-        yield Finding(Health.WARNING, server.audit_problem)
+        yield HealthFinding(Health.WARNING, server.audit_problem)
     if status.rollback is not None and server.can_encrypt:  # otherwise the server's sentence has it
-        yield Finding(Health.CRITICAL, status.rollback.sentence)
+        yield HealthFinding(Health.CRITICAL, status.rollback.sentence)
 
 
-def _certificate_problems(server: ThisServer, warning_days: int) -> Iterator[Finding]:
+def _certificate_health_findings(server: ThisServer, warning_days: int) -> Iterator[HealthFinding]:
     days_left, authority = server.certificate.days_left, server.certificate.expiring_authority
     if server.certificate.revoked:
-        yield Finding(Health.CRITICAL, "this server's certificate is revoked: it was removed")
+        yield HealthFinding(Health.CRITICAL, "this server's certificate is revoked: it was removed")
     elif days_left < warning_days:
         subject = f"the CA {authority} of its certificate" if authority else "its certificate"
         playbook = "rotate_ca.yml" if authority else "renew_certificates.yml"
-        yield Finding(Health.CRITICAL if days_left < 0 else Health.WARNING, f"{subject} has {days_left} days left: run {playbook}")
+        yield HealthFinding(
+            Health.CRITICAL if days_left < 0 else Health.WARNING, f"{subject} has {days_left} days left: run {playbook}"
+        )
 
 
-def _environment_problems(status: Status, environment: Environment) -> Iterator[Finding]:
+def _environment_health_findings(status: Status, environment: Environment) -> Iterator[HealthFinding]:
     server = status.server
     if environment.current_key_id and environment.backup_verified_at is None:
-        yield Finding(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
+        yield HealthFinding(Health.CRITICAL, "the master secret has no verified backup: run backup_secret.yml")
     if server.unfit and server.mastership != "active":
-        yield Finding(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")
+        yield HealthFinding(Health.WARNING, f"not fit to become the master: {'; '.join(server.unfit)}")
     if environment.disabled_at is not None:
-        yield Finding(Health.WARNING, f"SSO is disabled everywhere since {environment.disabled_at}: nobody is given a value")
+        yield HealthFinding(Health.WARNING, f"SSO is disabled everywhere since {environment.disabled_at}: nobody is given a value")
     if server.state == "attached" and any(each.standing == "lost" for each in status.servers or []):
-        yield Finding(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
+        yield HealthFinding(Health.WARNING, f"the master {environment.master} does not confirm its mastership")
 
 
-def _peer_problems(status: Status, key_id: str | None, now: datetime) -> Iterator[str]:
+def _find_peer_server_problems(status: Status, key_id: str | None, now: datetime) -> Iterator[str]:
     """The problems that the master sees on other servers. Each server reports its own problems, unless it is down."""
     servers = status.servers or []
-    silent = [each.name for each in servers if is_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch]
+    silent = [
+        each.name for each in servers if is_server_silent(each, now) or (each.epoch or status.server.epoch) < status.server.epoch
+    ]
     if silent:
-        yield f"not heard of: {abbreviate(sorted(silent), MAX_NAMES)}"
+        yield f"not heard of: {abbreviate_list(sorted(silent), MAX_SERVERS_PER_FINDING)}"
     other_key = [each.name for each in servers if each.name not in silent and each.key_id not in {None, key_id}]
     if other_key:
-        yield f"a different key id on {abbreviate(sorted(other_key), MAX_NAMES)}"
+        yield f"a different key id on {abbreviate_list(sorted(other_key), MAX_SERVERS_PER_FINDING)}"
     standbys = [each for each in servers if each.may_become_master and each.name != status.server.name]
     if status.standbys is not None:
         is_promotable = any(each.fit for each in status.standbys)
@@ -133,7 +137,7 @@ def _peer_problems(status: Status, key_id: str | None, now: datetime) -> Iterato
         yield "no standby would take over by itself: `ssoctl master candidates` says why"
 
 
-def performance_data(status: Status, certificate_days: int) -> str:
+def nagios_performance_data(status: Status, certificate_days: int) -> str:
     """Performance data: name=value;warning;critical."""
     figures = [
         f"attached={int(status.server.state == 'attached')}",

@@ -8,11 +8,11 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.options import AsJson, DryRun, Yes
-from ssod.cli.common.output import echo, print_document, print_table, warn
+from ssod.cli.common.output import echo, print_indented_json, print_table, warn
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
-from ssod.cli.common.tables import master_table, notified_table
+from ssod.cli.common.steps import ChangeStep
+from ssod.cli.common.tables import master_table, notified_servers_table
 from ssod.cli.fast import fastpath
 from ssod.cli.server import takeovers
 from ssod.schemas.master import Activated, Deactivated, Master
@@ -23,7 +23,7 @@ app.command()(takeovers.candidates)
 app.command()(takeovers.pause)
 app.command()(takeovers.resume)
 
-CHECK_COMMAND = "ssoctl master status"
+MASTER_STATUS_COMMAND = "ssoctl master status"
 
 Brief = Annotated[bool, typer.Option("--brief", help="Print only one line, and answer faster. The cluster uses this.")]
 
@@ -33,7 +33,7 @@ def status(context: typer.Context, as_json: AsJson = False) -> None:
     """Show which server is the master, as far as this server knows."""
     response = get_session(context).client.get(api_path("master"), Master)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     echo(response.document.sentence)
     echo("")
@@ -43,8 +43,8 @@ def status(context: typer.Context, as_json: AsJson = False) -> None:
 @app.command()
 def fitness(context: typer.Context, as_json: AsJson = False) -> None:
     """Report quickly whether this server could be the master now, and if not, why. The cluster uses the score."""
-    command = fastpath.COMMANDS["master", "fitness", "--json"] if as_json else fastpath.COMMANDS["master", "fitness"]
-    code = fastpath.run(str(get_session(context).socket), command)
+    command = fastpath.FAST_COMMANDS["master", "fitness", "--json"] if as_json else fastpath.FAST_COMMANDS["master", "fitness"]
+    code = fastpath.run_fast_command(str(get_session(context).socket), command)
     if code:
         raise typer.Exit(code)
 
@@ -65,21 +65,21 @@ def activate(
     body: dict[str, object] = {"dry_run": dry_run}
     if expected_epoch is not None:
         body["expected_epoch"] = expected_epoch
-    step = Step("this server was made the master", CHECK_COMMAND)
+    step = ChangeStep("this server was made the master", MASTER_STATUS_COMMAND)
     client = get_session(context).client
     path = api_path("master", "activate")
-    response = client.query(path, body, Activated) if dry_run else client.change("POST", path, body, Activated, step)
+    response = client.post_read_only(path, body, Activated) if dry_run else client.send_change("POST", path, body, Activated, step)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     activated = response.document
     if activated.changed and dry_run:
         echo(f"this server would become the master; now it is {activated.master or 'none'}, epoch {activated.epoch}")
     else:
-        echo(fastpath.activation_message(changed=activated.changed, master=activated.master, epoch=activated.epoch))
+        echo(fastpath.master_activation_message(changed=activated.changed, master=activated.master, epoch=activated.epoch))
     if activated.servers and not brief:
         echo("")
-        print_table(notified_table(activated.servers))
+        print_table(notified_servers_table(activated.servers))
 
 
 @app.command()
@@ -91,16 +91,18 @@ def deactivate(
     path = api_path("master", "deactivate")
     body = {"dry_run": dry_run}
     if dry_run:
-        response = client.query(path, body, Deactivated)
+        response = client.post_read_only(path, body, Deactivated)
     else:
         confirm("leave the environment without a master: every server can still decrypt, but not encrypt", yes=yes)
-        response = client.change("POST", path, body, Deactivated, Step("this server left the role of master", CHECK_COMMAND))
+        response = client.send_change(
+            "POST", path, body, Deactivated, ChangeStep("this server left the role of master", MASTER_STATUS_COMMAND)
+        )
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     if not response.document.recorded:
-        warn(fastpath.NOT_RECORDED_WARNING)
+        warn(fastpath.UNRECORDED_DEACTIVATION_WARNING)
     if response.document.changed and dry_run:
         echo(f"this server would leave the role of master, epoch {response.document.epoch}")
     else:
-        echo(fastpath.deactivation_message(changed=response.document.changed, epoch=response.document.epoch))
+        echo(fastpath.master_deactivation_message(changed=response.document.changed, epoch=response.document.epoch))

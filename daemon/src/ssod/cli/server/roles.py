@@ -6,19 +6,19 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import Client, api_path
+from ssod.cli.common.client import SsodClient, api_path
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.options import AsJson, DryRun
-from ssod.cli.common.output import echo, print_document, print_json_or_table
-from ssod.cli.common.principals import exclude_principals, warn_of_unknown
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table
+from ssod.cli.common.principals import exclude_principals, warn_of_unknown_principals
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import roles_table
 from ssod.schemas.access import Role, Roles, RoleWritten
 
 app = typer.Typer(no_args_is_help=True, help="Choose the administrators and auditors.")
 
-CHECK_COMMAND = "ssoctl role list"
+LIST_ROLES_COMMAND = "ssoctl role list"
 RoleName = Annotated[str, typer.Argument(metavar="ROLE", help="sso_administrator, sso_affiliate_administrator or sso_auditor.")]
 Principals = Annotated[
     list[str], typer.Argument(metavar="PRINCIPAL...", help="group:UNIX-GROUP, user:UNIX-USER or certificate:NAME.")
@@ -33,7 +33,7 @@ def list_roles(context: typer.Context, as_json: AsJson = False) -> None:
 
 
 @app.command("set")
-def set_members(
+def set_role_members(
     context: typer.Context,
     *,
     role: RoleName,
@@ -45,7 +45,7 @@ def set_members(
     as_json: AsJson = False,
 ) -> None:
     """Replace the members of a role."""
-    _put(get_session(context).client, role, principals or [], dry_run=dry_run, as_json=as_json)
+    _put_role_members(get_session(context).client, role, principals or [], dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -55,7 +55,7 @@ def add(
     """Add members to a role."""
     client = get_session(context).client
     members = _get_role(client, role).members
-    _put(client, role, sorted({*members, *exclude_principals(principals, members)}), dry_run=dry_run, as_json=as_json)
+    _put_role_members(client, role, sorted({*members, *exclude_principals(principals, members)}), dry_run=dry_run, as_json=as_json)
 
 
 @app.command()
@@ -74,12 +74,12 @@ def remove(
                 for each in absent
                 if not exclude_principals([each], current.configured)
             ],
-            next_step=f"see {CHECK_COMMAND}",
+            next_step=f"see {LIST_ROLES_COMMAND}",
         )
-    _put(client, role, sorted(exclude_principals(current.members, principals)), dry_run=dry_run, as_json=as_json)
+    _put_role_members(client, role, sorted(exclude_principals(current.members, principals)), dry_run=dry_run, as_json=as_json)
 
 
-def _get_role(client: Client, role: str) -> Role:
+def _get_role(client: SsodClient, role: str) -> Role:
     roles = client.get(api_path("roles"), Roles).document.roles
     for current in roles:
         if current.role == role:
@@ -87,14 +87,14 @@ def _get_role(client: Client, role: str) -> Role:
     raise UsageError(f"there is no role {role}", next_step=f"name one of {', '.join(each.role for each in roles)}")
 
 
-def _put(client: Client, role: str, members: list[str], *, dry_run: bool, as_json: bool) -> None:
+def _put_role_members(client: SsodClient, role: str, members: list[str], *, dry_run: bool, as_json: bool) -> None:
     path, body = api_path("roles", role), {"members": members}
-    response = client.change(
-        "PUT", path, body, RoleWritten, Step(f"the members of {role} were changed", CHECK_COMMAND), dry_run=dry_run
+    response = client.send_change(
+        "PUT", path, body, RoleWritten, ChangeStep(f"the members of {role} were changed", LIST_ROLES_COMMAND), dry_run=dry_run
     )
-    warn_of_unknown(response.document.members)
+    warn_of_unknown_principals(response.document.members)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     changes = response.document.changes
     if not changes.added and not changes.removed:

@@ -17,22 +17,22 @@ from typing import Annotated
 import typer
 
 from ssod.cli.common.errors import NotAllowed, UsageError
-from ssod.cli.common.files import check_output_path, fsync_path, publish, read_line_file, temporary_path
+from ssod.cli.common.files import check_output_path, fsync_path, move_into_place, read_single_line_file, temporary_path
 from ssod.cli.common.options import path_option
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 
 app = typer.Typer(no_args_is_help=True, help="Create the key that seals this host's keyring.")
 
 # systemd binds a credential to its name. The unit contains LoadCredentialEncrypted=NAME:/etc/ssod/NAME.cred.
-KEY_NAME = re.compile(r"sealing-key(-[a-z0-9+]+)*")
-PIN_NAME = "sealing-pin"
-KEY_BYTES = 32
-PROGRAM = "systemd-creds"
+SEALING_KEY_NAME_PATTERN = re.compile(r"sealing-key(-[a-z0-9+]+)*")
+PIN_CREDENTIAL_NAME = "sealing-pin"
+SEALING_KEY_BYTES = 32
+SYSTEMD_CREDS_PROGRAM = "systemd-creds"
 
 
-class KeySource(StrEnum):
+class SystemdCredsKeySource(StrEnum):
     """The key that systemd-creds uses: this host's key, its TPM2, both, or whatever exists."""
 
     AUTO = "auto"
@@ -42,21 +42,21 @@ class KeySource(StrEnum):
 
 
 OutputFile = Annotated[Path, path_option("--output", "The new file. systemd binds its content to NAME.", metavar="NAME.cred")]
-KeySourceOption = Annotated[KeySource, typer.Option("--with-key", help="The key with which systemd-creds encrypts it.")]
+KeySourceOption = Annotated[SystemdCredsKeySource, typer.Option("--with-key", help="The key with which systemd-creds encrypts it.")]
 
 
 @app.command()
-def create(context: typer.Context, output: OutputFile, with_key: KeySourceOption = KeySource.AUTO) -> None:
+def create(context: typer.Context, output: OutputFile, with_key: KeySourceOption = SystemdCredsKeySource.AUTO) -> None:
     """Create a sealing key that only this host can decrypt. systemd-creds encrypts it, with the TPM2 if there is one. Needs
     root.
     """
     program = _find_systemd_creds()
-    name = output.stem if KEY_NAME.fullmatch(output.stem) else "sealing-key"
+    name = output.stem if SEALING_KEY_NAME_PATTERN.fullmatch(output.stem) else "sealing-key"
     check_output_path(output)
     if output.exists() or output.is_symlink():
-        raise _already_exists_error(output)
-    with get_session(context).steps.track(Step(f"sealing key {output} was made", f"ls -l {output}")):
-        _write_encrypted(program, name, with_key, secrets.token_bytes(KEY_BYTES), output, _link)
+        raise _sealing_key_exists_error(output)
+    with get_session(context).steps.track(ChangeStep(f"sealing key {output} was made", f"ls -l {output}")):
+        _write_systemd_credential(program, name, with_key, secrets.token_bytes(SEALING_KEY_BYTES), output, _link_without_replacing)
     echo(f"sealing key {output} is made: only this host can open it")
 
 
@@ -67,37 +67,37 @@ def pin(
     pin_file: Annotated[
         Path, typer.Option("--pin-file", metavar="FILE", help="A file with the PIN on one line; `-` for standard input.")
     ],
-    with_key: KeySourceOption = KeySource.AUTO,
+    with_key: KeySourceOption = SystemdCredsKeySource.AUTO,
     check: Annotated[bool, typer.Option("--check", help="Only report what would be done.")] = False,
 ) -> None:
     """Encrypt the PIN of a PKCS#11 token so that only this host can decrypt it, unless that is done already. Needs root."""
     program = _find_systemd_creds()
-    pin_bytes = read_line_file(pin_file, "the file with the PIN").encode()
+    pin_bytes = read_single_line_file(pin_file, "the file with the PIN").encode()
     check_output_path(output)
-    if output.exists() and _decrypt(program, output) == pin_bytes:
+    if output.exists() and _decrypt_pin_credential(program, output) == pin_bytes:
         echo(f"{output} holds this PIN already")
         return
     if check:
         echo(f"{output} would be made with this PIN")
         return
-    with get_session(context).steps.track(Step(f"the PIN {output} was written", f"ls -l {output}")):
-        _write_encrypted(program, PIN_NAME, with_key, pin_bytes, output, publish)
+    with get_session(context).steps.track(ChangeStep(f"the PIN {output} was written", f"ls -l {output}")):
+        _write_systemd_credential(program, PIN_CREDENTIAL_NAME, with_key, pin_bytes, output, move_into_place)
     echo(f"{output} is made with this PIN: only this host can open it")
 
 
 def _find_systemd_creds() -> str:
     if os.geteuid() != 0:
         raise NotAllowed("only root can encrypt for this host with systemd-creds", next_step="run it with sudo")
-    program = shutil.which(PROGRAM)
+    program = shutil.which(SYSTEMD_CREDS_PROGRAM)
     if program is None:
         raise UsageError(
-            f"{PROGRAM} is not installed; nothing was changed",
+            f"{SYSTEMD_CREDS_PROGRAM} is not installed; nothing was changed",
             next_step='install systemd 250 or newer; without systemd, as in a container, set [sealing] provider = "file"',
         )
     return program
 
 
-def _encrypt(program: str, name: str, with_key: KeySource, content: bytes, file: Path) -> None:
+def _encrypt_with_systemd_creds(program: str, name: str, with_key: SystemdCredsKeySource, content: bytes, file: Path) -> None:
     process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
         [program, "encrypt", f"--name={name}", f"--with-key={with_key}", "-", str(file)],
         input=content,
@@ -108,49 +108,49 @@ def _encrypt(program: str, name: str, with_key: KeySource, content: bytes, file:
     if process.returncode != 0:
         # Showing systemd-creds' error output is safe: it names keys and devices, but never quotes its input, which is the secret.
         raise UsageError(
-            f"{PROGRAM} could not encrypt with the key {with_key} (exit code {process.returncode}); nothing was changed",
+            f"{SYSTEMD_CREDS_PROGRAM} could not encrypt with the key {with_key} (exit code {process.returncode}); nothing was changed",
             conditions=process.stderr.decode(errors="replace").splitlines(),
-            next_step=f"check that `{PROGRAM} setup` works on this host; for a TPM2, that `{PROGRAM} has-tpm2` finds one",
+            next_step=f"check that `{SYSTEMD_CREDS_PROGRAM} setup` works on this host; for a TPM2, that `{SYSTEMD_CREDS_PROGRAM} has-tpm2` finds one",
         )
 
 
-def _decrypt(program: str, file: Path) -> bytes | None:
+def _decrypt_pin_credential(program: str, file: Path) -> bytes | None:
     """The decrypted content. None if this host cannot decrypt it, so that a new one is made."""
     process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
-        [program, "decrypt", f"--name={PIN_NAME}", str(file), "-"], capture_output=True, check=False
+        [program, "decrypt", f"--name={PIN_CREDENTIAL_NAME}", str(file), "-"], capture_output=True, check=False
     )
     return process.stdout if process.returncode == 0 else None
 
 
-def _write_encrypted(
-    program: str, name: str, with_key: KeySource, content: bytes, output: Path, install: Callable[[Path, Path], None]
+def _write_systemd_credential(
+    program: str, name: str, with_key: SystemdCredsKeySource, content: bytes, output: Path, install: Callable[[Path, Path], None]
 ) -> None:
     temporary = temporary_path(output)
     try:
-        _encrypt(program, name, with_key, content, temporary)
-        _install(temporary, output, install)
+        _encrypt_with_systemd_creds(program, name, with_key, content, temporary)
+        _install_credential_file(temporary, output, install)
     finally:
         temporary.unlink(missing_ok=True)
 
 
-def _install(temporary: Path, output: Path, move: Callable[[Path, Path], None]) -> None:
+def _install_credential_file(temporary: Path, output: Path, move: Callable[[Path, Path], None]) -> None:
     try:
         os.chmod(temporary, 0o600)
         fsync_path(temporary)
         move(temporary, output)
     except FileExistsError:
-        raise _already_exists_error(output) from None
+        raise _sealing_key_exists_error(output) from None
     except OSError as error:
         raise UsageError(f"cannot write {output}: {error.strerror}", next_step="nothing was changed") from None
 
 
-def _link(temporary: Path, output: Path) -> None:
+def _link_without_replacing(temporary: Path, output: Path) -> None:
     """Use a link and not a rename, so that a key that appeared in the meantime is not replaced: a sealed copy may need it."""
     os.link(temporary, output)
     fsync_path(output.parent)
 
 
-def _already_exists_error(output: Path) -> UsageError:
+def _sealing_key_exists_error(output: Path) -> UsageError:
     return UsageError(
         f"{output} exists already, and nothing was changed: without it this host's sealed copy could not be opened",
         next_step="keep it; only if nothing was sealed with it, move it away first",

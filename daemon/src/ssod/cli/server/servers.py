@@ -9,19 +9,19 @@ import typer
 
 from ssod.cli.common.client import api_path
 from ssod.cli.common.options import AsJson, Yes
-from ssod.cli.common.output import echo, print_document, print_json_or_table, print_json_or_text, print_table
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text, print_table
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
+from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import revocations_table, servers_table
-from ssod.cli.server.certificates import read_certificate
+from ssod.cli.server.certificates import read_certificate_to_revoke
 from ssod.schemas.base import Nothing
 from ssod.schemas.servers import Revocations, Server, ServerRemoved, Servers
 from ssod.schemas.status import Status
 
 app = typer.Typer(no_args_is_help=True, help="Enrol and remove servers, and revoke certificates.")
 
-CHECK_COMMAND = "ssoctl servers list"
+LIST_SERVERS_COMMAND = "ssoctl servers list"
 ServerName = Annotated[str, typer.Argument(metavar="NAME", help="The server's name, as in its certificate.")]
 
 
@@ -31,7 +31,7 @@ def list_servers(context: typer.Context, as_json: AsJson = False) -> None:
     client = get_session(context).client
     response = client.get(api_path("servers"), Servers)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     environment = client.get(api_path("status"), Status).document.environment
     print_table(servers_table(response.document.servers, environment))
@@ -48,15 +48,15 @@ def enrol(
     as_json: AsJson = False,
 ) -> None:
     """Enrol a server, so that it gets the keyring; or change the address of an enrolled server, or whether it may become master."""
-    response = get_session(context).client.change(
+    response = get_session(context).client.send_change(
         "PUT",
         api_path("servers", name),
         {"address": address, "may_become_master": may_become_master},
         Server,
-        Step(f"server {name} was enrolled", CHECK_COMMAND),
+        ChangeStep(f"server {name} was enrolled", LIST_SERVERS_COMMAND),
     )
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     server = response.document
     echo(f"{server.name} at {server.address} is enrolled, as {'a standby' if server.may_become_master else 'a server'}")
@@ -68,11 +68,11 @@ def remove(context: typer.Context, name: ServerName, yes: Yes = False, as_json: 
     stopped.
     """
     confirm(f"remove server {name}: it gets no keyring from then on, and its certificates are refused everywhere", yes=yes)
-    response = get_session(context).client.change(
-        "DELETE", api_path("servers", name), None, ServerRemoved, Step(f"server {name} was removed", CHECK_COMMAND)
+    response = get_session(context).client.send_change(
+        "DELETE", api_path("servers", name), None, ServerRemoved, ChangeStep(f"server {name} was removed", LIST_SERVERS_COMMAND)
     )
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     revoked = len(response.document.revoked)
     echo(f"{name} is removed, and {revoked} certificate{'' if revoked == 1 else 's'} of it refused everywhere")
@@ -96,10 +96,14 @@ def revoke(
     """Revoke the certificate of a program, and all others with the same key, on every server. For the certificate
     of an SSO server, use `servers remove`.
     """
-    key, certificate = read_certificate(file)
+    key, certificate = read_certificate_to_revoke(file)
     confirm(f"refuse the certificate of {certificate['name']} with the key {key} everywhere", yes=yes)
-    response = get_session(context).client.change(
-        "PUT", api_path("revocations", key), certificate, Nothing, Step("the certificate was revoked", "ssoctl servers revoked")
+    response = get_session(context).client.send_change(
+        "PUT",
+        api_path("revocations", key),
+        certificate,
+        Nothing,
+        ChangeStep("the certificate was revoked", "ssoctl servers revoked"),
     )
     print_json_or_text(
         response,
@@ -117,7 +121,7 @@ def restore(
 ) -> None:
     """Cancel a revocation: certificates with this key are accepted again."""
     confirm(f"accept certificates with the key {key} again", yes=yes)
-    response = get_session(context).client.change(
-        "DELETE", api_path("revocations", key), None, Nothing, Step("the revocation was cancelled", "ssoctl servers revoked")
+    response = get_session(context).client.send_change(
+        "DELETE", api_path("revocations", key), None, Nothing, ChangeStep("the revocation was cancelled", "ssoctl servers revoked")
     )
     print_json_or_text(response, "certificates with this key are accepted again", as_json=as_json)

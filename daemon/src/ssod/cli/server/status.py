@@ -10,7 +10,7 @@ from ssod.cli.common.client import api_path
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.exit_codes import ExitCode
 from ssod.cli.common.options import AsJson
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
 from ssod.cli.common.tables import servers_table, stale_reports_warning, status_table
 from ssod.schemas.status import SelfTest, Status
@@ -23,7 +23,7 @@ def status(context: typer.Context, as_json: AsJson = False) -> None:
     """
     response = get_session(context).client.get(api_path("status"), Status)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     else:
         _print_status(response.document)
     if response.document.server.state != "attached":
@@ -45,9 +45,9 @@ def _print_status(status: Status) -> None:
 
 def selftest(context: typer.Context, as_json: AsJson = False) -> None:
     """Let ssod encrypt and decrypt a test value."""
-    response = get_session(context).client.query(api_path("selftest"), {}, SelfTest)
+    response = get_session(context).client.post_read_only(api_path("selftest"), {}, SelfTest)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
     if not response.document.ok:
         raise CliError("ssod's self-test failed: a test value did not decrypt to its original", next_step="see `ssoctl status`")
     if not as_json:

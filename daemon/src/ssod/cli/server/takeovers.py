@@ -10,20 +10,20 @@ from ssod.cli.common.client import api_path
 from ssod.cli.common.durations import parse_duration
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.options import AsJson
-from ssod.cli.common.output import echo, print_document, print_table
+from ssod.cli.common.output import echo, print_indented_json, print_table
 from ssod.cli.common.session import get_session
-from ssod.cli.common.steps import Step
-from ssod.cli.common.tables import build_table, yes_no
+from ssod.cli.common.steps import ChangeStep
+from ssod.cli.common.tables import build_table, format_yes_no
 from ssod.schemas.master import Candidates, Pause, Resumed
 
-CHECK_COMMAND = "ssoctl status"
+SSOCTL_STATUS_COMMAND = "ssoctl status"
 
 
 def candidates(context: typer.Context, as_json: AsJson = False) -> None:
     """List the servers that could become the master, and when each one takes over automatically."""
     response = get_session(context).client.get(api_path("master", "candidates"), Candidates)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     result = response.document
     echo(f"the master is {result.master or 'none'}, epoch {result.epoch}")
@@ -34,7 +34,7 @@ def candidates(context: typer.Context, as_json: AsJson = False) -> None:
         echo("no other server may become the master")
         return
     rows = [
-        [each.name, yes_no(each.fit), f"after {each.after:g} s" if each.after is not None else "no", "; ".join(each.reasons)]
+        [each.name, format_yes_no(each.fit), f"after {each.after:g} s" if each.after is not None else "no", "; ".join(each.reasons)]
         for each in result.candidates
     ]
     print_table(build_table(["server", "could be master", "takes over by itself", "why not"], rows))
@@ -51,11 +51,11 @@ def pause(
     """Pause takeovers until `resume`: no standby replaces the master, even if it is lost."""
     body: dict[str, object] = {"reason": reason}
     if length is not None:
-        body["seconds"] = _parse_seconds(length)
-    step = Step("takeovers were paused", CHECK_COMMAND)
-    response = get_session(context).client.change("POST", api_path("master", "pause"), body, Pause, step)
+        body["seconds"] = _parse_duration_seconds(length)
+    step = ChangeStep("takeovers were paused", SSOCTL_STATUS_COMMAND)
+    response = get_session(context).client.send_change("POST", api_path("master", "pause"), body, Pause, step)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     until = response.document.until
     echo(f"no standby takes over until {until or 'you run `ssoctl master resume`'}")
@@ -68,10 +68,10 @@ def resume(
 ) -> None:
     """Let standbys take over again."""
     body = {"reason": reason} if reason is not None else {}
-    step = Step("takeovers were resumed", CHECK_COMMAND)
-    response = get_session(context).client.change("POST", api_path("master", "resume"), body, Resumed, step)
+    step = ChangeStep("takeovers were resumed", SSOCTL_STATUS_COMMAND)
+    response = get_session(context).client.send_change("POST", api_path("master", "resume"), body, Resumed, step)
     if as_json:
-        print_document(response.raw)
+        print_indented_json(response.raw)
         return
     for each in response.document.ended:
         echo(f"ended the pause by {each.by} since {each.since}{f' ({each.reason})' if each.reason else ''}")
@@ -79,7 +79,7 @@ def resume(
         echo("there was no such pause" if reason is not None else "takeovers were not paused")
 
 
-def _parse_seconds(text: str) -> float:
+def _parse_duration_seconds(text: str) -> float:
     try:
         length = parse_duration(text)
     except OverflowError:

@@ -11,12 +11,12 @@ from typing import NamedTuple
 
 import msgspec
 
-from ssod.core.alerts.kinds import KINDS
+from ssod.core.alerts.kinds import ALERT_KINDS
 
-RECEIVER = "ssod"
+ALERT_RECEIVER_NAME = "ssod"
 
 # The end of an event that is still active. Alertmanager writes a missing time like this.
-_NO_TIME = "0001-01-01T00:00:00Z"
+_ALERTMANAGER_ZERO_TIME = "0001-01-01T00:00:00Z"
 
 _FNV_OFFSET, _FNV_PRIME = 0xCBF29CE484222325, 0x100000001B3
 
@@ -42,7 +42,7 @@ class AlertSource(NamedTuple):
     runbooks: str
 
 
-class Alert(msgspec.Struct, frozen=True, rename="camel"):
+class AlertmanagerAlert(msgspec.Struct, frozen=True, rename="camel"):
     status: str
     labels: dict[str, str]
     annotations: dict[str, str]
@@ -52,10 +52,10 @@ class Alert(msgspec.Struct, frozen=True, rename="camel"):
     fingerprint: str
 
 
-class Message(msgspec.Struct, frozen=True, rename="camel"):
+class AlertmanagerMessage(msgspec.Struct, frozen=True, rename="camel"):
     receiver: str
     status: str
-    alerts: list[Alert]
+    alerts: list[AlertmanagerAlert]
     group_labels: dict[str, str]
     common_labels: dict[str, str]
     common_annotations: dict[str, str]
@@ -65,9 +65,9 @@ class Message(msgspec.Struct, frozen=True, rename="camel"):
     truncated_alerts: int
 
 
-def encode_message(alert_event: AlertEvent, origin: AlertSource) -> bytes:
+def encode_alertmanager_message(alert_event: AlertEvent, origin: AlertSource) -> bytes:
     """The body of the webhook request, which a hook program reads from its standard input."""
-    kind = KINDS[alert_event.event]
+    kind = ALERT_KINDS[alert_event.event]
     group = {"alertname": alert_event.event, "environment": origin.environment}
     server = {"server": alert_event.subject} if alert_event.subject else {}
     labels = dict(sorted({**group, "severity": kind.severity.value, **server}.items()))
@@ -77,18 +77,22 @@ def encode_message(alert_event: AlertEvent, origin: AlertSource) -> bytes:
         "summary": kind.summary.format(environment=origin.environment, server=alert_event.subject, value=alert_event.value),
     }
     status = "firing" if alert_event.ended_at is None else "resolved"
-    ends_at = _format_time(alert_event.ended_at) if alert_event.ended_at is not None else _NO_TIME
+    ends_at = _format_alert_time(alert_event.ended_at) if alert_event.ended_at is not None else _ALERTMANAGER_ZERO_TIME
     url = f"https://{origin.address}"
-    alert = Alert(status, labels, annotations, _format_time(alert_event.began_at), ends_at, f"{url}/metrics", fingerprint(labels))
+    alert = AlertmanagerAlert(
+        status, labels, annotations, _format_alert_time(alert_event.began_at), ends_at, f"{url}/metrics", alert_fingerprint(labels)
+    )
     key = "{}:{" + ", ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in group.items()) + "}"
-    return msgspec.json.encode(Message(RECEIVER, status, [alert], group, labels, annotations, url, "4", key, 0))
+    return msgspec.json.encode(
+        AlertmanagerMessage(ALERT_RECEIVER_NAME, status, [alert], group, labels, annotations, url, "4", key, 0)
+    )
 
 
-def _format_time(moment: datetime) -> str:
+def _format_alert_time(moment: datetime) -> str:
     return moment.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
-def fingerprint(labels: dict[str, str]) -> str:
+def alert_fingerprint(labels: dict[str, str]) -> str:
     """The fingerprint that Prometheus computes for these labels: an FNV-1a hash of the names and values, sorted by name. The byte
     0xff follows each name and each value.
     """

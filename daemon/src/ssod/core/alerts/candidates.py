@@ -6,14 +6,14 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from ssod.core.alerts.conditions import ServerView, ineligibility_reasons
-from ssod.core.ha.staleness import STALE_AFTER_SECONDS, is_stale
-from ssod.core.ha.takeover import StandbyReport, TakeoverState, global_blockers, takeover_delay, takeover_order
+from ssod.core.alerts.conditions import LastServerReport, standby_unfit_reasons
+from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS, is_report_stale
+from ssod.core.ha.takeover import StandbyReport, TakeoverState, global_takeover_blockers, takeover_delay_seconds, takeover_order
 
-REASON_SILENT = f"it has said nothing to the SSO database for more than {STALE_AFTER_SECONDS:g} s"
-REASON_MANUAL = 'it does not take over by itself (master.promotion is "manual" there), and can be promoted'
+REASON_STANDBY_SILENT = f"it has said nothing to the SSO database for more than {REPORT_STALE_AFTER_SECONDS:g} s"
+REASON_MANUAL_PROMOTION = 'it does not take over by itself (master.promotion is "manual" there), and can be promoted'
 # Shown for a server that has not reported whether it takes over automatically. Older versions of ssod never report this.
-REASON_NOT_REPORTED = "it has not said that it takes over by itself, and can be promoted"
+REASON_PROMOTION_MODE_UNKNOWN = "it has not said that it takes over by itself, and can be promoted"
 
 
 class Candidate(NamedTuple):
@@ -27,23 +27,27 @@ class Candidate(NamedTuple):
     reasons: tuple[str, ...]
 
 
-def list_candidates(situation: TakeoverState, servers: Iterable[ServerView], reports: Iterable[StandbyReport]) -> list[Candidate]:
+def list_master_candidates(
+    situation: TakeoverState, servers: Iterable[LastServerReport], reports: Iterable[StandbyReport]
+) -> list[Candidate]:
     """All servers that may become the master, except the present one, in the order in which they would take over."""
-    recent = {each.server: each for each in reports if situation.now - each.at <= STALE_AFTER_SECONDS}
+    recent = {each.server: each for each in reports if situation.now - each.at <= REPORT_STALE_AFTER_SECONDS}
     standbys = {each.name: each for each in servers if each.may_become_master and each.name != situation.master}
     now = datetime.fromtimestamp(situation.now, UTC)
-    silent = {name for name, each in standbys.items() if each.last_seen is None or is_stale(each.last_seen, now)}
+    silent = {name for name, each in standbys.items() if each.last_seen is None or is_report_stale(each.last_seen, now)}
     automatic = [each for name, each in recent.items() if name in standbys and name not in silent]
     ranks = {each.server: rank for rank, each in enumerate(takeover_order(automatic, situation.master, situation.now))}
-    is_prevented = bool(global_blockers(situation))
+    is_prevented = bool(global_takeover_blockers(situation))
     result = []
     for name, server in standbys.items():
         report = recent.get(name)
-        reasons = (REASON_SILENT,) if name in silent else ineligibility_reasons(server, report, situation.key_id, situation.epoch)
+        reasons = (
+            (REASON_STANDBY_SILENT,) if name in silent else standby_unfit_reasons(server, report, situation.key_id, situation.epoch)
+        )
         after, limit = None, report.after if report is not None else None  # None: the server does not take over automatically
         if limit is not None and not reasons and not is_prevented:
             # Show how long the server waits if the master vanishes. It takes over sooner if the master stops in good order.
-            after = takeover_delay(limit, ranks[name], situation.holder._replace(confirmed_at=situation.now))
-        manual_reason = REASON_MANUAL if report is not None else REASON_NOT_REPORTED
+            after = takeover_delay_seconds(limit, ranks[name], situation.holder._replace(confirmed_at=situation.now))
+        manual_reason = REASON_MANUAL_PROMOTION if report is not None else REASON_PROMOTION_MODE_UNKNOWN
         result.append(Candidate(name, not reasons, after, reasons or (() if limit is not None else (manual_reason,))))
     return sorted(result, key=lambda each: (not each.fit, ranks.get(each.name, len(ranks)), each.name))

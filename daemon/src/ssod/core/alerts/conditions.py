@@ -11,33 +11,33 @@ from datetime import UTC, datetime
 from typing import NamedTuple
 
 from ssod.core.alerts.kinds import (
-    AUDIT_UNAVAILABLE,
-    CERTIFICATE_EXPIRES,
-    KEY_IDS_DIFFER,
-    KINDS,
-    MASTER_LOST,
-    MASTER_REPLACED,
-    NO_KEYRING,
-    NO_STANDBY,
-    NOT_BACKED_UP,
-    ROLLED_BACK,
-    SECRET_OLD,
-    SERVER_DETACHED,
-    SERVER_DOWN,
-    TAKEOVERS_PAUSED,
-    TAKEOVERS_STOPPED,
-    Condition,
+    ALERT_AUDIT_UNAVAILABLE,
+    ALERT_CERTIFICATE_EXPIRES,
+    ALERT_KEY_IDS_DIFFER,
+    ALERT_KINDS,
+    ALERT_MASTER_LOST,
+    ALERT_MASTER_REPLACED,
+    ALERT_NO_KEYRING,
+    ALERT_NO_STANDBY,
+    ALERT_NOT_BACKED_UP,
+    ALERT_ROLLED_BACK,
+    ALERT_SECRET_OLD,
+    ALERT_SERVER_DETACHED,
+    ALERT_SERVER_DOWN,
+    ALERT_TAKEOVERS_PAUSED,
+    ALERT_TAKEOVERS_STOPPED,
+    AlertCondition,
+    AlertThresholds,
     SentAlert,
-    Thresholds,
 )
-from ssod.core.ha.staleness import STALE_AFTER_SECONDS, is_stale
-from ssod.core.ha.state import CONFIRMATION_WINDOW
+from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS, is_report_stale
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
 from ssod.core.ha.takeover import StandbyReport, TakeoverSummary
 
-NO_SEALED_COPY = "it has not said that it holds a sealed copy of the current keyring"
+REASON_NO_SEALED_COPY = "it has not said that it holds a sealed copy of the current keyring"
 
 
-class LocalState(NamedTuple):
+class LocalAlertFacts(NamedTuple):
     """What a server knows about itself. `is_master`: the server acts as the master. `lacks_keyring`: the environment has a keyring,
     but this server does not. `is_unaudited`: the server cannot write its audit log.
 
@@ -57,7 +57,7 @@ class LocalState(NamedTuple):
     rollback: str | None = None
 
 
-class ServerView(NamedTuple):
+class LastServerReport(NamedTuple):
     """The last report of an enrolled server about itself. `epoch` is the newest epoch that the server had seen."""
 
     name: str
@@ -68,7 +68,7 @@ class ServerView(NamedTuple):
     epoch: int | None = None
 
 
-class EnvironmentView(NamedTuple):
+class EnvironmentAlertFacts(NamedTuple):
     """The environment as the database shows it, at `now` by the database's clock (seconds since 1970).
 
     `confirmed_at` is when the master last confirmed that it is active, or None if it has not done so since its promotion. `servers`
@@ -83,12 +83,14 @@ class EnvironmentView(NamedTuple):
     key_id: str | None
     created_at: datetime | None
     backed_up: bool
-    servers: tuple[ServerView, ...] | None
+    servers: tuple[LastServerReport, ...] | None
     sent: tuple[SentAlert, ...]
     standby_reports: tuple[StandbyReport, ...] = ()
 
 
-def ineligibility_reasons(standby: ServerView, report: StandbyReport | None, key_id: str | None, epoch: int) -> tuple[str, ...]:
+def standby_unfit_reasons(
+    standby: LastServerReport, report: StandbyReport | None, key_id: str | None, epoch: int
+) -> tuple[str, ...]:
     """Why this standby cannot become the master. `report` has the reasons that it has reported. Without this report, only the
     standby's sealed copy of the keyring is checked.
     """
@@ -97,85 +99,93 @@ def ineligibility_reasons(standby: ServerView, report: StandbyReport | None, key
         return (f"it has said nothing since epoch {epoch} began",)
     if report is not None:
         return report.problems
-    return (NO_SEALED_COPY,) if key_id is not None and standby.sealed_key_id != key_id else ()
+    return (REASON_NO_SEALED_COPY,) if key_id is not None and standby.sealed_key_id != key_id else ()
 
 
-def evaluate_conditions(local: LocalState, view: EnvironmentView | None, thresholds: Thresholds) -> list[Condition]:
+def evaluate_alert_conditions(
+    local: LocalAlertFacts, view: EnvironmentAlertFacts | None, thresholds: AlertThresholds
+) -> list[AlertCondition]:
     """For each event that this server can judge now, return whether it is active. `view` is None if the server did not read the
     database.
     """
-    conditions = list(_local_conditions(local, view, thresholds)) if local.is_enrolled else []
+    conditions = list(_local_alert_conditions(local, view, thresholds)) if local.is_enrolled else []
     if view is not None:
-        conditions += _master_conditions(view)
+        conditions += _master_lost_conditions(view)
         if local.is_master and view.servers is not None:
-            conditions += _environment_conditions(local.server, view, view.servers, thresholds)
-            conditions += _takeover_conditions(local.takeovers, view.servers)
+            conditions += _environment_alert_conditions(local.server, view, view.servers, thresholds)
+            conditions += _takeover_alert_conditions(local.takeovers, view.servers)
             conditions.append(
-                Condition(ROLLED_BACK, "", local.rollback is not None, detail=f"{local.rollback}." if local.rollback else "")
+                AlertCondition(
+                    ALERT_ROLLED_BACK, "", local.rollback is not None, detail=f"{local.rollback}." if local.rollback else ""
+                )
             )
     return conditions
 
 
-def has_master(view: EnvironmentView) -> bool:
+def has_active_master(view: EnvironmentAlertFacts) -> bool:
     """Whether there is an active master. A master without a recent confirmation in the database must not act."""
     # If the database's clock was set back, the last confirmation is in the future. So compare the absolute difference.
-    return view.master is not None and view.confirmed_at is not None and abs(view.now - view.confirmed_at) <= CONFIRMATION_WINDOW
+    return view.master is not None and view.confirmed_at is not None and abs(view.now - view.confirmed_at) <= MASTER_LEASE_SECONDS
 
 
-def _local_conditions(local: LocalState, view: EnvironmentView | None, thresholds: Thresholds) -> Iterator[Condition]:
-    yield Condition(NO_KEYRING, local.server, local.lacks_keyring)
-    yield Condition(AUDIT_UNAVAILABLE, local.server, local.is_unaudited)
+def _local_alert_conditions(
+    local: LocalAlertFacts, view: EnvironmentAlertFacts | None, thresholds: AlertThresholds
+) -> Iterator[AlertCondition]:
+    yield AlertCondition(ALERT_NO_KEYRING, local.server, local.lacks_keyring)
+    yield AlertCondition(ALERT_AUDIT_UNAVAILABLE, local.server, local.is_unaudited)
     days = local.certificate_days
     ca = local.expiring_ca
     detail = f"What expires is the CA {ca} of its certificate." if ca is not None else ""
-    yield Condition(CERTIFICATE_EXPIRES, local.server, days < thresholds.certificate_days, value=str(days), detail=detail)
+    yield AlertCondition(
+        ALERT_CERTIFICATE_EXPIRES, local.server, days < thresholds.certificate_days, value=str(days), detail=detail
+    )
     if local.attached:
-        yield Condition(SERVER_DETACHED, local.server, is_active=False)
-    elif view is not None and has_master(view):  # if the master is lost, MASTER_LOST reports it once for all servers
-        yield Condition(SERVER_DETACHED, local.server, is_active=True)
+        yield AlertCondition(ALERT_SERVER_DETACHED, local.server, is_active=False)
+    elif view is not None and has_active_master(view):  # if the master is lost, ALERT_MASTER_LOST reports it once for all servers
+        yield AlertCondition(ALERT_SERVER_DETACHED, local.server, is_active=True)
 
 
-def _master_conditions(view: EnvironmentView) -> Iterator[Condition]:
+def _master_lost_conditions(view: EnvironmentAlertFacts) -> Iterator[AlertCondition]:
     # In epoch 0, the environment has never had a master, so none is lost.
-    lost = view.epoch > 0 and not has_master(view)
+    lost = view.epoch > 0 and not has_active_master(view)
     lost_for = max(0.0, view.now - view.confirmed_at) if lost and view.confirmed_at is not None else 0.0
-    yield Condition(MASTER_LOST, "", lost, lost_for)
+    yield AlertCondition(ALERT_MASTER_LOST, "", lost, lost_for)
 
 
-def _takeover_conditions(takeovers: TakeoverSummary, servers: tuple[ServerView, ...]) -> Iterator[Condition]:
-    yield Condition(TAKEOVERS_PAUSED, "", takeovers.paused)
-    yield Condition(TAKEOVERS_STOPPED, "", takeovers.stopped)
+def _takeover_alert_conditions(takeovers: TakeoverSummary, servers: tuple[LastServerReport, ...]) -> Iterator[AlertCondition]:
+    yield AlertCondition(ALERT_TAKEOVERS_PAUSED, "", takeovers.paused)
+    yield AlertCondition(ALERT_TAKEOVERS_STOPPED, "", takeovers.stopped)
     replaced = takeovers.replaced
     for each in servers:
         if each.may_become_master:
             is_active = replaced is not None and replaced.server == each.name
             detail = f"{replaced.describe()}." if replaced is not None and is_active else ""
-            yield Condition(MASTER_REPLACED, each.name, is_active, detail=detail)
+            yield AlertCondition(ALERT_MASTER_REPLACED, each.name, is_active, detail=detail)
 
 
-def _environment_conditions(
-    name: str, view: EnvironmentView, servers: tuple[ServerView, ...], thresholds: Thresholds
-) -> Iterator[Condition]:
+def _environment_alert_conditions(
+    name: str, view: EnvironmentAlertFacts, servers: tuple[LastServerReport, ...], thresholds: AlertThresholds
+) -> Iterator[AlertCondition]:
     now = datetime.fromtimestamp(view.now, UTC)
-    silent = {each.name for each in servers if each.name != name and is_stale(each.last_seen, now)}
+    silent = {each.name for each in servers if each.name != name and is_report_stale(each.last_seen, now)}
     for each in servers:
         if each.last_seen is not None:
-            yield Condition(SERVER_DOWN, each.name, each.name in silent)
+            yield AlertCondition(ALERT_SERVER_DOWN, each.name, each.name in silent)
     if view.key_id is not None:
-        yield Condition(NOT_BACKED_UP, "", not view.backed_up)
+        yield AlertCondition(ALERT_NOT_BACKED_UP, "", not view.backed_up)
         reporting = [each for each in servers if each.name not in silent]
-        yield Condition(KEY_IDS_DIFFER, "", any(each.key_id not in {None, view.key_id} for each in reporting))
+        yield AlertCondition(ALERT_KEY_IDS_DIFFER, "", any(each.key_id not in {None, view.key_id} for each in reporting))
         standbys = [each for each in servers if each.may_become_master and each.name != name]
-        reports = {each.server: each for each in view.standby_reports if view.now - each.at <= STALE_AFTER_SECONDS}
+        reports = {each.server: each for each in view.standby_reports if view.now - each.at <= REPORT_STALE_AFTER_SECONDS}
         ready = [each for each in standbys if each.name not in silent]
-        ready = [each for each in ready if not ineligibility_reasons(each, reports.get(each.name), view.key_id, view.epoch)]
-        yield Condition(NO_STANDBY, "", bool(standbys) and not ready)
+        ready = [each for each in ready if not standby_unfit_reasons(each, reports.get(each.name), view.key_id, view.epoch)]
+        yield AlertCondition(ALERT_NO_STANDBY, "", bool(standbys) and not ready)
     if view.created_at is not None:
         old = (now - view.created_at).total_seconds() > thresholds.secret_days * 86400
-        yield Condition(SECRET_OLD, "", old, value=str(thresholds.secret_days))
+        yield AlertCondition(ALERT_SECRET_OLD, "", old, value=str(thresholds.secret_days))
     enrolled = {"", *(each.name for each in servers)}
     for sent in view.sent:
         # A removed server cannot report the end of its events, so end them here. Do not end events that only a newer version of
         # ssod knows.
-        if sent.subject not in enrolled and sent.event in KINDS:
-            yield Condition(sent.event, sent.subject, is_active=False)
+        if sent.subject not in enrolled and sent.event in ALERT_KINDS:
+            yield AlertCondition(sent.event, sent.subject, is_active=False)

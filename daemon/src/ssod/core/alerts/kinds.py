@@ -11,10 +11,10 @@ from enum import StrEnum
 from typing import NamedTuple
 
 # After an event has ended, it is not sent again for this many seconds. So a flapping event does not cause many messages.
-HOLD_OFF_SECONDS = 60.0
+ALERT_HOLD_OFF_SECONDS = 60.0
 
 
-class Severity(StrEnum):
+class AlertSeverity(StrEnum):
     CRITICAL = "critical"
     WARNING = "warning"
 
@@ -24,132 +24,132 @@ class AlertKind(NamedTuple):
     and {value}.
     """
 
-    severity: Severity
+    severity: AlertSeverity
     min_duration: float
     summary: str
     description: str
     runbook: str
 
 
-MASTER_LOST = "SsoMasterLost"
-SERVER_DOWN = "SsoServerDown"
-SERVER_DETACHED = "SsoServerDetached"
-NO_KEYRING = "SsoNoKeyring"
-AUDIT_UNAVAILABLE = "SsoAuditUnavailable"
-DATABASE_UNREACHABLE = "SsoDatabaseUnreachable"
-NO_STANDBY = "SsoNoPromotableStandby"
-NOT_BACKED_UP = "SsoNotBackedUp"
-KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
-ROLLED_BACK = "SsoRolledBack"
-CERTIFICATE_EXPIRES = "SsoCertificateExpires"
-SECRET_OLD = "SsoSecretOld"  # noqa: S105  the name of an event
-MASTER_REPLACED = "SsoMasterReplaced"
-TAKEOVERS_PAUSED = "SsoTakeoversPaused"
-TAKEOVERS_STOPPED = "SsoTakeoversStopped"
+ALERT_MASTER_LOST = "SsoMasterLost"
+ALERT_SERVER_DOWN = "SsoServerDown"
+ALERT_SERVER_DETACHED = "SsoServerDetached"
+ALERT_NO_KEYRING = "SsoNoKeyring"
+ALERT_AUDIT_UNAVAILABLE = "SsoAuditUnavailable"
+ALERT_DATABASE_UNREACHABLE = "SsoDatabaseUnreachable"
+ALERT_NO_STANDBY = "SsoNoPromotableStandby"
+ALERT_NOT_BACKED_UP = "SsoNotBackedUp"
+ALERT_KEY_IDS_DIFFER = "SsoKeyIdsDiffer"
+ALERT_ROLLED_BACK = "SsoRolledBack"
+ALERT_CERTIFICATE_EXPIRES = "SsoCertificateExpires"
+ALERT_SECRET_OLD = "SsoSecretOld"  # noqa: S105  the name of an event
+ALERT_MASTER_REPLACED = "SsoMasterReplaced"
+ALERT_TAKEOVERS_PAUSED = "SsoTakeoversPaused"
+ALERT_TAKEOVERS_STOPPED = "SsoTakeoversStopped"
 
 # The alert SsoTwoMasters has no event here. ssod reads the master from the database, which names only one. Only a monitoring system
 # that asks every server can find two masters.
-KINDS = {
-    MASTER_LOST: AlertKind(
-        Severity.CRITICAL,
+ALERT_KINDS = {
+    ALERT_MASTER_LOST: AlertKind(
+        AlertSeverity.CRITICAL,
         15,
         "{environment} has no master: nothing new can be encrypted",
         "Servers that have the keyring can still decrypt. Run ssoctl status on any server. It says why, and what to do.",
         "master-lost",
     ),
-    SERVER_DOWN: AlertKind(
-        Severity.CRITICAL,
+    ALERT_SERVER_DOWN: AlertKind(
+        AlertSeverity.CRITICAL,
         60,
         "the SSO server {server} of {environment} does not answer",
         "If ssod is down, programs on that host cannot encrypt or decrypt. If only the network is down, they can still decrypt.",
         "server-down",
     ),
-    SERVER_DETACHED: AlertKind(
-        Severity.WARNING,
+    ALERT_SERVER_DETACHED: AlertKind(
+        AlertSeverity.WARNING,
         120,
         "{server} of {environment} does not reach the master",
         "If it has the keyring, it still decrypts. By default, it refuses to encrypt. Run ssoctl status there.",
         "server-detached",
     ),
-    NO_KEYRING: AlertKind(
-        Severity.CRITICAL,
+    ALERT_NO_KEYRING: AlertKind(
+        AlertSeverity.CRITICAL,
         60,
         "{server} of {environment} can decrypt nothing",
         "Since its start, it has not reached the SSO database. Or it has not reached a master, and has no keyring on its disk.",
         "server-detached",
     ),
-    AUDIT_UNAVAILABLE: AlertKind(
-        Severity.CRITICAL,
+    ALERT_AUDIT_UNAVAILABLE: AlertKind(
+        AlertSeverity.CRITICAL,
         30,
         "{server} of {environment} cannot write its audit log: it refuses to encrypt and decrypt",
         "Its disk is full, read-only or silent. The server does nothing that it cannot audit.",
         "disk-full",
     ),
-    DATABASE_UNREACHABLE: AlertKind(
-        Severity.CRITICAL,
+    ALERT_DATABASE_UNREACHABLE: AlertKind(
+        AlertSeverity.CRITICAL,
         60,
         "{server} of {environment} does not reach the SSO database",
         "Unless it was restarted since, it still decrypts and serves cached values. Run ssoctl status there.",
         "database-unreachable",
     ),
-    NO_STANDBY: AlertKind(
-        Severity.WARNING,
+    ALERT_NO_STANDBY: AlertKind(
+        AlertSeverity.WARNING,
         300,
         "no standby of {environment} could be promoted now",
         "None that answers is fit as master. `ssoctl status` on a standby says why.",
         "no-standby",
     ),
-    NOT_BACKED_UP: AlertKind(
-        Severity.CRITICAL,
+    ALERT_NOT_BACKED_UP: AlertKind(
+        AlertSeverity.CRITICAL,
         300,
         "the master secret of {environment} has no verified backup",
         "Nothing is encrypted under it until there is one.",
         "not-backed-up",
     ),
-    KEY_IDS_DIFFER: AlertKind(
-        Severity.CRITICAL,
+    ALERT_KEY_IDS_DIFFER: AlertKind(
+        AlertSeverity.CRITICAL,
         180,
         "servers of {environment} hold different master secrets",
         "One of them has missed a rotation or a restore.",
         "key-ids-differ",
     ),
-    ROLLED_BACK: AlertKind(
-        Severity.CRITICAL,
+    ALERT_ROLLED_BACK: AlertKind(
+        AlertSeverity.CRITICAL,
         60,
         "the SSO database or a server of {environment} was rolled back",
         "`ssoctl status` says what is lost. `ssoctl database repair` writes it back.",
         "rolled-back",
     ),
-    CERTIFICATE_EXPIRES: AlertKind(
-        Severity.WARNING,
+    ALERT_CERTIFICATE_EXPIRES: AlertKind(
+        AlertSeverity.WARNING,
         300,
         "the certificate of {server} of {environment} expires in {value} days",
         "After that, all other servers refuse it.",
         "certificate-expires",
     ),
-    SECRET_OLD: AlertKind(
-        Severity.WARNING,
+    ALERT_SECRET_OLD: AlertKind(
+        AlertSeverity.WARNING,
         3600,
         "the master secret of {environment} is older than {value} days",
         "Rotate it when it suits you. Everything works meanwhile.",
         "secret-old",
     ),
-    MASTER_REPLACED: AlertKind(
-        Severity.WARNING,
+    ALERT_MASTER_REPLACED: AlertKind(
+        AlertSeverity.WARNING,
         10,
         "{server} of {environment} has taken over from a master that was lost",
         "Find out what happened to the old master. Until it is back as a standby, there is one standby less.",
         "old-master-returns",
     ),
-    TAKEOVERS_PAUSED: AlertKind(
-        Severity.WARNING,
+    ALERT_TAKEOVERS_PAUSED: AlertKind(
+        AlertSeverity.WARNING,
         900,
         "takeovers of {environment} are paused: a lost master would not be replaced",
         "`ssoctl status` says who paused them, and what for. `ssoctl master resume` ends it.",
         "no-standby",
     ),
-    TAKEOVERS_STOPPED: AlertKind(
-        Severity.CRITICAL,
+    ALERT_TAKEOVERS_STOPPED: AlertKind(
+        AlertSeverity.CRITICAL,
         60,
         "{environment} had three masters lost within ten minutes: the next one would not be replaced",
         "Find out why they were lost, then run `ssoctl master resume`.",
@@ -158,22 +158,22 @@ KINDS = {
 }
 
 
-class Thresholds(NamedTuple):
+class AlertThresholds(NamedTuple):
     """`master_lost_after` is in seconds. The others are in days."""
 
     master_lost_after: float = 15
     certificate_days: int = 21
     secret_days: int = 365
 
-    def min_duration(self, event: str) -> float:
-        return self.master_lost_after if event == MASTER_LOST else KINDS[event].min_duration
+    def min_active_seconds(self, event: str) -> float:
+        return self.master_lost_after if event == ALERT_MASTER_LOST else ALERT_KINDS[event].min_duration
 
 
 # The name of an event, and the server that the event is about. The server is "" for an event of the whole environment.
 AlertKey = tuple[str, str]
 
 
-class Condition(NamedTuple):
+class AlertCondition(NamedTuple):
     """Whether an event is active now (`is_active`). If a server cannot know this, it makes no finding.
 
     `active_for` is how many seconds the event has certainly been active. `value` is for the summary, and `detail` is a sentence for
@@ -208,12 +208,12 @@ class SentAlert(NamedTuple):
         return self.event, self.subject
 
 
-ActiveSince = Mapping[AlertKey, float]
+AlertStartTimes = Mapping[AlertKey, float]
 
 
-def debounce(
-    since: ActiveSince, conditions: Iterable[Condition], now: float, thresholds: Thresholds
-) -> tuple[ActiveSince, tuple[Condition, ...]]:
+def debounce_alerts(
+    since: AlertStartTimes, conditions: Iterable[AlertCondition], now: float, thresholds: AlertThresholds
+) -> tuple[AlertStartTimes, tuple[AlertCondition, ...]]:
     """Select the findings that may cause a message now: events that are not active (they may have ended), and events that have been
     active for long enough. Also return when each active event began (monotonic seconds), as `since` for the next call.
 
@@ -227,33 +227,33 @@ def debounce(
             stable.append(condition)
             continue
         started = active_since[condition.key] = min(since.get(condition.key, now), now - condition.active_for)
-        if condition.key in since and now - started >= thresholds.min_duration(condition.event):
+        if condition.key in since and now - started >= thresholds.min_active_seconds(condition.event):
             stable.append(condition._replace(active_for=0.0))
     return active_since, tuple(stable)
 
 
-class Notification(NamedTuple):
+class AlertNotification(NamedTuple):
     """A message to send. If `sent` is None, an event has begun. Otherwise, the event in `sent` has ended."""
 
-    condition: Condition
+    condition: AlertCondition
     sent: SentAlert | None
 
 
-def due_notifications(stable: Iterable[Condition], sent: Iterable[SentAlert], now: float) -> list[Notification]:
+def due_alert_notifications(stable: Iterable[AlertCondition], sent: Iterable[SentAlert], now: float) -> list[AlertNotification]:
     """The messages that must be sent now. `now` is by the database's clock."""
     known = {each.key: each for each in sent}
     notifications = []
     for condition in stable:
         last = known.get(condition.key)
         is_open = last is not None and last.ended_at is None
-        if condition.is_active and not is_open and (last is None or now - (last.ended_at or 0.0) >= HOLD_OFF_SECONDS):
-            notifications.append(Notification(condition, None))
+        if condition.is_active and not is_open and (last is None or now - (last.ended_at or 0.0) >= ALERT_HOLD_OFF_SECONDS):
+            notifications.append(AlertNotification(condition, None))
         elif not condition.is_active and is_open:
-            notifications.append(Notification(condition, last))
+            notifications.append(AlertNotification(condition, last))
     return notifications
 
 
-def is_settled(stable: Iterable[Condition], sent: Iterable[SentAlert]) -> bool:
-    """Whether nothing is left to send, now or after HOLD_OFF_SECONDS."""
+def are_all_alerts_sent(stable: Iterable[AlertCondition], sent: Iterable[SentAlert]) -> bool:
+    """Whether nothing is left to send, now or after ALERT_HOLD_OFF_SECONDS."""
     known = {each.key for each in sent if each.ended_at is None}
     return all(condition.is_active == (condition.key in known) for condition in stable)

@@ -10,12 +10,12 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-KEY_BYTES = 32
+AES_KEY_BYTES = 32
 NONCE_BYTES = 24
 TAG_BYTES = 16
 
 # Multiply a 128-bit number by this constant to get a 256-bit number that contains it twice.
-_BOTH_BLOCKS = 1 << 128 | 1
+_BLOCK_DOUBLING_FACTOR = 1 << 128 | 1
 
 
 class DecryptionFailed(Exception):
@@ -31,8 +31,8 @@ class Xaes256Gcm:
     __slots__ = ("_derive", "_masks")
 
     def __init__(self, key: bytes) -> None:
-        if len(key) != KEY_BYTES:
-            raise ValueError(f"XAES-256-GCM takes a key of {KEY_BYTES} bytes")
+        if len(key) != AES_KEY_BYTES:
+            raise ValueError(f"XAES-256-GCM takes a key of {AES_KEY_BYTES} bytes")
         # The specification encrypts single AES blocks here, which is ECB. Ruff reports ECB as S305.
         self._derive = Cipher(algorithms.AES(key), modes.ECB()).encryptor().update  # noqa: S305
         zero_block = int.from_bytes(self._derive(bytes(16)), "big")
@@ -43,8 +43,8 @@ class Xaes256Gcm:
         # the CMAC subkey. The masks are these blocks without the nonce.
         self._masks = (subkey ^ (0x00015800 << 96)) << 128 | (subkey ^ (0x00025800 << 96))
 
-    def _subkey(self, nonce: bytes) -> AESGCM:
-        blocks = int.from_bytes(nonce[:12], "big") * _BOTH_BLOCKS ^ self._masks
+    def _cipher_for_nonce(self, nonce: bytes) -> AESGCM:
+        blocks = int.from_bytes(nonce[:12], "big") * _BLOCK_DOUBLING_FACTOR ^ self._masks
         return AESGCM(self._derive(blocks.to_bytes(32, "big")))
 
     def seal(self, nonce: bytes, plaintext: bytes, associated: bytes) -> bytes:
@@ -53,13 +53,13 @@ class Xaes256Gcm:
         """
         if len(nonce) != NONCE_BYTES:
             raise ValueError(f"XAES-256-GCM takes a nonce of {NONCE_BYTES} bytes")
-        return self._subkey(nonce).encrypt(nonce[12:], plaintext, associated)
+        return self._cipher_for_nonce(nonce).encrypt(nonce[12:], plaintext, associated)
 
     def open(self, nonce: bytes, ciphertext: bytes, associated: bytes) -> bytes:
         """Decrypt. Returns the plaintext, or raises DoesNotOpen."""
         if len(nonce) != NONCE_BYTES or len(ciphertext) < TAG_BYTES:
             raise DecryptionFailed
         try:
-            return self._subkey(nonce).decrypt(nonce[12:], ciphertext, associated)
+            return self._cipher_for_nonce(nonce).decrypt(nonce[12:], ciphertext, associated)
         except InvalidTag:
             raise DecryptionFailed from None

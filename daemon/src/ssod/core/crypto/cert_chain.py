@@ -10,7 +10,7 @@ from cryptography import x509
 from cryptography.x509.oid import NameOID
 
 
-class Expiry(NamedTuple):
+class CertificateExpiry(NamedTuple):
     """The earliest time at which a certificate of a chain expires. If this certificate is a CA, `ca_name` is its name. If it is
     the server's own certificate, `ca_name` is None.
     """
@@ -19,7 +19,7 @@ class Expiry(NamedTuple):
     ca_name: str | None = None
 
 
-class Chain(NamedTuple):
+class CertificateChain(NamedTuple):
     """The first of `certificates` is the server's own, and each one is issued by the next. `anchor` is the first trusted CA among
     them.
     """
@@ -28,30 +28,34 @@ class Chain(NamedTuple):
     anchor: x509.Certificate
 
     @property
-    def expiry(self) -> Expiry:
+    def earliest_expiry(self) -> CertificateExpiry:
         # A certificate often expires at the same time as its CA. Then name the CA, because renewing only the certificate would not
         # help.
         first = min(reversed(self.certificates), key=lambda each: each.not_valid_after_utc)
-        return Expiry(first.not_valid_after_utc, display_name(first) if first is not self.certificates[0] else None)
+        return CertificateExpiry(
+            first.not_valid_after_utc, certificate_display_name(first) if first is not self.certificates[0] else None
+        )
 
 
-def build_chain(
+def build_certificate_chain(
     leaf: x509.Certificate, intermediates: Sequence[x509.Certificate], trusted: Sequence[x509.Certificate]
-) -> Chain | None:
+) -> CertificateChain | None:
     """The chain from `leaf` to a trusted CA, or None. If there are several, return the one that expires last.
 
     `intermediates` are the other certificates that the server sends. Like OpenSSL, search `trusted` for the issuer of a certificate
     first, and `intermediates` only if `trusted` has none.
     """
     chains = [
-        Chain(certificates, next(each for each in (*certificates[1:], leaf) if each in trusted))
-        for certificates in _candidate_chains((leaf,), tuple(dict.fromkeys(intermediates)), tuple(dict.fromkeys(trusted)))
+        CertificateChain(certificates, next(each for each in (*certificates[1:], leaf) if each in trusted))
+        for certificates in _possible_certificate_chains(
+            (leaf,), tuple(dict.fromkeys(intermediates)), tuple(dict.fromkeys(trusted))
+        )
         if any(each in trusted for each in certificates)
     ]
-    return max(chains, key=lambda chain: chain.expiry.at, default=None)
+    return max(chains, key=lambda chain: chain.earliest_expiry.at, default=None)
 
 
-def _candidate_chains(
+def _possible_certificate_chains(
     partial_chain: tuple[x509.Certificate, ...], intermediates: tuple[x509.Certificate, ...], trusted: tuple[x509.Certificate, ...]
 ) -> Iterator[tuple[x509.Certificate, ...]]:
     last = partial_chain[-1]
@@ -61,7 +65,7 @@ def _candidate_chains(
     if not issuers:
         yield partial_chain
     for issuer in issuers:
-        yield from _candidate_chains((*partial_chain, issuer), intermediates, trusted)
+        yield from _possible_certificate_chains((*partial_chain, issuer), intermediates, trusted)
 
 
 def _is_issued_by(certificate: x509.Certificate, issuer: x509.Certificate) -> bool:
@@ -72,7 +76,7 @@ def _is_issued_by(certificate: x509.Certificate, issuer: x509.Certificate) -> bo
     return True
 
 
-def display_name(certificate: x509.Certificate) -> str:
+def certificate_display_name(certificate: x509.Certificate) -> str:
     """A name for people: the common name, or else the whole subject or the serial number."""
     try:
         names = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
@@ -82,7 +86,7 @@ def display_name(certificate: x509.Certificate) -> str:
     return text or f"with the serial number {certificate.serial_number:x}"
 
 
-def name_problem(leaf: x509.Certificate, name: str) -> str | None:
+def certificate_name_problem(leaf: x509.Certificate, name: str) -> str | None:
     """Why other servers do not accept the certificate `leaf` for the server `name`, or None. Raises ValueError if the names in the
     certificate cannot be read.
     """
@@ -97,10 +101,12 @@ def name_problem(leaf: x509.Certificate, name: str) -> str | None:
     return None
 
 
-def validity_problem(chain: Chain, now: datetime) -> str | None:
+def certificate_dates_problem(chain: CertificateChain, now: datetime) -> str | None:
     """Which certificate of the chain is not valid now, and why. None if all are valid."""
     for each in chain.certificates:
-        whose = "its certificate" if each is chain.certificates[0] else f"the CA {display_name(each)} of its certificate"
+        whose = (
+            "its certificate" if each is chain.certificates[0] else f"the CA {certificate_display_name(each)} of its certificate"
+        )
         if now > each.not_valid_after_utc:
             return f"{whose} expired at {each.not_valid_after_utc:%Y-%m-%dT%H:%M:%SZ}"
         if now < each.not_valid_before_utc:

@@ -13,21 +13,21 @@ from typing import NamedTuple
 from ssod.core.crypto.aead import NONCE_BYTES, TAG_BYTES, DecryptionFailed, Xaes256Gcm
 from ssod.errors import CiphertextRejected
 
-VERSION = 1
+ENVELOPE_VERSION = 1
 KEY_ID_BYTES = 16
-TEXT_PREFIX = "hf1."
-HEADER_BYTES = 1 + KEY_ID_BYTES
-MIN_BYTES = HEADER_BYTES + NONCE_BYTES + TAG_BYTES
+CIPHERTEXT_PREFIX = "hf1."
+ENVELOPE_HEADER_BYTES = 1 + KEY_ID_BYTES
+MIN_ENVELOPE_BYTES = ENVELOPE_HEADER_BYTES + NONCE_BYTES + TAG_BYTES
 
-_VERSION_BYTE = bytes([VERSION])
+_ENVELOPE_VERSION_BYTE = bytes([ENVELOPE_VERSION])
 _pack_length = struct.Struct(">I").pack
-_TO_URL = bytes.maketrans(b"+/", b"-_")
+_BASE64_TO_BASE64URL = bytes.maketrans(b"+/", b"-_")
 # Translates base64url to base64. Characters that base64url does not allow become "!", which the decoder refuses.
-_FROM_URL = bytes.maketrans(b"-_+/=", b"+/!!!")
+_BASE64URL_TO_BASE64 = bytes.maketrans(b"-_+/=", b"+/!!!")
 _BASE64URL_ALPHABET = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
 # The index is the length of a base64url text modulo 4. Each pair has the padding that base64 needs, and the characters with which
 # the text may end. The unused bits of these characters are zero. A length of 1 modulo 4 is impossible, and the decoder refuses it.
-_ENDINGS = (
+_VALID_BASE64URL_ENDINGS = (
     (b"", _BASE64URL_ALPHABET),
     (b"", _BASE64URL_ALPHABET),
     (b"==", frozenset(b"AQgw")),
@@ -35,7 +35,7 @@ _ENDINGS = (
 )
 
 
-class Place(NamedTuple):
+class CiphertextPlace(NamedTuple):
     """Where a value is stored. A ciphertext that is moved to another place cannot be decrypted."""
 
     application: str
@@ -44,34 +44,34 @@ class Place(NamedTuple):
     field: str
 
 
-def associated_data(place: Place) -> bytes:
+def place_to_associated_data(place: CiphertextPlace) -> bytes:
     """A place as bytes: for each part, its length (32 bits, big-endian) and its UTF-8 text."""
     application, kind, name, field = place
     a, k, n, f = application.encode(), kind.encode(), name.encode(), field.encode()
     return b"".join((_pack_length(len(a)), a, _pack_length(len(k)), k, _pack_length(len(n)), n, _pack_length(len(f)), f))
 
 
-def seal(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, plaintext: bytes) -> bytes:
+def seal_envelope(cipher: Xaes256Gcm, key_id: bytes, nonce: bytes, associated: bytes, plaintext: bytes) -> bytes:
     """Encrypt. Returns the version (1 byte), the key id (16 bytes), the nonce (24 bytes), and the ciphertext with its tag."""
-    header = _VERSION_BYTE + key_id
+    header = _ENVELOPE_VERSION_BYTE + key_id
     return header + nonce + cipher.seal(nonce, plaintext, header + associated)
 
 
-def read_key_id(envelope: bytes) -> bytes:
+def read_envelope_key_id(envelope: bytes) -> bytes:
     """The key id in an envelope. Raises CiphertextRejected if this is not an envelope."""
-    if len(envelope) < MIN_BYTES:
+    if len(envelope) < MIN_ENVELOPE_BYTES:
         raise CiphertextRejected("the ciphertext is cut off: it is shorter than that of an empty value")
-    if envelope[0] != VERSION:
-        raise CiphertextRejected(f"the ciphertext has version {envelope[0]}; this server reads version {VERSION}")
-    return envelope[1:HEADER_BYTES]
+    if envelope[0] != ENVELOPE_VERSION:
+        raise CiphertextRejected(f"the ciphertext has version {envelope[0]}; this server reads version {ENVELOPE_VERSION}")
+    return envelope[1:ENVELOPE_HEADER_BYTES]
 
 
-def unseal(cipher: Xaes256Gcm, associated: bytes, envelope: bytes) -> bytes:
+def open_envelope(cipher: Xaes256Gcm, associated: bytes, envelope: bytes) -> bytes:
     """Return the plaintext. Raises CiphertextRejected if the envelope was altered, or belongs to another place."""
-    header = envelope[:HEADER_BYTES]
-    nonce = envelope[HEADER_BYTES : HEADER_BYTES + NONCE_BYTES]
+    header = envelope[:ENVELOPE_HEADER_BYTES]
+    nonce = envelope[ENVELOPE_HEADER_BYTES : ENVELOPE_HEADER_BYTES + NONCE_BYTES]
     try:
-        return cipher.open(nonce, envelope[HEADER_BYTES + NONCE_BYTES :], header + associated)
+        return cipher.open(nonce, envelope[ENVELOPE_HEADER_BYTES + NONCE_BYTES :], header + associated)
     except DecryptionFailed:
         raise CiphertextRejected(
             "the ciphertext was altered, or belongs to another application, context, name or field",
@@ -79,19 +79,19 @@ def unseal(cipher: Xaes256Gcm, associated: bytes, envelope: bytes) -> bytes:
         ) from None
 
 
-def to_text(envelope: bytes, prefix: str = TEXT_PREFIX) -> str:
+def envelope_to_text(envelope: bytes, prefix: str = CIPHERTEXT_PREFIX) -> str:
     """Return the prefix, such as `hf1.`, and the envelope in base64url without padding. Tickets have another prefix than values."""
-    return prefix + binascii.b2a_base64(envelope, newline=False).translate(_TO_URL).rstrip(b"=").decode("ascii")
+    return prefix + binascii.b2a_base64(envelope, newline=False).translate(_BASE64_TO_BASE64URL).rstrip(b"=").decode("ascii")
 
 
-def from_text(text: str, prefix: str = TEXT_PREFIX) -> bytes:
-    """Read the envelope from its text. Raises CiphertextRejected if `to_text` would write it differently."""
+def envelope_from_text(text: str, prefix: str = CIPHERTEXT_PREFIX) -> bytes:
+    """Read the envelope from its text. Raises CiphertextRejected if `envelope_to_text` would write it differently."""
     if not text.startswith(prefix):
         raise CiphertextRejected(f"the ciphertext does not begin with {prefix!r}")
     try:
         body = text[len(prefix) :].encode("ascii")
-        padding, last = _ENDINGS[len(body) % 4]
-        envelope = binascii.a2b_base64(body.translate(_FROM_URL) + padding, strict_mode=True)
+        padding, last = _VALID_BASE64URL_ENDINGS[len(body) % 4]
+        envelope = binascii.a2b_base64(body.translate(_BASE64URL_TO_BASE64) + padding, strict_mode=True)
     except (ValueError, UnicodeEncodeError):
         raise CiphertextRejected("the ciphertext is not base64url") from None
     # The last character has unused bits, which must be zero. So there is only one text for each envelope.

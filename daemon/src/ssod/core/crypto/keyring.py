@@ -13,25 +13,25 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from ssod.core.crypto import envelope
-from ssod.core.crypto.aead import KEY_BYTES, NONCE_BYTES, Xaes256Gcm
-from ssod.core.crypto.envelope import Place
+from ssod.core.crypto.aead import AES_KEY_BYTES, NONCE_BYTES, Xaes256Gcm
+from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.secretbytes import SecretBytes
-from ssod.errors import DECODE_ERRORS, CiphertextRejected, UnknownKeyId
+from ssod.errors import MSGSPEC_DECODE_ERRORS, CiphertextRejected, UnknownKeyId
 
-RandomBytes = Callable[[int], bytes]
+RandomBytesSource = Callable[[int], bytes]
 
 CANARY_TEXT: Final = b"holdfast canary"
 
 
-def key_id(secret: SecretBytes) -> bytes:
+def derive_key_id(secret: SecretBytes) -> bytes:
     """The key id of a secret: HKDF-SHA256(secret, info="holdfast key id"), 16 bytes. It is public, and no two secrets have the same
     one.
     """
     return HKDF(hashes.SHA256(), envelope.KEY_ID_BYTES, salt=None, info=b"holdfast key id").derive(secret.reveal())
 
 
-def _canary_place(name: bytes) -> Place:
-    return Place("", "canary", name.hex(), "")
+def _canary_place(name: bytes) -> CiphertextPlace:
+    return CiphertextPlace("", "canary", name.hex(), "")
 
 
 class MasterSecret:
@@ -40,24 +40,27 @@ class MasterSecret:
     __slots__ = ("cipher", "created_at", "id", "secret")
 
     def __init__(self, secret: SecretBytes, created_at: str) -> None:
-        if len(secret) != KEY_BYTES:
-            raise ValueError(f"a master secret has {KEY_BYTES} bytes")
+        if len(secret) != AES_KEY_BYTES:
+            raise ValueError(f"a master secret has {AES_KEY_BYTES} bytes")
         self.secret = secret
         self.created_at = created_at
-        self.id = key_id(secret)
+        self.id = derive_key_id(secret)
         self.cipher = Xaes256Gcm(secret.reveal())
 
-    def make_canary(self, random: RandomBytes) -> bytes:
+    def make_canary(self, random: RandomBytesSource) -> bytes:
         """A known text, encrypted with this secret. The database has such a text for each secret, so that servers can check whether
         a keyring has the right secrets.
         """
-        place = envelope.associated_data(_canary_place(self.id))
-        return envelope.seal(self.cipher, self.id, random(NONCE_BYTES), place, CANARY_TEXT)
+        place = envelope.place_to_associated_data(_canary_place(self.id))
+        return envelope.seal_envelope(self.cipher, self.id, random(NONCE_BYTES), place, CANARY_TEXT)
 
     def can_open_canary(self, canary: bytes) -> bool:
         try:
-            place = envelope.associated_data(_canary_place(self.id))
-            return envelope.read_key_id(canary) == self.id and envelope.unseal(self.cipher, place, canary) == CANARY_TEXT
+            place = envelope.place_to_associated_data(_canary_place(self.id))
+            return (
+                envelope.read_envelope_key_id(canary) == self.id
+                and envelope.open_envelope(self.cipher, place, canary) == CANARY_TEXT
+            )
         except CiphertextRejected:
             return False
 
@@ -65,8 +68,8 @@ class MasterSecret:
         return f"MasterSecret({self.id.hex()})"
 
 
-def generate(random: RandomBytes, created_at: str) -> MasterSecret:
-    return MasterSecret(SecretBytes(random(KEY_BYTES)), created_at)
+def generate_master_secret(random: RandomBytesSource, created_at: str) -> MasterSecret:
+    return MasterSecret(SecretBytes(random(AES_KEY_BYTES)), created_at)
 
 
 class _KeyDocument(msgspec.Struct, forbid_unknown_fields=True):
@@ -84,7 +87,7 @@ class _KeyringDocument(msgspec.Struct, forbid_unknown_fields=True):
     keys: list[_KeyDocument]
 
 
-DOCUMENT_FORMAT: Final = "holdfast keyring 1"
+KEYRING_DOCUMENT_FORMAT: Final = "holdfast keyring 1"
 
 
 class InvalidKeyring(Exception):
@@ -115,36 +118,36 @@ class Keyring:
         self.etag = f'"{digest.hexdigest()[:32]}"'
 
     @property
-    def retired(self) -> tuple[MasterSecret, ...]:
+    def retired_secrets(self) -> tuple[MasterSecret, ...]:
         return tuple(key for key in self.keys.values() if key is not self.current)
 
     def with_epoch(self, epoch: int) -> Keyring:
-        return Keyring(self.environment, epoch, self.current, self.retired, backed_up=self.backed_up)
+        return Keyring(self.environment, epoch, self.current, self.retired_secrets, backed_up=self.backed_up)
 
-    def with_backup(self, backed_up: bool) -> Keyring:
-        return Keyring(self.environment, self.epoch, self.current, self.retired, backed_up=backed_up)
+    def with_backed_up_flag(self, backed_up: bool) -> Keyring:
+        return Keyring(self.environment, self.epoch, self.current, self.retired_secrets, backed_up=backed_up)
 
-    def with_current(self, name: bytes) -> Keyring:
+    def with_current_secret(self, name: bytes) -> Keyring:
         current = self.keys[name]
         others = [key for key in self.keys.values() if key is not current]
         return Keyring(self.environment, self.epoch, current, others, backed_up=self.backed_up and current is self.current)
 
     def with_secret(self, secret: MasterSecret) -> Keyring:
-        return Keyring(self.environment, self.epoch, self.current, (*self.retired, secret), backed_up=self.backed_up)
+        return Keyring(self.environment, self.epoch, self.current, (*self.retired_secrets, secret), backed_up=self.backed_up)
 
     def with_secrets_of(self, other: Keyring | None, exclude: Collection[bytes] = ()) -> Keyring:
         """Add the secrets of another keyring, if it belongs to the same environment."""
         if other is None or other.environment != self.environment:
             return self
         more = [key for key in other.keys.values() if key.id not in self.keys and key.id not in exclude]
-        return Keyring(self.environment, self.epoch, self.current, (*self.retired, *more), backed_up=self.backed_up)
+        return Keyring(self.environment, self.epoch, self.current, (*self.retired_secrets, *more), backed_up=self.backed_up)
 
-    def without(self, names: Collection[bytes]) -> Keyring:
+    def without_secrets(self, names: Collection[bytes]) -> Keyring:
         """Remove these secrets, but never the current one."""
-        others = [key for key in self.retired if key.id not in names]
+        others = [key for key in self.retired_secrets if key.id not in names]
         return Keyring(self.environment, self.epoch, self.current, others, backed_up=self.backed_up)
 
-    def find(self, name: bytes) -> MasterSecret:
+    def require_secret(self, name: bytes) -> MasterSecret:
         try:
             return self.keys[name]
         except KeyError:
@@ -153,27 +156,30 @@ class Keyring:
                 next_step="compare key ids with `ssoctl secret show`; restore the backup that has this one",
             ) from None
 
-    def seal(self, place: Place, plaintext: bytes, random: RandomBytes) -> bytes:
+    def encrypt(self, place: CiphertextPlace, plaintext: bytes, random: RandomBytesSource) -> bytes:
         """Encrypt with the current secret. The caller must have checked that this server may encrypt now."""
-        return self.seal_many(place, (plaintext,), random)[0]
+        return self.encrypt_many(place, (plaintext,), random)[0]
 
-    def seal_many(self, place: Place, plaintexts: Sequence[bytes], random: RandomBytes) -> list[bytes]:
+    def encrypt_many(self, place: CiphertextPlace, plaintexts: Sequence[bytes], random: RandomBytesSource) -> list[bytes]:
         cipher, name = self.current.cipher, self.current.id
-        associated = envelope.associated_data(place)
+        associated = envelope.place_to_associated_data(place)
         nonces, at, sealed = random(NONCE_BYTES * len(plaintexts)), 0, []
         for plaintext in plaintexts:
-            sealed.append(envelope.seal(cipher, name, nonces[at : at + NONCE_BYTES], associated, plaintext))
+            sealed.append(envelope.seal_envelope(cipher, name, nonces[at : at + NONCE_BYTES], associated, plaintext))
             at += NONCE_BYTES
         return sealed
 
-    def open(self, place: Place, sealed: bytes) -> bytes:
+    def decrypt(self, place: CiphertextPlace, sealed: bytes) -> bytes:
         """Decrypt with the secret that the envelope names. Raises UnknownKeyId, CiphertextRejected."""
-        return self.open_many(place, (sealed,))[0]
+        return self.decrypt_many(place, (sealed,))[0]
 
-    def open_many(self, place: Place, sealed: Sequence[bytes]) -> list[bytes]:
+    def decrypt_many(self, place: CiphertextPlace, sealed: Sequence[bytes]) -> list[bytes]:
         """Decrypt several values, or raise the first error."""
-        associated = envelope.associated_data(place)
-        return [envelope.unseal(self.find(envelope.read_key_id(each)).cipher, associated, each) for each in sealed]
+        associated = envelope.place_to_associated_data(place)
+        return [
+            envelope.open_envelope(self.require_secret(envelope.read_envelope_key_id(each)).cipher, associated, each)
+            for each in sealed
+        ]
 
     def failed_canaries(self, canaries: Mapping[bytes, bytes], pruned: Collection[bytes] = ()) -> list[str]:
         """A sentence for each canary in the database that this keyring cannot decrypt. The keyring may lack `pruned` secrets."""
@@ -192,7 +198,7 @@ class Keyring:
         """
         return msgspec.json.encode(
             _KeyringDocument(
-                DOCUMENT_FORMAT,
+                KEYRING_DOCUMENT_FORMAT,
                 self.environment,
                 self.epoch,
                 self.current.id.hex(),
@@ -208,14 +214,14 @@ class Keyring:
         """
         try:
             parsed = msgspec.json.decode(document, type=_KeyringDocument)
-        except DECODE_ERRORS:
+        except MSGSPEC_DECODE_ERRORS:
             # The decoder's message can quote secrets from the document, so drop it.
             raise InvalidKeyring("it is not a keyring document") from None
-        if parsed.format != DOCUMENT_FORMAT:
-            raise InvalidKeyring(f"its format is not {DOCUMENT_FORMAT!r}")
+        if parsed.format != KEYRING_DOCUMENT_FORMAT:
+            raise InvalidKeyring(f"its format is not {KEYRING_DOCUMENT_FORMAT!r}")
         keys = {}
         for entry in parsed.keys:
-            if len(entry.secret) != KEY_BYTES:
+            if len(entry.secret) != AES_KEY_BYTES:
                 raise InvalidKeyring(f"the secret of key id {entry.id} has the wrong length")
             secret = MasterSecret(SecretBytes(entry.secret), entry.created_at)
             if secret.id.hex() != entry.id:

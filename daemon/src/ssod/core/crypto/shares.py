@@ -13,61 +13,61 @@ from typing import Annotated, Final
 
 import msgspec
 
-from ssod.core.limits import SHARES
-from ssod.errors import DECODE_ERRORS, InvalidValue, SharesRefused
+from ssod.core.limits import MAX_SHAMIR_SHARES
+from ssod.errors import MSGSPEC_DECODE_ERRORS, InvalidValue, SharesRefused
 
-FORMAT: Final = "holdfast share 1"
-BLOCK_BYTES: Final = 16  # The scheme splits 16 bytes at a time, so a longer secret is cut into blocks.
-Hex = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
-Number = Annotated[int, msgspec.Meta(ge=1, le=SHARES)]
+SHARE_FORMAT: Final = "holdfast share 1"
+SHAMIR_BLOCK_BYTES: Final = 16  # The scheme splits 16 bytes at a time, so a longer secret is cut into blocks.
+Hex128Bits = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
+ShareNumber = Annotated[int, msgspec.Meta(ge=1, le=MAX_SHAMIR_SHARES)]
 
 
-class Share(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class ShamirShare(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """`identity` is a unique public name of the identity that was split. `sum` is a checksum of all other fields, to find copying
     errors.
     """
 
     format: str
-    identity: Hex
-    threshold: Number
-    shares: Number
-    number: Number
+    identity: Hex128Bits
+    threshold: ShareNumber
+    shares: ShareNumber
+    number: ShareNumber
     holder: str
     value: bytes
-    sum: Hex
+    sum: Hex128Bits
 
     def compute_checksum(self) -> str:
         words = (self.format, self.identity, self.threshold, self.shares, self.number, self.holder, self.value.hex())
         return hashlib.sha256("\n".join(str(word) for word in words).encode()).hexdigest()[:32]
 
 
-def fingerprint(secret: bytes) -> str:
+def secret_fingerprint(secret: bytes) -> str:
     """A public name of the secret. It reveals nothing, because the secret has 256 random bits."""
     return hashlib.sha256(b"holdfast share 1\0" + secret).hexdigest()[:32]
 
 
-def split(secret: bytes, threshold: int, holders: Sequence[str]) -> list[bytes]:
+def split_into_shares(secret: bytes, threshold: int, holders: Sequence[str]) -> list[bytes]:
     """Return a share for each holder, as JSON text. Any `threshold` of them restore the secret."""
     from Crypto.Protocol.SecretSharing import Shamir
 
-    if len(set(holders)) != len(holders) or not 2 <= threshold <= len(holders) <= SHARES:
+    if len(set(holders)) != len(holders) or not 2 <= threshold <= len(holders) <= MAX_SHAMIR_SHARES:
         raise InvalidValue(
             f"{threshold} of {len(holders)} shares cannot be made",
-            next_step=f"name 2 to {SHARES} different holders, and require at least 2 of them",
+            next_step=f"name 2 to {MAX_SHAMIR_SHARES} different holders, and require at least 2 of them",
         )
-    padded = secret + b"\n" * (-len(secret) % BLOCK_BYTES)  # line ends after an identity do no harm
-    blocks = [padded[at : at + BLOCK_BYTES] for at in range(0, len(padded), BLOCK_BYTES)]
+    padded = secret + b"\n" * (-len(secret) % SHAMIR_BLOCK_BYTES)  # line ends after an identity do no harm
+    blocks = [padded[at : at + SHAMIR_BLOCK_BYTES] for at in range(0, len(padded), SHAMIR_BLOCK_BYTES)]
     rows = zip(*(Shamir.split(threshold, len(holders), block, ssss=False) for block in blocks), strict=True)
     texts = []
     for holder, parts in zip(holders, rows, strict=True):
         value = b"".join(part for _, part in parts)
-        share = Share(FORMAT, fingerprint(secret), threshold, len(holders), parts[0][0], holder, value, "0" * 32)
+        share = ShamirShare(SHARE_FORMAT, secret_fingerprint(secret), threshold, len(holders), parts[0][0], holder, value, "0" * 32)
         with_checksum = msgspec.structs.replace(share, sum=share.compute_checksum())
         texts.append(msgspec.json.format(msgspec.json.encode(with_checksum), indent=2) + b"\n")
     return texts
 
 
-def join(texts: Sequence[str | bytes]) -> bytes:
+def combine_shares(texts: Sequence[str | bytes]) -> bytes:
     """Restore the secret from enough shares. Raises SharesRefused, which names the wrong share."""
     from Crypto.Protocol.SecretSharing import Shamir
 
@@ -75,7 +75,7 @@ def join(texts: Sequence[str | bytes]) -> bytes:
     if not shares:
         raise SharesRefused("no share was given", next_step="give as many shares as the backup's reminder says")
     first = shares[0]
-    if others := [share.holder for share in shares if _split_parameters(share) != _split_parameters(first)]:
+    if others := [share.holder for share in shares if _share_set_parameters(share) != _share_set_parameters(first)]:
         raise SharesRefused(
             f"the shares of {', '.join(others)} belong to a different identity than the share of {first.holder}",
             next_step="use shares that were made together: they have the same `identity`",
@@ -88,24 +88,26 @@ def join(texts: Sequence[str | bytes]) -> bytes:
             next_step=f"{first.shares} holders have one; have another of them open theirs with `age -d`",
         )
     chosen = list(by_number.values())[: first.threshold]
-    blocks = range(0, len(first.value), BLOCK_BYTES)
-    padded = b"".join(Shamir.combine([(s.number, s.value[at : at + BLOCK_BYTES]) for s in chosen], ssss=False) for at in blocks)
+    blocks = range(0, len(first.value), SHAMIR_BLOCK_BYTES)
+    padded = b"".join(
+        Shamir.combine([(s.number, s.value[at : at + SHAMIR_BLOCK_BYTES]) for s in chosen], ssss=False) for at in blocks
+    )
     secret = padded.rstrip(b"\n")
-    if fingerprint(secret) != first.identity:
+    if secret_fingerprint(secret) != first.identity:
         raise SharesRefused("the shares do not combine to the identity that they name", next_step="take another copy of each")
     return secret
 
 
-def _split_parameters(share: Share) -> tuple[str, int, int, int]:
+def _share_set_parameters(share: ShamirShare) -> tuple[str, int, int, int]:
     return share.identity, share.threshold, share.shares, len(share.value)
 
 
-def _parse_share(at: int, text: str | bytes) -> Share:
+def _parse_share(at: int, text: str | bytes) -> ShamirShare:
     try:
-        share = msgspec.json.decode(text, type=Share)
-    except DECODE_ERRORS:
+        share = msgspec.json.decode(text, type=ShamirShare)
+    except MSGSPEC_DECODE_ERRORS:
         share = None
-    if share is None or share.format != FORMAT or not share.value or len(share.value) % BLOCK_BYTES:
+    if share is None or share.format != SHARE_FORMAT or not share.value or len(share.value) % SHAMIR_BLOCK_BYTES:
         raise SharesRefused(
             f"share {at} is not a valid share", next_step="give the opened share: what `age -d` prints of the holder's file"
         ) from None

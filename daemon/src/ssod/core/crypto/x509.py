@@ -14,7 +14,7 @@ def public_key_hash(certificate: x509.Certificate) -> str:
     return hashlib.sha256(certificate.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest()
 
 
-def is_client_only(certificate: x509.Certificate) -> bool:
+def is_client_only_certificate(certificate: x509.Certificate) -> bool:
     """Whether the certificate is for programs, and not for servers. False if its extensions cannot be read."""
     try:
         usages = certificate.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
@@ -23,5 +23,5 @@ def is_client_only(certificate: x509.Certificate) -> bool:
     return not {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE} & set(usages)
 
 
-def serial_hex(certificate: x509.Certificate) -> str:
+def certificate_serial_hex(certificate: x509.Certificate) -> str:
     return f"{certificate.serial_number:x}"

@@ -6,9 +6,11 @@ To add a condition:
   tests/failover. The function returns the problem or None, and may block. If it raises OSError, ssod reports "this host's disk
   cannot be read", with the reason. The function can read the host's files, but not those in /home and /tmp, nor most of /proc. Add
   the function to `host_checks` in daemon/local_server.py.
-* If the condition depends on what ssod knows already, check it in `eligibility_problems` below. Add the values that it needs to
-  `EligibilityFacts`, and set them in failover/eligibility.py. Add a row to the table in tests/core/ha/test_eligibility_rules.py. It
-  needs no other test, because promotions, takeovers and the cluster all call `eligibility_problems`.
+* If the condition depends on what ssod knows already, check it in `master_eligibility_problems` below. Add the values that it needs
+to
+  `MasterEligibilityFacts`, and set them in failover/eligibility.py. Add a row to the table in
+  tests/core/ha/test_eligibility_rules.py. It needs no other test, because promotions, takeovers and the cluster all call
+  `master_eligibility_problems`.
 * List the condition for users in docs/operations/topologies.md, "Which server can be the master". No other page lists them.
 
 A problem is one text. If the remedy is not obvious, add it after a colon. The text must not contain a number that changes all the
@@ -23,7 +25,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 
-class EligibilityFacts(NamedTuple):
+class MasterEligibilityFacts(NamedTuple):
     server: str
     may_become_master: bool
     is_enrolled: bool
@@ -41,7 +43,7 @@ class SealedCopyFacts(NamedTuple):
     seal_problem: str | None = None
 
 
-def eligibility_problems(facts: EligibilityFacts) -> list[str]:
+def master_eligibility_problems(facts: MasterEligibilityFacts) -> list[str]:
     """Every reason why nobody can promote this server. Empty if it could be the master."""
     problems = []
     if not facts.may_become_master:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ssod.core.ha.state import DuplicateInstance, Instant
+from ssod.core.ha.state import DuplicateDaemon, Instant
 
 
 @dataclass(frozen=True, slots=True)
-class EnvironmentRead:
+class DatabaseRead:
     """The database names this master and epoch. `duplicate` is set if the master may be another running ssod with this
     server's name.
     """
@@ -16,11 +16,11 @@ class EnvironmentRead:
     master: str | None
     epoch: int
     at: Instant
-    duplicate: DuplicateInstance | None = None
+    duplicate: DuplicateDaemon | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class EpochRemembered:
+class HigherEpochInLedger:
     """The ledger has a higher epoch than the database. This server has seen it before a restart, or another server has."""
 
     master: str | None
@@ -50,7 +50,7 @@ class MasterLost:
 
 
 @dataclass(frozen=True, slots=True)
-class MasterLeft:
+class MasterLeftCleanly:
     """The server that was asked for the keyring is not the master: it has stepped down, or does not act yet."""
 
     reason: str
@@ -92,13 +92,13 @@ class RefreshIntervalChanged:
     seconds: float
 
 
-Event = (
-    EnvironmentRead
-    | EpochRemembered
+StateMachineEvent = (
+    DatabaseRead
+    | HigherEpochInLedger
     | DatabaseLost
     | MasterAnswered
     | MasterLost
-    | MasterLeft
+    | MasterLeftCleanly
     | Activated
     | Deactivated
     | MandateWithdrawn
@@ -125,7 +125,7 @@ class ResumeMastership:
 
 
 @dataclass(frozen=True, slots=True)
-class SteppedDown:
+class RecordStepDown:
     """This server has stopped acting as the master of `epoch`. Record that in the database, because the next master may be waiting
     for this record.
     """
@@ -134,13 +134,13 @@ class SteppedDown:
 
 
 @dataclass(frozen=True, slots=True)
-class WakeWaiters:
+class WakeKeyringWaiters:
     """Answer the servers that wait for a new keyring from this server."""
 
 
 @dataclass(frozen=True, slots=True)
-class NotifyPeers:
+class AnnounceMastership:
     """This server acts as the master from now on. Notify the other servers, so that they need not search for it."""
 
 
-Effect = LogMessage | ResumeMastership | SteppedDown | WakeWaiters | NotifyPeers
+StateMachineEffect = LogMessage | ResumeMastership | RecordStepDown | WakeKeyringWaiters | AnnounceMastership

@@ -6,41 +6,57 @@ from datetime import datetime, timedelta
 
 from ssod.core.audit import AuditProblem
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.hints import HINT_ADD_AGAIN, HINT_RENEW, HINT_RENEW_CA, HINT_STOP_DUPLICATE, HintFacts, next_step
-from ssod.core.ha.lease import Rival
-from ssod.core.ha.state import NO_MASTER, Attachment, Instant, Mastership, State, is_attached, is_awaiting_successor, mastership_at
+from ssod.core.ha.hints import (
+    HINT_ADD_SERVER_AGAIN,
+    HINT_RENEW_CA,
+    HINT_RENEW_CERTIFICATE,
+    HINT_STOP_DUPLICATE_SERVER,
+    DetachedHintFacts,
+    hint_for_detached_server,
+)
+from ssod.core.ha.lease import RivalMasterInstance
+from ssod.core.ha.state import (
+    NO_MASTER_MESSAGE,
+    Attachment,
+    Instant,
+    Mastership,
+    ServerHaState,
+    is_attached_to_master,
+    is_awaiting_next_master,
+    mastership_at,
+)
 from ssod.errors import MasterLost, MastershipUnconfirmed, NoKeyring, NotBackedUp, Unavailable
 
 # site.yml renews a certificate within its last 30 days (sso_certificate_renew_days). So if fewer than 21 days are left, site.yml
 # was not run in time.
-EXPIRES_SOON_DAYS = 21
+CERTIFICATE_WARNING_DAYS = 21
 # A master secret counts as old after this many days: eleven months.
-MAX_SECRET_AGE_DAYS = 335
-HINT_ROTATE = "run rotate_secret.yml"
+SECRET_AGE_WARNING_DAYS = 335
+HINT_ROTATE_KEY = "run rotate_secret.yml"
 # If PostgreSQL refuses a revoked certificate, OpenSSL's error message contains this text.
-REVOKED_ALERT = "certificate revoked"
+OPENSSL_REVOKED_TEXT = "certificate revoked"
 
 HINT_FIX_AUDIT_LOG = "free space for the audit log, or repair its disk; no restart is necessary"
 
 
-def describe_lost_master(state: State, now: Instant) -> str:
+def describe_lost_master(state: ServerHaState, now: Instant) -> str:
     if state.duplicate is not None or state.older_epoch is not None:
         return state.reason
     if state.master is None and state.database_error is not None:
         return f"the master is unknown, as the SSO database cannot be reached ({state.database_error})"
     if state.master is None:
-        return NO_MASTER if state.reason == NO_MASTER else f"{NO_MASTER} ({state.reason})"
+        return NO_MASTER_MESSAGE if state.reason == NO_MASTER_MESSAGE else f"{NO_MASTER_MESSAGE} ({state.reason})"
     if state.master == state.server:
         return f"the master is this server, but it does not act ({state.database_error or state.reason})"
     seconds = max(0, round(now.monotonic - state.since.monotonic))
     return f"master {state.master} not seen for {seconds} s, since {state.since.utc:%Y-%m-%dT%H:%M:%SZ} ({state.reason})"
 
 
-def state_since(state: State, now: Instant, silent_since: float | None = None) -> Instant:
+def attachment_changed_at(state: ServerHaState, now: Instant, silent_since: float | None = None) -> Instant:
     """When this server became attached or detached. `silent_since` is the last confirmation of a master that the database shows as
     lost (monotonic seconds). That is more exact, because this server notices a frozen master only after up to a minute.
     """
-    if is_attached(state, now.monotonic):
+    if is_attached_to_master(state, now.monotonic):
         return state.since
     has_lapsed = state.attachment is Attachment.ATTACHED
     began = state.last_seen if has_lapsed and state.last_seen is not None else state.since
@@ -50,7 +66,13 @@ def state_since(state: State, now: Instant, silent_since: float | None = None) -
 
 
 def encrypt_refusal(
-    state: State, keyring: Keyring | None, now: Instant, facts: HintFacts, *, while_detached: bool, decrypts: bool = True
+    state: ServerHaState,
+    keyring: Keyring | None,
+    now: Instant,
+    facts: DetachedHintFacts,
+    *,
+    while_detached: bool,
+    decrypts: bool = True,
 ) -> Unavailable | None:
     """Why this server must not encrypt now, or None. `while_detached`: the configuration allows encryption without the master.
     `decrypts`: nothing prevents decryption with the keyring.
@@ -59,15 +81,15 @@ def encrypt_refusal(
         return no_keyring_error(state, now, facts)
     if not keyring.backed_up:
         return not_backed_up_error(keyring)
-    if is_attached(state, now.monotonic) or while_detached or is_awaiting_successor(state, now.monotonic):
+    if is_attached_to_master(state, now.monotonic) or while_detached or is_awaiting_next_master(state, now.monotonic):
         return None
     if mastership_at(state, now.monotonic) is Mastership.UNCONFIRMED:
         return MastershipUnconfirmed(
             f"this server is the master and cannot confirm it: {state.database_error or state.reason}",
-            next_step=next_step(state, facts),
+            next_step=hint_for_detached_server(state, facts),
         )
     decryption = "decryption continues from the cache" if decrypts else "this server cannot decrypt either"
-    return MasterLost(f"{describe_lost_master(state, now)}; {decryption}", next_step=next_step(state, facts))
+    return MasterLost(f"{describe_lost_master(state, now)}; {decryption}", next_step=hint_for_detached_server(state, facts))
 
 
 def not_backed_up_error(keyring: Keyring) -> NotBackedUp:
@@ -77,40 +99,42 @@ def not_backed_up_error(keyring: Keyring) -> NotBackedUp:
     )
 
 
-def no_keyring_error(state: State, now: Instant, facts: HintFacts, cache: str | None = None) -> NoKeyring:
+def no_keyring_error(state: ServerHaState, now: Instant, facts: DetachedHintFacts, cache: str | None = None) -> NoKeyring:
     """The error of a server without a keyring. `cache` says why its sealed cache is not used."""
-    if is_attached(state, now.monotonic):
+    if is_attached_to_master(state, now.monotonic):
         return NoKeyring("the environment has no master secret yet", next_step="run site.yml, or `ssoctl secret generate`")
     why = f"; {cache}" if cache is not None else ""
-    return NoKeyring(f"this server holds no keyring: {describe_lost_master(state, now)}{why}", next_step=next_step(state, facts))
+    return NoKeyring(
+        f"this server holds no keyring: {describe_lost_master(state, now)}{why}", next_step=hint_for_detached_server(state, facts)
+    )
 
 
-def rival_warning(rival: Rival | None, server: str) -> str | None:
+def duplicate_server_warning(rival: RivalMasterInstance | None, server: str) -> str | None:
     if rival is None:
         return None
     where = f", which connects to the SSO database from {rival.address}," if rival.address is not None else ""
-    return f"another running ssod{where} calls itself {server} too: {HINT_STOP_DUPLICATE}"
+    return f"another running ssod{where} calls itself {server} too: {HINT_STOP_DUPLICATE_SERVER}"
 
 
-def certificate_warning(expires: datetime | None, now: Instant, authority: str | None = None) -> str | None:
+def certificate_expiry_warning(expires: datetime | None, now: Instant, authority: str | None = None) -> str | None:
     """A warning if this server's certificate expires soon or has expired. If `authority` is set, the warning is about the CA of
     this name.
     """
     if expires is None:
         return None
-    left = days_left(expires, now)
-    if left >= EXPIRES_SOON_DAYS:
+    left = days_until_expiry(expires, now)
+    if left >= CERTIFICATE_WARNING_DAYS:
         return None
     when = f"expires in {left} days" if left >= 0 else "HAS EXPIRED"
     which = "its certificate" if authority is None else f"the CA {authority} of its certificate"
-    return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {HINT_RENEW if authority is None else HINT_RENEW_CA}"
+    return f"{which} {when} ({expires:%Y-%m-%dT%H:%M:%SZ}): {HINT_RENEW_CERTIFICATE if authority is None else HINT_RENEW_CA}"
 
 
 def secret_age_warning(keyring: Keyring | None, now: Instant) -> str | None:
     if keyring is None:
         return None
     age = (now.utc - datetime.fromisoformat(keyring.current.created_at)).days
-    return f"the master secret is {age} days old: {HINT_ROTATE}" if age >= MAX_SECRET_AGE_DAYS else None
+    return f"the master secret is {age} days old: {HINT_ROTATE_KEY}" if age >= SECRET_AGE_WARNING_DAYS else None
 
 
 def audit_failure_summary(attachment: Attachment, problem: AuditProblem) -> str:
@@ -118,36 +142,36 @@ def audit_failure_summary(attachment: Attachment, problem: AuditProblem) -> str:
     return f"{attachment}: refusing to encrypt and decrypt, because nothing can be audited: {problem.message}"
 
 
-def days_left(expires: datetime, now: Instant) -> int:
+def days_until_expiry(expires: datetime, now: Instant) -> int:
     """The number of whole days until `expires`. Negative as soon as that time has passed."""
     return (expires - now.utc).days
 
 
-def removal_message(since: datetime) -> str:
-    return f"REMOVED: this server's certificate has been revoked since {since:%Y-%m-%dT%H:%M:%SZ}; {HINT_ADD_AGAIN}"
+def server_removed_message(since: datetime) -> str:
+    return f"REMOVED: this server's certificate has been revoked since {since:%Y-%m-%dT%H:%M:%SZ}; {HINT_ADD_SERVER_AGAIN}"
 
 
-def database_revocation_message(state: State) -> str | None:
+def revoked_by_database_message(state: ServerHaState) -> str | None:
     """The status of a server if the database refuses its certificate as revoked. Otherwise None."""
-    if state.database_error is None or REVOKED_ALERT not in state.database_error:
+    if state.database_error is None or OPENSSL_REVOKED_TEXT not in state.database_error:
         return None
-    return f"REMOVED: the SSO database refuses this server's certificate as revoked; {HINT_ADD_AGAIN}"
+    return f"REMOVED: the SSO database refuses this server's certificate as revoked; {HINT_ADD_SERVER_AGAIN}"
 
 
-def no_access_policy_summary(attachment: Attachment, state: State) -> str:
+def no_access_policy_summary(attachment: Attachment, state: ServerHaState) -> str:
     """The health of a server that has a keyring, but has not reached the database since its start."""
     unknown = "this server has not yet read who may use the applications"
     return f"{attachment}: {state.database_error}; {unknown}, so it cannot encrypt or decrypt"
 
 
-def _detached_encrypting_summary(state: State, now: Instant) -> str:
-    if is_awaiting_successor(state, now.monotonic):
+def _detached_encrypting_summary(state: ServerHaState, now: Instant) -> str:
+    if is_awaiting_next_master(state, now.monotonic):
         return f"detached: {state.reason}; decrypting and encrypting, while waiting for the next master"
     return f"detached: {describe_lost_master(state, now)}; decrypting and, as configured, encrypting from cache"
 
 
 def health_summary(
-    state: State, keyring: Keyring | None, now: Instant, refusal: Unavailable | None, until: datetime | None = None
+    state: ServerHaState, keyring: Keyring | None, now: Instant, refusal: Unavailable | None, until: datetime | None = None
 ) -> str:
     """One sentence about the health of this server. `refusal` is why it does not encrypt. `until` is when a keyring from the sealed
     cache expires.
@@ -155,11 +179,11 @@ def health_summary(
     if keyring is None:
         return f"{state.attachment}: {refusal.detail if refusal else state.reason}; cannot encrypt or decrypt"
     who = "this server is the master" if state.master == state.server else f"master {state.master}"
-    if refusal is None and is_attached(state, now.monotonic):
+    if refusal is None and is_attached_to_master(state, now.monotonic):
         return f"attached: {who}, epoch {state.epoch}, key id {keyring.current.id.hex()}"
     if refusal is None:
         return _detached_encrypting_summary(state, now)
-    if isinstance(refusal, NotBackedUp) or is_attached(state, now.monotonic):
+    if isinstance(refusal, NotBackedUp) or is_attached_to_master(state, now.monotonic):
         # After a rollback, core/ha/rollback.py adds the reason.
         why = refusal.detail if isinstance(refusal, NotBackedUp) else "decrypting, refusing to encrypt"
         return f"{state.attachment}: {who}, epoch {state.epoch}; {why}"

@@ -13,24 +13,24 @@ from typing import Annotated, Final
 import msgspec
 
 from ssod.core.crypto import envelope
-from ssod.core.crypto.envelope import Place
-from ssod.core.crypto.keyring import Keyring, RandomBytes
+from ssod.core.crypto.envelope import CiphertextPlace
+from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.errors import Rejected
 
-PRUNE: Final = "prune"
-CANCEL_PRUNE: Final = "cancel prune"
-CANCEL_REVOCATION: Final = "cancel revocation"
-REMOVE_SERVER: Final = "remove server"
+LEDGER_KIND_PRUNE: Final = "prune"
+LEDGER_KIND_CANCEL_PRUNE: Final = "cancel prune"
+LEDGER_KIND_CANCEL_REVOCATION: Final = "cancel revocation"
+LEDGER_KIND_REMOVE_SERVER: Final = "remove server"
 
 # A revocation stays this long after its certificate has expired, in case this host's clock is ahead.
-KEEP_EXPIRED: Final = timedelta(days=30)
+EXPIRED_REVOCATION_RETENTION: Final = timedelta(days=30)
 
 KeyId = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$")]
-Time = Annotated[datetime, msgspec.Meta(tz=True)]
+AwareDatetime = Annotated[datetime, msgspec.Meta(tz=True)]
 
 
 class LedgerBackup(msgspec.Struct, frozen=True, order=True):
-    verified_at: Time
+    verified_at: AwareDatetime
     sha256: str
     place: str
     protection: str
@@ -40,8 +40,8 @@ class LedgerSecret(msgspec.Struct, frozen=True):
     """A master secret that is or was the current one, and its newest verified backup."""
 
     key_id: KeyId
-    created_at: Time
-    retired_at: Time | None = None
+    created_at: AwareDatetime
+    retired_at: AwareDatetime | None = None
     backup: LedgerBackup | None = None
 
 
@@ -49,8 +49,8 @@ class LedgerRevocation(msgspec.Struct, frozen=True, order=True):
     name: str
     key: str
     serial: str
-    expires_at: Time
-    revoked_at: Time
+    expires_at: AwareDatetime
+    revoked_at: AwareDatetime
 
 
 class LedgerRecord(msgspec.Struct, frozen=True, order=True):
@@ -74,62 +74,64 @@ class Ledger(msgspec.Struct, frozen=True):
     records: tuple[LedgerRecord, ...] = ()
 
     @property
-    def prunes(self) -> list[LedgerRecord]:
+    def active_prunes(self) -> list[LedgerRecord]:
         """The prunes that nobody has cancelled."""
-        cancelled = {(each.subject, each.at) for each in self.records if each.kind == CANCEL_PRUNE}
-        return [each for each in self.records if each.kind == PRUNE and (each.subject, each.at) not in cancelled]
+        cancelled = {(each.subject, each.at) for each in self.records if each.kind == LEDGER_KIND_CANCEL_PRUNE}
+        return [each for each in self.records if each.kind == LEDGER_KIND_PRUNE and (each.subject, each.at) not in cancelled]
 
     @property
-    def pruned(self) -> frozenset[bytes]:
-        return frozenset(bytes.fromhex(each.subject) for each in self.prunes)
+    def pruned_key_ids(self) -> frozenset[bytes]:
+        return frozenset(bytes.fromhex(each.subject) for each in self.active_prunes)
 
     @property
-    def retired(self) -> frozenset[bytes]:
+    def retired_key_ids(self) -> frozenset[bytes]:
         """The secrets that must never encrypt again."""
         replaced = [each.key_id for each in self.secrets if each.retired_at is not None]
-        return frozenset(map(bytes.fromhex, replaced + [each.subject for each in self.records if each.kind == PRUNE]))
+        return frozenset(map(bytes.fromhex, replaced + [each.subject for each in self.records if each.kind == LEDGER_KIND_PRUNE]))
 
     @property
     def digest(self) -> str:
         """Two servers with the same digest have nothing to tell each other."""
         secrets = [(each.key_id, each.retired_at is None, each.backup is None) for each in self.secrets]
-        revocations = sorted({cancellation_record(each) for each in self.revocations})
+        revocations = sorted({cancel_revocation_record(each) for each in self.revocations})
         content = (self.environment, self.epoch, secrets, revocations, self.records)
         return hashlib.sha256(msgspec.json.encode(content)).hexdigest()
 
     def active_revocations(self, now: datetime) -> list[LedgerRevocation]:
         """The revocations that are neither cancelled nor expired."""
         records = set(self.records)
-        return [each for each in self.revocations if each.expires_at > now and cancellation_record(each) not in records]
+        return [each for each in self.revocations if each.expires_at > now and cancel_revocation_record(each) not in records]
 
-    def has_removed(self, server: str, enrolled_at: datetime | None) -> bool:
-        return enrolled_at is not None and removal_record(server, enrolled_at) in self.records
+    def has_removed_server(self, server: str, enrolled_at: datetime | None) -> bool:
+        return enrolled_at is not None and server_removal_record(server, enrolled_at) in self.records
 
-    def newest_secret(self, keyring: Keyring) -> LedgerSecret | None:
+    def newest_usable_secret(self, keyring: Keyring) -> LedgerSecret | None:
         """The newest secret in the keyring that has been the current one, and is not retired."""
-        usable = keyring.keys.keys() - self.retired
+        usable = keyring.keys.keys() - self.retired_key_ids
         candidates = [each for each in self.secrets if bytes.fromhex(each.key_id) in usable]
         return max(candidates, key=lambda each: (each.created_at, each.key_id), default=None)
 
 
-def format_record_time(moment: datetime) -> str:
+def format_ledger_time(moment: datetime) -> str:
     return f"{moment.astimezone(UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
 
 
-def cancellation_record(revocation: LedgerRevocation) -> LedgerRecord:
-    return LedgerRecord(CANCEL_REVOCATION, revocation.key, format_record_time(revocation.revoked_at))
+def cancel_revocation_record(revocation: LedgerRevocation) -> LedgerRecord:
+    return LedgerRecord(LEDGER_KIND_CANCEL_REVOCATION, revocation.key, format_ledger_time(revocation.revoked_at))
 
 
-def removal_record(server: str, enrolled_at: datetime) -> LedgerRecord:
-    return LedgerRecord(REMOVE_SERVER, server, format_record_time(enrolled_at))
+def server_removal_record(server: str, enrolled_at: datetime) -> LedgerRecord:
+    return LedgerRecord(LEDGER_KIND_REMOVE_SERVER, server, format_ledger_time(enrolled_at))
 
 
 def merge_ledgers(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
     """Everything that is in one of two ledgers of the same environment."""
     secrets: dict[str, LedgerSecret] = {}
     for each in (*ours.secrets, *theirs.secrets):
-        secrets[each.key_id] = _merge_secret(secrets.get(each.key_id, each), each)
-    revocations = {each for each in (*ours.revocations, *theirs.revocations) if each.expires_at > now - KEEP_EXPIRED}
+        secrets[each.key_id] = _merge_ledger_secret(secrets.get(each.key_id, each), each)
+    revocations = {
+        each for each in (*ours.revocations, *theirs.revocations) if each.expires_at > now - EXPIRED_REVOCATION_RETENTION
+    }
     newer = theirs if theirs.epoch > ours.epoch else ours
     return Ledger(
         ours.environment,
@@ -141,7 +143,7 @@ def merge_ledgers(ours: Ledger, theirs: Ledger, now: datetime) -> Ledger:
     )
 
 
-def _merge_secret(one: LedgerSecret, other: LedgerSecret) -> LedgerSecret:
+def _merge_ledger_secret(one: LedgerSecret, other: LedgerSecret) -> LedgerSecret:
     return LedgerSecret(
         one.key_id,
         min(one.created_at, other.created_at),
@@ -150,21 +152,23 @@ def _merge_secret(one: LedgerSecret, other: LedgerSecret) -> LedgerSecret:
     )
 
 
-def _place(record: LedgerRecord) -> Place:
-    return Place("", f"record {record.kind}", record.subject, record.at)
+def _ledger_record_place(record: LedgerRecord) -> CiphertextPlace:
+    return CiphertextPlace("", f"record {record.kind}", record.subject, record.at)
 
 
-def sign_records(records: Iterable[LedgerRecord], keyring: Keyring | None, random: RandomBytes) -> dict[LedgerRecord, bytes]:
+def sign_ledger_records(
+    records: Iterable[LedgerRecord], keyring: Keyring | None, random: RandomBytesSource
+) -> dict[LedgerRecord, bytes]:
     """Authenticate records with the current secret. The tag is the envelope of an empty text, with the record as its place.
 
     A server without a keyring cannot sign. The other servers then learn of the records from its ledger.
     """
-    return {record: keyring.seal(_place(record), b"", random) for record in records} if keyring is not None else {}
+    return {record: keyring.encrypt(_ledger_record_place(record), b"", random) for record in records} if keyring is not None else {}
 
 
-def is_authentic(record: LedgerRecord, tag: bytes, keyring: Keyring, retired: frozenset[bytes]) -> bool:
+def is_authentic_ledger_record(record: LedgerRecord, tag: bytes, keyring: Keyring, retired: frozenset[bytes]) -> bool:
     """Whether a server with the keyring has written this record. A retired secret proves nothing: a removed server has it too."""
     try:
-        return envelope.read_key_id(tag) not in retired and keyring.open(_place(record), tag) == b""
+        return envelope.read_envelope_key_id(tag) not in retired and keyring.decrypt(_ledger_record_place(record), tag) == b""
     except Rejected:
         return False

@@ -7,27 +7,35 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.ledger import CANCEL_PRUNE, CANCEL_REVOCATION, PRUNE, REMOVE_SERVER, Ledger, LedgerBackup, LedgerSecret
+from ssod.core.ha.ledger import (
+    LEDGER_KIND_CANCEL_PRUNE,
+    LEDGER_KIND_CANCEL_REVOCATION,
+    LEDGER_KIND_PRUNE,
+    LEDGER_KIND_REMOVE_SERVER,
+    Ledger,
+    LedgerBackup,
+    LedgerSecret,
+)
 from ssod.errors import DatabaseRolledBack, NoKeyring, Unavailable
 
-HINT_REPAIR = "run `ssoctl database repair` on the master, or promote_master.yml -e sso_new_master=HOST"
+HINT_REPAIR_DATABASE = "run `ssoctl database repair` on the master, or promote_master.yml -e sso_new_master=HOST"
 HINT_ENROL_AGAIN = "the database has lost this server too: run `ssoctl servers enrol` for it, and then `ssoctl database repair`"
-HINT_FIND_SECRET = "start a server that has the secret, or restore a backup that has it (docs/runbooks/rolled-back.md)"  # noqa: S105  advice
+HINT_FIND_MISSING_SECRET = "start a server that has the secret, or restore a backup that has it (docs/runbooks/rolled-back.md)"  # noqa: S105  advice
 
 # The database deletes the revocation of an expired certificate. Its clock may be ahead of this host's by this much.
-CLOCK_SLACK = timedelta(hours=1)
+MAX_DATABASE_CLOCK_LEAD = timedelta(hours=1)
 # A sentence names at most this many losses.
-MAX_LISTED_LOSSES = 5
+MAX_LISTED_ROLLBACK_LOSSES = 5
 
-_RECORD_DESCRIPTIONS = {
-    PRUNE: "the prune of secret {}",
-    CANCEL_PRUNE: "the restore of the pruned secret {}",
-    REMOVE_SERVER: "the removal of server {}",
-    CANCEL_REVOCATION: "the cancelled revocation of key {}",
+_LEDGER_RECORD_DESCRIPTIONS = {
+    LEDGER_KIND_PRUNE: "the prune of secret {}",
+    LEDGER_KIND_CANCEL_PRUNE: "the restore of the pruned secret {}",
+    LEDGER_KIND_REMOVE_SERVER: "the removal of server {}",
+    LEDGER_KIND_CANCEL_REVOCATION: "the cancelled revocation of key {}",
 }
 
 
-class Loss(NamedTuple):
+class RollbackLoss(NamedTuple):
     """Something that the database has lost. `required_key_id` is the secret without which it cannot be repaired, if there
     is one.
     """
@@ -44,7 +52,7 @@ class Rollback(NamedTuple):
     `has_unchecked_records`: the database has records that this server cannot authenticate.
     """
 
-    losses: tuple[Loss, ...] = ()
+    losses: tuple[RollbackLoss, ...] = ()
     undoes_rotation: bool = False
     retired: frozenset[bytes] = frozenset()
     needed: frozenset[bytes] = frozenset()
@@ -65,72 +73,74 @@ class Rollback(NamedTuple):
         return sorted(key.hex() for key in self.needed - keyring.keys.keys()) if keyring is not None else []
 
     def describe(self, keyring: Keyring | None) -> str | None:
-        parts = [f"{self._describe_losses()}: {self.next_step(keyring)}"] if self.losses else []
+        parts = [f"{self._describe_losses()}: {self.repair_hint(keyring)}"] if self.losses else []
         if missing := self.missing_key_ids(keyring):
-            parts.append(f"this server lacks the master secret {', '.join(missing)}: {HINT_FIND_SECRET}")
+            parts.append(f"this server lacks the master secret {', '.join(missing)}: {HINT_FIND_MISSING_SECRET}")
         return "; ".join(parts) or None
 
-    def next_step(self, keyring: Keyring | None) -> str:
+    def repair_hint(self, keyring: Keyring | None) -> str:
         if self.has_lost_this_server:
             return HINT_ENROL_AGAIN
-        return HINT_REPAIR if self.repairable_losses(keyring) or keyring is None else HINT_FIND_SECRET
+        return HINT_REPAIR_DATABASE if self.repairable_losses(keyring) or keyring is None else HINT_FIND_MISSING_SECRET
 
     def _describe_losses(self) -> str:
-        listed, rest = self.loss_descriptions[:MAX_LISTED_LOSSES], len(self.losses) - MAX_LISTED_LOSSES
+        listed, rest = self.loss_descriptions[:MAX_LISTED_ROLLBACK_LOSSES], len(self.losses) - MAX_LISTED_ROLLBACK_LOSSES
         more = f", and {rest} more" if rest > 0 else ""
         return f"the SSO database was rolled back, and has lost {', '.join(listed)}{more}"
 
     def encrypt_refusal(self, keyring: Keyring) -> Unavailable | None:
         """Why a server with this keyring must not encrypt, or None."""
         if self.undoes_rotation:
-            return DatabaseRolledBack(self._describe_losses(), next_step=self.next_step(keyring))
-        return _retired_error(keyring) if keyring.current.id in self.retired else None
+            return DatabaseRolledBack(self._describe_losses(), next_step=self.repair_hint(keyring))
+        return _retired_secret_error(keyring) if keyring.current.id in self.retired else None
 
-    def raise_if_retired(self, keyring: Keyring) -> None:
+    def raise_if_secret_retired(self, keyring: Keyring) -> None:
         if keyring.current.id in self.retired:
-            raise _retired_error(keyring)
+            raise _retired_secret_error(keyring)
 
     def raise_if_repair_needed(self, keyring: Keyring | None) -> None:
         """Raises DatabaseRolledBack if a repair can bring back a rotation. If the newest secret is lost, only another rotation
         helps, so nothing may prevent it.
         """
         if self.undoes_rotation and keyring is not None and keyring.current.id not in self.retired:
-            raise DatabaseRolledBack(self._describe_losses(), next_step=HINT_REPAIR)
+            raise DatabaseRolledBack(self._describe_losses(), next_step=HINT_REPAIR_DATABASE)
 
 
-def _retired_error(keyring: Keyring) -> NoKeyring:
+def _retired_secret_error(keyring: Keyring) -> NoKeyring:
     return NoKeyring(
         f"this server lacks the current master secret, and its secret {keyring.current.id.hex()} is retired",
-        next_step=HINT_FIND_SECRET,
+        next_step=HINT_FIND_MISSING_SECRET,
     )
 
 
-def find_losses(local: Ledger, stored: Ledger, current: bytes | None, now: datetime) -> tuple[tuple[Loss, ...], bool]:
+def find_rollback_losses(
+    local: Ledger, stored: Ledger, current: bytes | None, now: datetime
+) -> tuple[tuple[RollbackLoss, ...], bool]:
     """What the database has lost, and whether a rotation is among it. `stored` is what the database has, and `current` is its
     current secret. `local` must be from before that read: a server may learn of a change from others in the meantime.
     """
-    undoes_rotation = current in local.retired if current is not None else bool(local.secrets)
-    return tuple(dict.fromkeys(_iter_losses(local, stored, now, undoes_rotation=undoes_rotation))), undoes_rotation
+    undoes_rotation = current in local.retired_key_ids if current is not None else bool(local.secrets)
+    return tuple(dict.fromkeys(_iter_rollback_losses(local, stored, now, undoes_rotation=undoes_rotation))), undoes_rotation
 
 
-def _iter_losses(local: Ledger, stored: Ledger, now: datetime, *, undoes_rotation: bool) -> Iterator[Loss]:
+def _iter_rollback_losses(local: Ledger, stored: Ledger, now: datetime, *, undoes_rotation: bool) -> Iterator[RollbackLoss]:
     if stored.epoch < local.epoch:
-        yield Loss(f"the change of master in epoch {local.epoch}")
+        yield RollbackLoss(f"the change of master in epoch {local.epoch}")
     listed = {each.key_id for each in stored.secrets}
-    once_pruned = {each.subject for each in local.records if each.kind == PRUNE}
+    once_pruned = {each.subject for each in local.records if each.kind == LEDGER_KIND_PRUNE}
     undone = [
         each.key_id
         for each in sorted(local.secrets, key=lambda each: each.created_at)
         if each.key_id not in once_pruned and (each.key_id not in listed or (undoes_rotation and each.retired_at is None))
     ]
-    yield from (Loss(f"the rotation to secret {key_id}", bytes.fromhex(key_id)) for key_id in undone)
+    yield from (RollbackLoss(f"the rotation to secret {key_id}", bytes.fromhex(key_id)) for key_id in undone)
     if undoes_rotation and not undone:  # two histories have each retired the other's secret, so only a rotation helps
-        yield Loss("the retirement of its current secret", b"")
+        yield RollbackLoss("the retirement of its current secret", b"")
     still_revoked = {each.key for each in stored.revocations}
-    revoked = local.active_revocations(now + CLOCK_SLACK)
-    yield from (Loss(f"the revocation of {each.name}") for each in revoked if each.key not in still_revoked)
+    revoked = local.active_revocations(now + MAX_DATABASE_CLOCK_LEAD)
+    yield from (RollbackLoss(f"the revocation of {each.name}") for each in revoked if each.key not in still_revoked)
     for each in sorted(set(local.records) - set(stored.records)):
-        yield Loss(_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
+        yield RollbackLoss(_LEDGER_RECORD_DESCRIPTIONS.get(each.kind, "a record about {}").format(each.subject))
 
 
 def ledger_from_keyring(keyring: Keyring, backup: LedgerBackup | None, current: bytes | None, known: Collection[bytes]) -> Ledger:
@@ -145,21 +155,21 @@ def ledger_from_keyring(keyring: Keyring, backup: LedgerBackup | None, current: 
     return Ledger(keyring.environment, secrets=(retired, LedgerSecret(new.id.hex(), rotated_at, None, backup)))
 
 
-def needed_secrets(ledger: Ledger, listed: Collection[bytes]) -> frozenset[bytes]:
+def required_key_ids(ledger: Ledger, listed: Collection[bytes]) -> frozenset[bytes]:
     """The secrets that every keyring must have. `listed` are those in the database."""
-    return frozenset(bytes.fromhex(each.key_id) for each in ledger.secrets) - ledger.pruned | frozenset(listed)
+    return frozenset(bytes.fromhex(each.key_id) for each in ledger.secrets) - ledger.pruned_key_ids | frozenset(listed)
 
 
-def without_pruned(keyring: Keyring, ledger: Ledger, listed: Collection[bytes]) -> Keyring:
+def without_pruned_secrets(keyring: Keyring, ledger: Ledger, listed: Collection[bytes]) -> Keyring:
     """Drop the pruned secrets. Nothing else may drop a secret.
 
     `listed` are the secrets in the database. They stay even after a prune, because a restored database may have values under them.
     """
-    return keyring.without(ledger.pruned.difference(listed))
+    return keyring.without_secrets(ledger.pruned_key_ids.difference(listed))
 
 
-def with_newest_current(keyring: Keyring, ledger: Ledger) -> Keyring:
+def replace_retired_current_secret(keyring: Keyring, ledger: Ledger) -> Keyring:
     """If the current secret is retired, replace it by the newest one that the keyring has."""
-    if keyring.current.id in ledger.retired and (newest := ledger.newest_secret(keyring)) is not None:
-        return keyring.with_current(bytes.fromhex(newest.key_id)).with_backup(newest.backup is not None)
+    if keyring.current.id in ledger.retired_key_ids and (newest := ledger.newest_usable_secret(keyring)) is not None:
+        return keyring.with_current_secret(bytes.fromhex(newest.key_id)).with_backed_up_flag(newest.backup is not None)
     return keyring

@@ -12,17 +12,17 @@ from enum import StrEnum
 # A master may act for this long after it has confirmed its mastership in the database (seconds). The next master waits until this
 # time has passed, or until the earlier master has recorded that it stepped down. So two masters never act at the same time. A
 # master checks this time before it answers a request.
-CONFIRMATION_WINDOW = 6.0
+MASTER_LEASE_SECONDS = 6.0
 
-NO_MASTER = "no server is the master"
+NO_MASTER_MESSAGE = "no server is the master"
 
 # An attached server becomes detached if the master does not answer for one refresh interval, plus 10 %, plus this time (seconds).
-ATTACHMENT_SLACK = 15.0
+DETACH_GRACE_SECONDS = 15.0
 
 
 # If a master leaves in good order (docs/internals/adr/0012), the servers that were attached to it continue to encrypt for this long
-# (seconds). This is longer than CONFIRMATION_WINDOW, because the next master may have to wait that long before it can act.
-HANDOVER_LIMIT = 10.0
+# (seconds). This is longer than MASTER_LEASE_SECONDS, because the next master may have to wait that long before it can act.
+MAX_HANDOVER_SECONDS = 10.0
 
 
 class Attachment(StrEnum):
@@ -46,7 +46,7 @@ class Instant:
 
 
 @dataclass(frozen=True, slots=True)
-class DuplicateInstance:
+class DuplicateDaemon:
     """Another running ssod may be the master under this server's name. If `is_copy` is true, the other ssod certainly is the
     master, and one of the two machines is a copy of the other.
     """
@@ -59,7 +59,7 @@ TIME_ZERO = Instant(0.0, datetime.fromtimestamp(0, UTC))
 
 
 @dataclass(frozen=True, slots=True)
-class State:
+class ServerHaState:
     server: str
     refresh_interval: float
     attachment: Attachment = Attachment.STARTING
@@ -73,13 +73,13 @@ class State:
     database_hint: str | None = None  # what to do about the last error of the database
     # The time at which the master left in good order. It is set only if this server was that master, or was attached to it.
     master_left_at: Instant | None = None
-    duplicate: DuplicateInstance | None = None
+    duplicate: DuplicateDaemon | None = None
     # The epoch in the database. It is set only if this server has already seen a higher epoch. Each change of the master raises the
     # epoch, so a lower one shows that somebody has restored an older copy of the database.
     older_epoch: int | None = None
 
 
-def is_attached(state: State, now: float) -> bool:
+def is_attached_to_master(state: ServerHaState, now: float) -> bool:
     """Whether this server has heard from its master recently. If it is the master itself: whether it has confirmed its mastership
     recently. `now` is in monotonic seconds.
     """
@@ -87,27 +87,27 @@ def is_attached(state: State, now: float) -> bool:
         return False
     if state.mastership is Mastership.ACTIVE:
         # `<`, not `<=`: the next master may begin exactly at the end of this time.
-        return now - state.last_seen.monotonic < CONFIRMATION_WINDOW
-    return now - state.last_seen.monotonic <= state.refresh_interval * 1.1 + ATTACHMENT_SLACK
+        return now - state.last_seen.monotonic < MASTER_LEASE_SECONDS
+    return now - state.last_seen.monotonic <= state.refresh_interval * 1.1 + DETACH_GRACE_SECONDS
 
 
-def is_awaiting_successor(state: State, now: float) -> bool:
-    """Whether the master has left in good order less than HANDOVER_LIMIT ago."""
-    return state.master_left_at is not None and now - state.master_left_at.monotonic < HANDOVER_LIMIT
+def is_awaiting_next_master(state: ServerHaState, now: float) -> bool:
+    """Whether the master has left in good order less than MAX_HANDOVER_SECONDS ago."""
+    return state.master_left_at is not None and now - state.master_left_at.monotonic < MAX_HANDOVER_SECONDS
 
 
-def may_act_as_master(state: State, now: float) -> bool:
-    return state.mastership is Mastership.ACTIVE and is_attached(state, now)
+def may_act_as_master(state: ServerHaState, now: float) -> bool:
+    return state.mastership is Mastership.ACTIVE and is_attached_to_master(state, now)
 
 
-def takeover_wait_seconds(earlier_master_confirmed: float | None) -> float:
+def old_master_lease_seconds_left(earlier_master_confirmed: float | None) -> float:
     """How many seconds a new master must wait until the earlier one can no longer act. The argument is how many seconds ago the
     earlier master last confirmed its mastership, or None if it has stepped down.
     """
-    return 0.0 if earlier_master_confirmed is None else max(0.0, CONFIRMATION_WINDOW - earlier_master_confirmed)
+    return 0.0 if earlier_master_confirmed is None else max(0.0, MASTER_LEASE_SECONDS - earlier_master_confirmed)
 
 
-def mastership_at(state: State, now: float) -> Mastership:
+def mastership_at(state: ServerHaState, now: float) -> Mastership:
     """The mastership at the time `now`. An active master whose confirmation has expired counts as unconfirmed."""
     if state.mastership is Mastership.ACTIVE and not may_act_as_master(state, now):
         return Mastership.UNCONFIRMED

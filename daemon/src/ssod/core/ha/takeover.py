@@ -10,20 +10,20 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from ssod.core.ha.lease import LeaseHolder
-from ssod.core.ha.staleness import STALE_AFTER_SECONDS
-from ssod.core.ha.state import CONFIRMATION_WINDOW
+from ssod.core.ha.lease import MasterLeaseHolder
+from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
+from ssod.core.ha.state import MASTER_LEASE_SECONDS
 
 # The standbys take over in a fixed order. Each one waits this much longer than the one before it (seconds).
-STAGGER_SECONDS = 2.0
+TAKEOVER_STAGGER_SECONDS = 2.0
 # If a master stops in good order, standbys wait this long for it to come back (seconds). This is so short that, if the first
-# standby fails, the second one can still take over before encryption stops (HANDOVER_LIMIT).
-RESTART_GRACE_SECONDS = 6.0
-# After MAX_TAKEOVERS takeovers within TAKEOVER_WINDOW seconds, ssod pauses takeovers, because another one would not solve the
-# problem.
-MAX_TAKEOVERS = 3
-TAKEOVER_WINDOW = 600.0
-TOO_MANY_TAKEOVERS = f"{MAX_TAKEOVERS} takeovers within {TAKEOVER_WINDOW / 60:g} minutes"
+# standby fails, the second one can still take over before encryption stops (MAX_HANDOVER_SECONDS).
+MASTER_RESTART_GRACE_SECONDS = 6.0
+# After MAX_TAKEOVERS_PER_WINDOW takeovers within TAKEOVER_LIMIT_WINDOW_SECONDS seconds, ssod pauses takeovers, because another one
+# would not solve the problem.
+MAX_TAKEOVERS_PER_WINDOW = 3
+TAKEOVER_LIMIT_WINDOW_SECONDS = 600.0
+REASON_TOO_MANY_TAKEOVERS = f"{MAX_TAKEOVERS_PER_WINDOW} takeovers within {TAKEOVER_LIMIT_WINDOW_SECONDS / 60:g} minutes"
 # If ssod itself has acted, and not a person, the audit log and the pauses show this name as the caller.
 SYSTEM_CALLER = "ssod"
 
@@ -63,13 +63,17 @@ class Takeover(NamedTuple):
     acted_at: float | None = None
 
     @property
-    def seconds(self) -> float | None:
+    def seconds_without_master(self) -> float | None:
         """How many seconds there was no master. None if the new one does not act yet."""
         return None if self.acted_at is None else max(0.0, self.acted_at - self.lost_at)
 
     def describe(self) -> str:
-        took = "" if self.seconds is None else f"; it acted {self.seconds:.1f} s after {self.earlier} was last heard of"
-        return f"{self.server} took over from {self.earlier} at {format_time(self.at)}, as {self.reason}{took}"
+        took = (
+            ""
+            if self.seconds_without_master is None
+            else f"; it acted {self.seconds_without_master:.1f} s after {self.earlier} was last heard of"
+        )
+        return f"{self.server} took over from {self.earlier} at {format_unix_seconds(self.at)}, as {self.reason}{took}"
 
 
 class TakeoverState(NamedTuple):
@@ -81,7 +85,7 @@ class TakeoverState(NamedTuple):
     now: float
     master: str | None
     epoch: int
-    holder: LeaseHolder
+    holder: MasterLeaseHolder
     key_id: str | None = None
     pauses: tuple[Pause, ...] = ()
     takeovers: tuple[Takeover, ...] = ()
@@ -115,7 +119,7 @@ class StandbyReport(NamedTuple):
     at: float
 
 
-class Standby(NamedTuple):
+class LocalStandby(NamedTuple):
     """The standby that decides. `position` is the number of standbys that would take over before it."""
 
     name: str
@@ -124,7 +128,7 @@ class Standby(NamedTuple):
     problems: tuple[str, ...] = ()
 
 
-class SilenceTimer:
+class MasterSilenceTimer:
     """Measures, by the standby's own clock, how long the master has not confirmed its mastership, or has been unfit.
 
     The times in the database are not enough: after an outage of the database, or if its clock was set forward, the last
@@ -141,7 +145,7 @@ class SilenceTimer:
         if state.is_master_unfit:
             confirmation = (state.epoch, None, -1.0)  # its confirmations do not count
         # If the last check was long ago, this standby may have missed a confirmation. So start the measurement again.
-        if confirmation != self._last_confirmation or now - self._measured_at > CONFIRMATION_WINDOW:
+        if confirmation != self._last_confirmation or now - self._measured_at > MASTER_LEASE_SECONDS:
             self._last_confirmation, self._since = confirmation, now
         self._measured_at = now
         return now - self._since
@@ -150,61 +154,63 @@ class SilenceTimer:
         self._last_confirmation = None
 
 
-def format_time(seconds: float) -> str:
+def format_unix_seconds(seconds: float) -> str:
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
 
 
-def has_stopped_cleanly(holder: LeaseHolder) -> bool:
+def has_master_stopped_cleanly(holder: MasterLeaseHolder) -> bool:
     """Whether the master stopped in good order. False if it runs an earlier version of ssod, which does not record this."""
     return holder.confirmed_at is None and holder.id is not None
 
 
-def takeover_delay(after: float, position: int, holder: LeaseHolder) -> float:
+def takeover_delay_seconds(after: float, position: int, holder: MasterLeaseHolder) -> float:
     """How many seconds the master may be silent before this standby takes over."""
-    return (RESTART_GRACE_SECONDS if has_stopped_cleanly(holder) else after) + position * STAGGER_SECONDS
+    return (MASTER_RESTART_GRACE_SECONDS if has_master_stopped_cleanly(holder) else after) + position * TAKEOVER_STAGGER_SECONDS
 
 
-def silence_seconds(holder: LeaseHolder, watched_seconds: float) -> float:
+def master_silence_seconds(holder: MasterLeaseHolder, watched_seconds: float) -> float:
     """How many seconds the master has not confirmed its mastership. `holder` has this time by the database's clock, and
     `watched_seconds` by the standby's own clock. The longer time counts, because the database's clock may have been set back.
     """
     return watched_seconds if holder.confirmed_at is None else max(holder.age, watched_seconds)
 
 
-def active_pauses(pauses: Iterable[Pause], now: float) -> tuple[Pause, ...]:
+def active_takeover_pauses(pauses: Iterable[Pause], now: float) -> tuple[Pause, ...]:
     return tuple(each for each in pauses if each.until is None or each.until > now)
 
 
-def describe_pause(pause: Pause) -> str:
-    until = f"until {format_time(pause.until)}" if pause.until is not None else "until somebody runs `ssoctl master resume`"
+def describe_takeover_pause(pause: Pause) -> str:
+    until = f"until {format_unix_seconds(pause.until)}" if pause.until is not None else "until somebody runs `ssoctl master resume`"
     reason = f" ({pause.reason})" if pause.reason else ""
-    return f"takeovers are paused {until}, by {pause.by} since {format_time(pause.since)}{reason}"
+    return f"takeovers are paused {until}, by {pause.by} since {format_unix_seconds(pause.since)}{reason}"
 
 
-def global_blockers(state: TakeoverState) -> list[str]:
+def global_takeover_blockers(state: TakeoverState) -> list[str]:
     """Why no standby may take over from the master, even if it is lost."""
-    blockers = [describe_pause(each) for each in active_pauses(state.pauses, state.now)]
+    blockers = [describe_takeover_pause(each) for each in active_takeover_pauses(state.pauses, state.now)]
     if (state.newest_master if state.is_rolled_back else state.master) is None:
         blockers.append("no server is the master, because none was activated yet or somebody deactivated it: activate one by hand")
     return blockers
 
 
-def wait_reason(standby: Standby, state: TakeoverState, watched_seconds: float) -> str | None:
+def takeover_wait_reason(standby: LocalStandby, state: TakeoverState, watched_seconds: float) -> str | None:
     """Why it is too early for this standby to take over. None if the master has been silent for long enough."""
     holder, master = state.holder, state.master
-    silent = silence_seconds(holder, watched_seconds)
-    limit = takeover_delay(standby.promotion.after, standby.position, state.holder)
+    silent = master_silence_seconds(holder, watched_seconds)
+    limit = takeover_delay_seconds(standby.promotion.after, standby.position, state.holder)
     if silent < limit:
-        what = "stopped in good order" if has_stopped_cleanly(holder) else "confirmed its mastership"
+        what = "stopped in good order" if has_master_stopped_cleanly(holder) else "confirmed its mastership"
         return f"{master} {what} {silent:.1f} s ago; {standby.name} takes over after {limit:g} s"
-    if watched_seconds < CONFIRMATION_WINDOW:
-        return f"{standby.name} has watched {master} for {watched_seconds:.1f} s, and gives it {CONFIRMATION_WINDOW:g} s to confirm"
+    if watched_seconds < MASTER_LEASE_SECONDS:
+        return (
+            f"{standby.name} has watched {master} for {watched_seconds:.1f} s, and gives it {MASTER_LEASE_SECONDS:g} s to confirm"
+        )
     return None
 
 
-def standby_blockers(standby: Standby, state: TakeoverState) -> list[str]:
+def lasting_takeover_blockers(standby: LocalStandby, state: TakeoverState) -> list[str]:
     """Every reason why this standby does not take over, however long the master is silent."""
-    blockers = global_blockers(state)
+    blockers = global_takeover_blockers(state)
     if not standby.promotion.is_automatic:
         blockers.append(f'{standby.name} does not take over by itself: master.promotion is "manual" in its ssod.toml')
     if state.is_master(standby.name):
@@ -212,16 +218,16 @@ def standby_blockers(standby: Standby, state: TakeoverState) -> list[str]:
     return [*blockers, *standby.problems]
 
 
-def takeover_blockers(standby: Standby, state: TakeoverState, watched_seconds: float) -> list[str]:
+def takeover_blockers(standby: LocalStandby, state: TakeoverState, watched_seconds: float) -> list[str]:
     """Every reason why this standby does not take over now. Empty if it does."""
     can_replace = state.is_rolled_back or state.master not in {None, standby.name}
-    early = wait_reason(standby, state, watched_seconds) if can_replace else None
-    return [*standby_blockers(standby, state), *filter(None, [early])]
+    early = takeover_wait_reason(standby, state, watched_seconds) if can_replace else None
+    return [*lasting_takeover_blockers(standby, state), *filter(None, [early])]
 
 
 class TakeoverSummary(NamedTuple):
     """What to report about takeovers. `stopped`: ssod has paused takeovers, because there were too many. `paused`: a person has
-    paused them. `replaced`: the last takeover, if it was less than TAKEOVER_WINDOW seconds ago.
+    paused them. `replaced`: the last takeover, if it was less than TAKEOVER_LIMIT_WINDOW_SECONDS seconds ago.
     """
 
     stopped: bool = False
@@ -229,28 +235,30 @@ class TakeoverSummary(NamedTuple):
     replaced: Takeover | None = None
 
 
-def is_recent(takeover: Takeover, now: float) -> bool:
-    """Whether the takeover counts toward MAX_TAKEOVERS. If the database's clock was set back, a takeover can be in the future."""
-    return abs(now - takeover.at) < TAKEOVER_WINDOW
+def is_recent_takeover(takeover: Takeover, now: float) -> bool:
+    """Whether the takeover counts toward MAX_TAKEOVERS_PER_WINDOW. If the database's clock was set back, a takeover can be in the
+    future.
+    """
+    return abs(now - takeover.at) < TAKEOVER_LIMIT_WINDOW_SECONDS
 
 
 def summarize_takeovers(state: TakeoverState | None) -> TakeoverSummary:
     """What to report now. `state` is None if no server takes over automatically."""
     if state is None:
         return TakeoverSummary()
-    is_automatic = [each.by == SYSTEM_CALLER for each in active_pauses(state.pauses, state.now)]
-    newest = next((each for each in state.takeovers[:1] if is_recent(each, state.now)), None)
+    is_automatic = [each.by == SYSTEM_CALLER for each in active_takeover_pauses(state.pauses, state.now)]
+    newest = next((each for each in state.takeovers[:1] if is_recent_takeover(each, state.now)), None)
     return TakeoverSummary(any(is_automatic), not all(is_automatic), newest)
 
 
 def takeover_reason(state: TakeoverState, watched_seconds: float) -> str:
     """Why the master is replaced, as the end of a sentence."""
-    silent = f"{silence_seconds(state.holder, watched_seconds):.1f} s"
+    silent = f"{master_silence_seconds(state.holder, watched_seconds):.1f} s"
     if state.is_rolled_back:
         return f"the SSO database had gone back from epoch {state.newest_epoch} to epoch {state.epoch}"
     if state.master_problems:
         return f"{state.master} could not hand out the keyring for {silent} ({'; '.join(state.master_problems)})"
-    if has_stopped_cleanly(state.holder):
+    if has_master_stopped_cleanly(state.holder):
         return f"{state.master} stopped in good order and was not back after {silent}"
     return f"{state.master} had not confirmed its mastership for {silent}"
 
@@ -258,7 +266,7 @@ def takeover_reason(state: TakeoverState, watched_seconds: float) -> str:
 def takeover_order(reports: Iterable[StandbyReport], master: str | None, now: float) -> list[StandbyReport]:
     """The standbys that would take over from `master`, in the order in which they would do so."""
     automatic = [each for each in reports if each.after is not None and each.server != master]
-    eligible = [each for each in automatic if not each.problems and now - each.at <= STALE_AFTER_SECONDS]
+    eligible = [each for each in automatic if not each.problems and now - each.at <= REPORT_STALE_AFTER_SECONDS]
     return sorted(eligible, key=lambda each: (each.rank, each.server))
 
 

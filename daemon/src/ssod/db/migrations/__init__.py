@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 from sqlalchemy import Connection, Engine, delete, insert, inspect, text
 
 from ssod import __version__
-from ssod.db.engine import connect
+from ssod.db.engine import create_database_engine
 from ssod.db.schema import REVISION, master_key, tolerance
-from ssod.db.schema_version import SchemaVersion, find_incompatibility, read_version
-from ssod.errors import SchemaRefused
+from ssod.db.schema_version import SchemaVersion, find_schema_incompatibility, read_stored_schema_version
+from ssod.errors import DatabaseSchemaRefused
 
 if TYPE_CHECKING:
     from alembic.config import Config
@@ -50,10 +50,10 @@ def _head() -> str | None:
 
 def is_pending(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
     """Whether `migrate` would change the schema. Raises the same errors as `migrate`."""
-    engine = connect(url, password_file, restored=restored)
+    engine = create_database_engine(url, password_file, restored=restored)
     try:
         with engine.connect() as connection:
-            return _needs_upgrade(connection, read_version(connection), stopped)
+            return _needs_upgrade(connection, read_stored_schema_version(connection), stopped)
     finally:
         engine.dispose()
 
@@ -61,10 +61,11 @@ def is_pending(url: str, password_file: str | None = None, *, stopped: bool = Fa
 def migrate(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
     """Update the schema for this version of ssod, in one transaction. Returns whether anything changed.
 
-    If the schema is newer than this version of ssod, change nothing. Raises SchemaRefused if this version cannot use the newer
-    schema. Also raises it if older servers could not use the updated schema, unless the caller says that all of them are `stopped`.
+    If the schema is newer than this version of ssod, change nothing. Raises DatabaseSchemaRefused if this version cannot use the
+    newer schema. Also raises it if older servers could not use the updated schema, unless the caller says that all of them are
+    `stopped`.
     """
-    engine = connect(url, password_file, restored=restored)
+    engine = create_database_engine(url, password_file, restored=restored)
     try:
         return upgrade(engine, stopped=stopped)
     finally:
@@ -83,7 +84,7 @@ def upgrade_in_transaction(connection: Connection, target: str = "head", *, stop
         # Remove the time limit for statements, because a change of a large table may take minutes. Keep the limit for locks,
         # because the SSO servers may have to wait while this transaction waits for a lock.
         connection.execute(text("SET LOCAL statement_timeout = 0"))
-    stored = read_version(connection)
+    stored = read_stored_schema_version(connection)
     if stored.revision == target or (target == "head" and not _needs_upgrade(connection, stored, stopped)):
         return False
     from alembic import command
@@ -98,24 +99,24 @@ def upgrade_in_transaction(connection: Connection, target: str = "head", *, stop
 def _needs_upgrade(connection: Connection, stored: SchemaVersion, stopped: bool) -> bool:
     inspector = inspect(connection)
     if inspector.has_table("alembic_version") and not inspector.has_table(master_key.name):
-        raise SchemaRefused(
+        raise DatabaseSchemaRefused(
             "the database has a table alembic_version, but no SSO database: another program seems to use it",
             next_step="give Holdfast its own database or schema (docs/reference/configuration.md)",
         )
     if not stored.is_behind:
-        refused = find_incompatibility(stored)
+        refused = find_schema_incompatibility(stored)
         if refused is not None:
             raise refused
         return False
     if stored.revision is None and connection.dialect.name == "postgresql":
         encoding = connection.execute(text("SHOW server_encoding")).scalar_one()
         if encoding != "UTF8":
-            raise SchemaRefused(
+            raise DatabaseSchemaRefused(
                 f"the new SSO database has the encoding {encoding}, which cannot store every text",
                 next_step="create it again: CREATE DATABASE ... ENCODING 'UTF8' LOCALE 'C' TEMPLATE template0",
             )
     if stored.revision is not None and stored.revision < OLDEST_TOLERATED and not stopped:
-        raise SchemaRefused(
+        raise DatabaseSchemaRefused(
             f"the SSO database has schema {stored.revision}, and ssod {__version__} would bring it to {REVISION}, on which no ssod"
             f" works that is older than schema {OLDEST_TOLERATED}: the servers that run now would fail",
             next_step="upgrade by way of the release between; "

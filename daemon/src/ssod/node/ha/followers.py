@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 RECONNECT_SECONDS = 1.0
 
 
-class Followers:
+class FollowerTracker:
     def __init__(self, monotonic: Callable[[], float]) -> None:
         self._monotonic = monotonic
         self._reconnect_deadlines: dict[str, float] = {}
@@ -23,9 +23,9 @@ class Followers:
 
     @contextmanager
     def track_request(self, peer: str) -> Iterator[None]:
-        """Use this in a `with` statement while the server `peer` waits for an answer. After a successful answer, `wait_informed`
-        waits for the next request from `peer`. After an error, it does not: the error has told `peer` that this server does not act
-        as the master.
+        """Use this in a `with` statement while the server `peer` waits for an answer. After a successful answer,
+        `wait_informed_of_stop` waits for the next request from `peer`. After an error, it does not: the error has told `peer` that
+        this server does not act as the master.
         """
         self._reconnect_deadlines.pop(peer, None)
         self._reconnected.set()
@@ -68,7 +68,7 @@ class Followers:
             deadline = max(deadline, self._last_attached_at + seconds)
         return attached.is_set()
 
-    async def wait_informed(self) -> None:
+    async def wait_informed_of_stop(self) -> None:
         """Wait until all other servers know that this master is stopping. Otherwise, they would report it as lost."""
         while self._reconnect_deadlines and (left := max(self._reconnect_deadlines.values()) - self._monotonic()) > 0:
             self._reconnected.clear()

@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 from ssod import __version__
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit
-from ssod.core.audit import Head
-from ssod.core.ha.staleness import REPORT_INTERVAL
+from ssod.common.ports import AuditLogStatus
+from ssod.core.audit import AuditLogHead
+from ssod.core.ha.staleness import SERVER_REPORT_INTERVAL_SECONDS
 from ssod.db.database import TableLocked
 from ssod.db.environment import ServerRepository
 from ssod.db.records import ServerReport
@@ -17,7 +17,7 @@ from ssod.errors import DatabaseUnavailable
 from ssod.node.state import Node
 
 # After this time (seconds), a slow write continues in the background, for example if the table is locked.
-WRITE_WAIT_SECONDS = 1.0
+HEARTBEAT_WRITE_WAIT_SECONDS = 1.0
 
 
 class Heartbeat:
@@ -25,7 +25,7 @@ class Heartbeat:
         self,
         node: Node,
         servers: ServerRepository,
-        audit: Audit,
+        audit: AuditLogStatus,
         executor: BlockingExecutor,
         warn: Callable[[str], None],
         record_certificate: Callable[[], None],
@@ -40,7 +40,7 @@ class Heartbeat:
         self._warn = warn
         self._record_certificate = record_certificate
         self._is_audit_verified = False
-        self._reported_head: Head | None = None
+        self._reported_head: AuditLogHead | None = None
         self._last_report: ServerReport | None = None
         self._reported_at = float("-inf")
         self._write_task: asyncio.Task[None] | None = None
@@ -57,7 +57,9 @@ class Heartbeat:
         self._is_audit_verified = True
         if own_record.audit_sequence is not None and own_record.audit_head is not None:
             try:
-                missing = await self._audit.verify_head(Head(own_record.audit_sequence, own_record.audit_head), "the SSO database")
+                missing = await self._audit.verify_head(
+                    AuditLogHead(own_record.audit_sequence, own_record.audit_head), "the SSO database"
+                )
             except OSError:  # the log reports this as its `problem`
                 self._is_audit_verified = False
                 return
@@ -71,7 +73,7 @@ class Heartbeat:
         if self._write_task is None or self._write_task.done():
             self._write_task = asyncio.create_task(self._write_while_due())
         task = self._write_task
-        await asyncio.wait({task}, timeout=WRITE_WAIT_SECONDS)
+        await asyncio.wait({task}, timeout=HEARTBEAT_WRITE_WAIT_SECONDS)
         if task.done():
             task.result()  # if the task failed with an unexpected exception, raise it here
 
@@ -81,7 +83,7 @@ class Heartbeat:
         if node.state.duplicate is not None:
             return None  # another machine with this name writes the reports
         report = ServerReport(node.is_attached, node.key_id, node.seal.key_id, node.state.epoch, __version__)
-        is_recent = node.clock.monotonic() - self._reported_at < REPORT_INTERVAL
+        is_recent = node.clock.monotonic() - self._reported_at < SERVER_REPORT_INTERVAL_SECONDS
         return None if report == self._last_report and is_recent and not self._is_forced else report
 
     async def _write_while_due(self) -> None:
@@ -107,7 +109,7 @@ class Heartbeat:
         # the state has changed. Otherwise, each new line would count as a change.
         full_report = report._replace(audit_sequence=head.sequence, audit_head=head.chain) if head else report
         try:
-            await self._executor(self._servers.report, self._node.state.server, full_report)
+            await self._executor(self._servers.store_report, self._node.state.server, full_report)
             await self._executor(self._record_certificate)
         except TableLocked as error:
             if not self._is_table_locked:

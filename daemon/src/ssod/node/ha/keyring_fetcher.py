@@ -5,18 +5,18 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from ssod.common.ports import CertificateRenewed, KeyringResponse, PeerFailed, PeerNotMaster, PeerRefused, Peers
+from ssod.common.ports import CertificateRenewed, KeyringResponse, PeerFailed, PeerNotMaster, PeerRefusedAsRevoked, Peers
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.events import MasterAnswered, MasterLeft, MasterLost
+from ssod.core.ha.events import MasterAnswered, MasterLeftCleanly, MasterLost
 from ssod.db.records import ServerRecord
 from ssod.node.ha.heartbeat import Heartbeat
 from ssod.node.ha.ledger_sync import LedgerSync
-from ssod.node.ha.sync import NodeSync
-from ssod.node.keyring_store import KeyringStore, reconcile_keyring
+from ssod.node.ha.sync import DatabaseSync
+from ssod.node.keyring_store import KeyringStore, with_database_current_key
 from ssod.node.state import Node
 
 # How long to wait for the master's answer if a caller waits for it too (seconds). The background loop waits longer.
-FETCH_TIMEOUT = 5.0
+KEYRING_FETCH_TIMEOUT = 5.0
 
 
 class KeyringFetcher:
@@ -26,7 +26,7 @@ class KeyringFetcher:
         peers: Peers,
         keyring_store: KeyringStore,
         ledger_sync: LedgerSync,
-        node_sync: NodeSync,
+        node_sync: DatabaseSync,
         heartbeat: Heartbeat,
     ) -> None:
         self._node = node
@@ -69,7 +69,7 @@ class KeyringFetcher:
         """Like `refresh`, but do not wait for a running one, which may have gone to a master that is down."""
         await self._node_sync.sync()
         if (master := self.master_to_follow()) is not None:
-            await self.fetch(master, 0, FETCH_TIMEOUT)
+            await self.fetch(master, 0, KEYRING_FETCH_TIMEOUT)
 
     async def fetch(self, master: ServerRecord, wait: float, timeout: float | None = None) -> bool:
         """Ask the master for a newer keyring. If there is none, the master answers after `wait` seconds. `timeout` limits
@@ -77,11 +77,11 @@ class KeyringFetcher:
         """
         node = self._node
         etag = self._master_etags.get(held.etag, held.etag) if (held := node.keyring) else None
-        failed: type[MasterLost | MasterLeft] = MasterLost
+        failed: type[MasterLost | MasterLeftCleanly] = MasterLost
         try:
             async with asyncio.timeout(timeout):
                 fetched = await self._peers.fetch_keyring(master, etag, wait)
-            await self._compare_ledgers(master, fetched)
+            await self._sync_ledger_if_different(master, fetched)
             problem = self._keyring_problem(fetched.keyring)
         except TimeoutError:
             problem = f"no answer from {master.name} ({master.address})"
@@ -91,25 +91,25 @@ class KeyringFetcher:
             return await self.fetch(master, 0.0) if wait else node.is_attached
         except PeerFailed as error:
             problem = str(error)
-            failed = MasterLeft if isinstance(error, PeerNotMaster) else MasterLost
-            await self._keyring_store.destroy_cache_if_removed(is_revoked=isinstance(error, PeerRefused))
+            failed = MasterLeftCleanly if isinstance(error, PeerNotMaster) else MasterLost
+            await self._keyring_store.destroy_cache_if_removed(is_revoked=isinstance(error, PeerRefusedAsRevoked))
         if node.state.master != master.name:
             return False  # another server became the master during the wait, so ignore this answer
         if problem is not None:
-            node.apply(failed(problem, node.clock.now()))
+            node.apply_event(failed(problem, node.clock.now()))
             await self._heartbeat.report()
             return False
         if fetched.keyring is not None and fetched.epoch >= node.state.epoch:
-            await self._install(fetched.keyring)
-            await self._offer_secrets(master, fetched.keyring)
+            await self._install_keyring(fetched.keyring)
+            await self._offer_secrets_to_master(master, fetched.keyring)
         if node.state.master == master.name:  # check again, because the steps above take time
-            node.apply(MasterAnswered(master.name, fetched.epoch, node.clock.now()))
+            node.apply_event(MasterAnswered(master.name, fetched.epoch, node.clock.now()))
         if self._keyring_store.cache is not None:
-            await self._keyring_store.cache.confirm()
+            await self._keyring_store.cache.record_master_confirmation()
         await self._heartbeat.report()
         return node.is_attached
 
-    async def _install(self, keyring: Keyring) -> None:
+    async def _install_keyring(self, keyring: Keyring) -> None:
         """Use the master's keyring, and keep the secrets that it lacks. The database decides which secret is current. If the
         master's keyring and this server's last read of the database disagree about that, read the database again first.
         """
@@ -119,12 +119,12 @@ class KeyringFetcher:
 
         def merge(held: Keyring | None) -> Keyring:
             merged = keyring.with_secrets_of(held)
-            return reconcile_keyring(merged, environment) if environment is not None else merged
+            return with_database_current_key(merged, environment) if environment is not None else merged
 
         await self._keyring_store.update(merge)
         self._master_etags = {installed.etag: keyring.etag} if (installed := self._node.keyring) is not None else {}
 
-    async def _compare_ledgers(self, master: ServerRecord, fetched: KeyringResponse) -> None:
+    async def _sync_ledger_if_different(self, master: ServerRecord, fetched: KeyringResponse) -> None:
         """If the master's ledger differs from this server's, exchange them. Usually, this server only has to read the database.
         Raises PeerFailed, because this server must not attach without knowing what the master knows.
         """
@@ -133,10 +133,10 @@ class KeyringFetcher:
         if fetched.ledger_digest not in {None, self._node.ledger.digest} and await self._ledger_sync.pull(master):
             await self._node_sync.sync()
 
-    async def _offer_secrets(self, master: ServerRecord, keyring: Keyring) -> None:
+    async def _offer_secrets_to_master(self, master: ServerRecord, keyring: Keyring) -> None:
         """If this server has a secret that the master lacks, make the master ask for it."""
         held = self._node.keyring
-        if held is not None and held.keys.keys() - keyring.keys.keys() - self._node.ledger.pruned:
+        if held is not None and held.keys.keys() - keyring.keys.keys() - self._node.ledger.pruned_key_ids:
             with suppress(PeerFailed, CertificateRenewed):  # an earlier version cannot take it
                 await self._ledger_sync.pull(master)
 
@@ -147,5 +147,5 @@ class KeyringFetcher:
             return None
         if keyring.environment != environment.id:
             return "its keyring belongs to another environment"
-        failed = keyring.failed_canaries(environment.canaries, self._node.ledger.pruned)
+        failed = keyring.failed_canaries(environment.canaries, self._node.ledger.pruned_key_ids)
         return f"its keyring is refused: {'; '.join(failed)}" if failed else None

@@ -13,25 +13,25 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import CertificateRenewed, LedgerRequest, PeerFailed, Peers
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
-from ssod.core.ha.rollback import with_newest_current, without_pruned
+from ssod.core.ha.rollback import replace_retired_current_secret, without_pruned_secrets
 from ssod.core.ha.state import Mastership
 from ssod.db.records import EnvironmentSnapshot, ServerRecord
-from ssod.node.keyring_store import KeyringStore, reconcile_keyring
+from ssod.node.keyring_store import KeyringStore, with_database_current_key
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.state import Node
 from ssod.system import audit_barrier
-from ssod.system.tasks import spawn
+from ssod.system.tasks import spawn_background_task
 
 # The time limit for one answer (seconds).
-REQUEST_TIMEOUT = 5.0
+LEDGER_PULL_TIMEOUT = 5.0
 # Before a server becomes the master, it waits this long for the answers (seconds). Later answers still count.
-REPLY_WAIT_SECONDS = 1.0
+LEDGER_REPLY_WAIT_SECONDS = 1.0
 # It asks all standbys, and this many plain servers. The others tell it what they know when they attach.
-MAX_PLAIN_SERVERS = 8
+MAX_PLAIN_SERVERS_ASKED = 8
 # Answers count as recent for this long (seconds). This is longer than a new master waits for the earlier one.
-RECENT_SECONDS = 8.0
+LEDGER_PULL_FRESH_SECONDS = 8.0
 # While something is lost or missing, a server asks again. The pause doubles from the first value to the second (seconds).
-FIRST_RETRY, LAST_RETRY = 1.0, 30.0
+MIN_LEDGER_RETRY_SECONDS, MAX_LEDGER_RETRY_SECONDS = 1.0, 30.0
 
 
 class LedgerSync:
@@ -52,27 +52,27 @@ class LedgerSync:
         self._prepared_at = float("-inf")
         self._prepare_lock = asyncio.Lock()
         self._problems: object = None
-        self._retry_at, self._retry_delay = 0.0, FIRST_RETRY
+        self._retry_at, self._retry_delay = 0.0, MIN_LEDGER_RETRY_SECONDS
         self._callbacks: dict[str, asyncio.Task[None]] = {}
 
     async def apply_snapshot(self, snapshot: EnvironmentSnapshot, ledger_before: Ledger) -> bool:
         """Add a read of the database to the ledger, and fit the keyring to both. Returns whether the database's losses changed."""
         node, environment = self._node, snapshot.environment
-        self._store.add_stored(snapshot.stored, environment.current_key_id)
+        self._store.merge_from_database(snapshot.stored, environment.current_key_id)
         rollback = self._store.detect_rollback(ledger_before, snapshot.stored, environment)
         is_trusted = environment.epoch >= node.state.epoch and environment.current_key_id not in rollback.retired
 
         def fit(keyring: Keyring) -> Keyring:
-            keyring = reconcile_keyring(keyring, environment) if is_trusted else keyring
-            return without_pruned(with_newest_current(keyring, node.ledger), node.ledger, environment.canaries)
+            keyring = with_database_current_key(keyring, environment) if is_trusted else keyring
+            return without_pruned_secrets(replace_retired_current_secret(keyring, node.ledger), node.ledger, environment.canaries)
 
         # Change the keyring first. Otherwise, each rotation would stop encryption until the sealed copy is written.
         await self._keyring_store.update_if_present(fit)
-        return await self._store.commit(rollback)
+        return await self._store.note_rollback_and_save(rollback)
 
-    async def add(self, ledger: Ledger) -> None:
+    async def add_and_sync(self, ledger: Ledger) -> None:
         """Add something that this server has decided, and apply it."""
-        self._store.add(ledger)
+        self._store.merge(ledger)
         await self._sync()
 
     async def pull(self, server: ServerRecord, *, call_back: bool = True) -> bool:
@@ -83,8 +83,8 @@ class LedgerSync:
         # A standby without any keyring waits for the master, or for a backup.
         wants_secrets = node.keyring is not None or node.state.master == node.state.server or bool(node.view.rollback.losses)
         request = LedgerRequest(node.ledger.digest, node.held_key_ids, wants_secrets, call_back)
-        ledger, keyring = await self._peers.fetch_ledger(server, request, REQUEST_TIMEOUT)
-        is_new = self._store.add(ledger)
+        ledger, keyring = await self._peers.fetch_ledger(server, request, LEDGER_PULL_TIMEOUT)
+        is_new = self._store.merge(ledger)
         if keyring is not None and keyring.environment == node.ledger.environment:
             is_new = await self._keyring_store.add_secrets(keyring) or is_new
         return is_new
@@ -106,41 +106,41 @@ class LedgerSync:
         return node.ledger, keyring
 
     async def _pull_in_background(self, server: ServerRecord, *, call_back: bool = True) -> None:
-        audit_barrier.begin()
+        audit_barrier.begin_audit_tracking()
         with suppress(PeerFailed, CertificateRenewed):
             if await self.pull(server, call_back=call_back):
-                spawn(self._sync())
+                spawn_background_task(self._sync())
 
     def _other_servers(self) -> list[ServerRecord]:
         return [each for name, each in self._node.view.enrolled.items() if name != self._node.state.server]
 
     def _start_pulls(self, servers: Iterable[ServerRecord]) -> dict[str, asyncio.Task[None]]:
-        return {server.name: spawn(self._pull_in_background(server)) for server in servers}
+        return {server.name: spawn_background_task(self._pull_in_background(server)) for server in servers}
 
     async def pull_from_all(self) -> None:
         """Ask every other server, and wait for the answers."""
         if tasks := self._start_pulls(self._other_servers()):
-            await asyncio.wait(tasks.values(), timeout=REQUEST_TIMEOUT)
+            await asyncio.wait(tasks.values(), timeout=LEDGER_PULL_TIMEOUT)
 
-    async def prepare_mastership(self, previous_master: str | None = None) -> None:
+    async def pull_before_mastership(self, previous_master: str | None = None) -> None:
         """Ask other servers before this one acts as the master. If its disk and the database were both rolled back, only they know.
         Does not wait for `previous_master`, which may be down. Read the database again afterwards.
         """
         async with self._prepare_lock:
-            if not self.is_prepared:
-                await self._prepare(previous_master)
+            if not self.has_pulled_recently:
+                await self._pull_from_selected_peers(previous_master)
 
-    async def _prepare(self, previous_master: str | None) -> None:
+    async def _pull_from_selected_peers(self, previous_master: str | None) -> None:
         others = self._other_servers()
         standbys = [each for each in others if each.may_become_master]
-        tasks = self._start_pulls(standbys + [each for each in others if not each.may_become_master][:MAX_PLAIN_SERVERS])
+        tasks = self._start_pulls(standbys + [each for each in others if not each.may_become_master][:MAX_PLAIN_SERVERS_ASKED])
         if waiting := [task for name, task in tasks.items() if name != previous_master]:
-            await asyncio.wait(waiting, timeout=REPLY_WAIT_SECONDS)
+            await asyncio.wait(waiting, timeout=LEDGER_REPLY_WAIT_SECONDS)
         self._prepared_at = self._node.clock.monotonic()
 
     @property
-    def is_prepared(self) -> bool:
-        return self._node.clock.monotonic() - self._prepared_at < RECENT_SECONDS
+    def has_pulled_recently(self) -> bool:
+        return self._node.clock.monotonic() - self._prepared_at < LEDGER_PULL_FRESH_SECONDS
 
     async def retry_if_incomplete(self) -> None:
         """While the database has lost something, or this server lacks a secret, ask the other servers from time to time."""
@@ -150,11 +150,11 @@ class LedgerSync:
         # A record that this server cannot check may cancel the revocation for which it refuses the master.
         problems = (rollback.loss_descriptions, missing, lacks_keyring, rollback.has_unchecked_records and not node.is_attached)
         if problems != self._problems:
-            self._problems, self._retry_at, self._retry_delay = problems, now, FIRST_RETRY
+            self._problems, self._retry_at, self._retry_delay = problems, now, MIN_LEDGER_RETRY_SECONDS
         if not any(problems) or now < self._retry_at:
             return
-        self._retry_at, self._retry_delay = now + self._retry_delay, min(2 * self._retry_delay, LAST_RETRY)
+        self._retry_at, self._retry_delay = now + self._retry_delay, min(2 * self._retry_delay, MAX_LEDGER_RETRY_SECONDS)
         # Any server may have the secret. But if all servers asked all others, the cost would grow with the square of their number.
         asks_all = node.settings.may_become_master and (missing or lacks_keyring or node.mastership is Mastership.ACTIVE)
         if tasks := self._start_pulls(each for each in self._other_servers() if asks_all or each.may_become_master):
-            await asyncio.wait(tasks.values(), timeout=REPLY_WAIT_SECONDS)
+            await asyncio.wait(tasks.values(), timeout=LEDGER_REPLY_WAIT_SECONDS)

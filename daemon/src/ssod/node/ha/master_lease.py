@@ -9,14 +9,14 @@ import asyncio
 from collections.abc import Callable
 
 from ssod.common.executor import BlockingExecutor
-from ssod.core.ha.events import Activated, Deactivated, EnvironmentRead, MasterLost, NotifyPeers
-from ssod.core.ha.lease import Claim, Instance, LeaseHolder, LeaseOwnership
-from ssod.core.ha.state import CONFIRMATION_WINDOW, DuplicateInstance, Instant, Mastership, takeover_wait_seconds
+from ssod.core.ha.events import Activated, AnnounceMastership, DatabaseRead, Deactivated, MasterLost
+from ssod.core.ha.lease import DaemonInstance, MasterLeaseClaim, MasterLeaseHolder, MasterLeaseTracker
+from ssod.core.ha.state import MASTER_LEASE_SECONDS, DuplicateDaemon, Instant, Mastership, old_master_lease_seconds_left
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import RIVAL_REPORT_INTERVAL, Environment
 from ssod.errors import DatabaseUnavailable
 from ssod.node.ha.peer_notifier import PeerNotifier
-from ssod.node.keyring_store import KeyringStore, keyring_problems, reconcile_keyring
+from ssod.node.keyring_store import KeyringStore, keyring_problems, with_database_current_key
 from ssod.node.state import Node
 
 
@@ -36,8 +36,8 @@ class MasterLease:
         self._executor = executor
         self._warn = warn
         self._notifier = notifier
-        self._ownership = LeaseOwnership(repository.instance or Instance(node.state.server))
-        self._claim = Claim.OURS
+        self._ownership = MasterLeaseTracker(repository.running_instance or DaemonInstance(node.state.server))
+        self._claim = MasterLeaseClaim.OURS
         self._named_master_at: tuple[int, float] | None = None
         self._write_lock = asyncio.Lock()
         self._duplicate_reported_at = float("-inf")
@@ -57,37 +57,41 @@ class MasterLease:
             return False
         latest, is_newest = self._node.state, read_number >= self._node.view.reads.last_accepted
         if is_newest and latest.epoch == state.epoch and latest.mastership is not Mastership.PASSIVE:
-            self._node.apply(EnvironmentRead(state.server, state.epoch, started))
+            self._node.apply_event(DatabaseRead(state.server, state.epoch, started))
         return True
 
-    async def _renew(self, epoch: int, previous_holder: LeaseHolder | None = None) -> bool:
+    async def _renew(self, epoch: int, previous_holder: MasterLeaseHolder | None = None) -> bool:
         node = self._node
-        confirmed = await self._executor(self._repository.confirm, node.state.server, epoch, previous_holder)
+        confirmed = await self._executor(self._repository.confirm_mastership, node.state.server, epoch, previous_holder)
         if confirmed is None:
             return False
-        node.lease.confirm(confirmed)
+        node.lease.set_confirmed_at(confirmed)
         if node.state.mastership is Mastership.PASSIVE:
             # If this server does not begin to act as the master now, it must withdraw this confirmation, so that another server
             # does not have to wait until the confirmation expires.
             node.lease.queue_step_down(epoch, confirmed)
         return True
 
-    async def find_duplicate_instance(self, environment: Environment) -> DuplicateInstance | None:
+    async def find_duplicate_instance(self, environment: Environment) -> DuplicateDaemon | None:
         """The other running ssod that is the master under this server's name, if there is one."""
         node = self._node
         if environment.master != node.state.server:
             return None
-        self._claim = self._ownership.evaluate(environment.epoch, environment.holder, node.clock.monotonic())
+        self._claim = self._ownership.evaluate_claim(environment.epoch, environment.holder, node.clock.monotonic())
         is_acting = node.state.mastership is not Mastership.PASSIVE and node.state.epoch == environment.epoch
-        if self._claim is Claim.FREE and is_acting:  # an older copy of the database was restored, and names an earlier run of ssod
-            self._claim = Claim.OURS if await self._renew(environment.epoch, environment.holder) else Claim.UNCLEAR
-        if self._claim in {Claim.OURS, Claim.FREE}:
+        if (
+            self._claim is MasterLeaseClaim.FREE and is_acting
+        ):  # an older copy of the database was restored, and names an earlier run of ssod
+            self._claim = (
+                MasterLeaseClaim.OURS if await self._renew(environment.epoch, environment.holder) else MasterLeaseClaim.UNCLEAR
+            )
+        if self._claim in {MasterLeaseClaim.OURS, MasterLeaseClaim.FREE}:
             return None
-        return DuplicateInstance(environment.holder.address, is_copy=self._claim is Claim.TAKEN)
+        return DuplicateDaemon(environment.holder.address, is_copy=self._claim is MasterLeaseClaim.TAKEN)
 
     def warn_of_duplicate(self) -> None:
         """If this server is the master, and another running ssod has the same name, warn once in the journal."""
-        rival = self._node.health.rival_warning()
+        rival = self._node.health.duplicate_master_warning()
         if rival is not None and rival != self._last_warning:
             self._warn(rival)
         self._last_warning = rival
@@ -97,10 +101,10 @@ class MasterLease:
         master then warns people.
         """
         now = self._node.clock.monotonic()
-        is_duplicate = environment.master == self._node.state.server and self._claim is Claim.TAKEN
+        is_duplicate = environment.master == self._node.state.server and self._claim is MasterLeaseClaim.TAKEN
         if is_duplicate and now - self._duplicate_reported_at >= RIVAL_REPORT_INTERVAL:
             self._duplicate_reported_at = now
-            await self._executor(self._repository.record_rival, environment.master, environment.epoch)
+            await self._executor(self._repository.record_rival_master, environment.master, environment.epoch)
 
     async def record_step_down(self) -> None:
         """Record in the database that this server has stepped down. Otherwise, the next master would have to wait until the last
@@ -120,19 +124,19 @@ class MasterLease:
 
     async def release(self) -> None:
         """Release the mastership when `ssod` stops."""
-        if self._node.check_mastership() is Mastership.ACTIVE:
+        if self._node.recheck_mastership() is Mastership.ACTIVE:
             self._node.lease.queue_step_down(self._node.state.epoch, self._node.lease.confirmed_at)
         await self.record_step_down()
 
-    def apply_change(self, event: Activated | Deactivated) -> None:
+    def apply_mastership_change(self, event: Activated | Deactivated) -> None:
         """Apply a change that this server has made in the database. Results of earlier reads of the database are ignored from now
         on.
         """
-        self._node.view.reads.invalidate()
-        if isinstance(self._node.apply(event), NotifyPeers):
-            self.announce()
+        self._node.view.reads.invalidate_running_reads()
+        if isinstance(self._node.apply_event(event), AnnounceMastership):
+            self.announce_to_peers()
 
-    def announce(self) -> None:
+    def announce_to_peers(self) -> None:
         """Tell the other servers that this one acts as the master."""
         self._notifier.notify_all()
 
@@ -140,31 +144,31 @@ class MasterLease:
         """The database names this server as the master: begin to act, if this server has the right keyring."""
         node = self._node
         if not node.has_mandate:
-            self._do_not_resume(environment, node.settings.mandate.missing_reason())
+            self._stay_passive(environment, node.settings.mandate.missing_reason())
             return
         if node.certificate.removal_message is not None or node.health.has_removed_master:
-            self._do_not_resume(environment, "the restored database names this server as the master, but it was removed since")
+            self._stay_passive(environment, "the restored database names this server as the master, but it was removed since")
             return
-        failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned), self._keyring_problems
+        failed, before = keyring_problems(node.keyring, environment, node.ledger.pruned_key_ids), self._keyring_problems
         self._keyring_problems = failed
         if failed:
             if failed != before:  # the next sync tries again every second
                 self._warn(f"the database names this server as the master, but it cannot act as one: {'; '.join(failed)}")
-            self._do_not_resume(environment, failed[0])
+            self._stay_passive(environment, failed[0])
             return
         if self._named_master_at is None or self._named_master_at[0] != environment.epoch:
             self._named_master_at = (environment.epoch, node.clock.monotonic())
         # Wait until the earlier master can no longer act, by the database's clock or by this host's clock. One of the two is
         # enough, because the database's clock may have been set back.
         waited = node.clock.monotonic() - self._named_master_at[1]
-        if takeover_wait_seconds(environment.earlier_master_confirmed) > 0 and waited <= CONFIRMATION_WINDOW:
+        if old_master_lease_seconds_left(environment.earlier_master_confirmed) > 0 and waited <= MASTER_LEASE_SECONDS:
             return  # the next sync tries again
         if node.keyring is not None and node.keyring.epoch != environment.epoch:
             await self._keyring_store.update_if_present(
-                lambda keyring: reconcile_keyring(keyring, environment).with_epoch(environment.epoch)
+                lambda keyring: with_database_current_key(keyring, environment).with_epoch(environment.epoch)
             )
         started, accepted = node.clock.now(), self._node.view.reads.last_accepted
-        previous_holder = environment.holder if self._claim is Claim.FREE else None
+        previous_holder = environment.holder if self._claim is MasterLeaseClaim.FREE else None
         # `record_step_down` may be withdrawing an earlier confirmation at this moment. Wait for it, so that it does not withdraw
         # the new one.
         async with self._write_lock:
@@ -173,11 +177,15 @@ class MasterLease:
             unchanged = accepted == self._node.view.reads.last_accepted and node.state.mastership is Mastership.PASSIVE
             if held and unchanged and node.has_mandate:
                 node.lease.clear_step_down()
-                self.apply_change(Activated(environment.epoch, started))
+                self.apply_mastership_change(Activated(environment.epoch, started))
 
-    def _do_not_resume(self, environment: Environment, reason: str) -> None:
+    def _stay_passive(self, environment: Environment, reason: str) -> None:
         node = self._node
-        node.apply(MasterLost(reason, node.clock.now()))
-        if node.state.mastership is Mastership.PASSIVE and environment.confirmation is not None and self._claim is Claim.OURS:
+        node.apply_event(MasterLost(reason, node.clock.now()))
+        if (
+            node.state.mastership is Mastership.PASSIVE
+            and environment.confirmation is not None
+            and self._claim is MasterLeaseClaim.OURS
+        ):
             # withdraw the confirmation from before ssod was killed
             node.lease.queue_step_down(environment.epoch, environment.confirmation)

@@ -6,28 +6,28 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from ssod.common.executor import BlockingExecutor
-from ssod.common.ports import Audit, Peers
+from ssod.common.ports import AuditLogStatus, Peers
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository, ServerRepository
-from ssod.node.ha.followers import Followers
+from ssod.node.ha.followers import FollowerTracker
 from ssod.node.ha.heartbeat import Heartbeat
 from ssod.node.ha.keyring_fetcher import KeyringFetcher
 from ssod.node.ha.ledger_sync import LedgerSync
 from ssod.node.ha.master_lease import MasterLease
 from ssod.node.ha.peer_notifier import PeerNotifier
-from ssod.node.ha.sync import NodeSync
+from ssod.node.ha.sync import DatabaseSync
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.ledger_store import LedgerStore
 from ssod.node.state import Node
 
 
-class HaPorts(NamedTuple):
+class HaDependencies(NamedTuple):
     """`executor` needs its own threads, because all other database threads may be waiting for a lost database."""
 
     database: Database
     executor: BlockingExecutor
     peers: Peers
-    audit: Audit
+    audit: AuditLogStatus
     record_certificate: Callable[[], None]
     warn: Callable[[str], None]
 
@@ -35,16 +35,16 @@ class HaPorts(NamedTuple):
 class HaServices:
     """These objects, connected with each other. A class takes those that it needs in its constructor."""
 
-    def __init__(self, node: Node, ports: HaPorts, keyring_store: KeyringStore, ledger_store: LedgerStore) -> None:
+    def __init__(self, node: Node, ports: HaDependencies, keyring_store: KeyringStore, ledger_store: LedgerStore) -> None:
         executor, peers, audit, warn = ports.executor, ports.peers, ports.audit, ports.warn
         self.node, self.peers, self.keyring_store, self.ledger_store = node, peers, keyring_store, ledger_store
         self.environment, self.servers = EnvironmentRepository(ports.database), ServerRepository(ports.database)
-        self.followers = Followers(node.clock.monotonic)
+        self.followers = FollowerTracker(node.clock.monotonic)
         self.notifier = PeerNotifier(node, peers, self.followers)
         self.lease = MasterLease(node, self.environment, keyring_store, executor, warn, self.notifier)
         self.heartbeat = Heartbeat(node, self.servers, audit, executor, warn, ports.record_certificate)
         self.ledger_sync = LedgerSync(node, ledger_store, keyring_store, peers, self._sync_and_wait)
-        self.node_sync = NodeSync(
+        self.node_sync = DatabaseSync(
             node,
             lambda roster: executor(self.environment.read_snapshot, roster),
             keyring_store,
@@ -55,5 +55,5 @@ class HaServices:
         self.fetcher = KeyringFetcher(node, peers, keyring_store, self.ledger_sync, self.node_sync, self.heartbeat)
 
     async def _sync_and_wait(self) -> None:
-        # LedgerSync and NodeSync call each other, so one of them must be created first.
+        # LedgerSync and DatabaseSync call each other, so one of them must be created first.
         await self.node_sync.sync_and_wait()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from ssod.core.ha.events import EnvironmentRead, EpochRemembered, ResumeMastership
+from ssod.core.ha.events import DatabaseRead, HigherEpochInLedger, ResumeMastership
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, Mastership
 from ssod.db.database import TableLocked
@@ -16,13 +16,13 @@ from ssod.node.ha.ledger_sync import LedgerSync
 from ssod.node.ha.master_lease import MasterLease
 from ssod.node.keyring_store import KeyringStore
 from ssod.node.state import Node
-from ssod.system.inflight import InFlight
+from ssod.system.inflight import InFlightCounter
 
 # If several callers ask for the status within this time, read the database only once (seconds).
-MAX_READ_AGE = 0.5
+MAX_DATABASE_VIEW_AGE = 0.5
 
 
-class NodeSync:
+class DatabaseSync:
     def __init__(
         self,
         node: Node,
@@ -40,14 +40,16 @@ class NodeSync:
         self._heartbeat = heartbeat
         self._shared_reads: dict[bool, asyncio.Task[Environment | None]] = {}
         self._had_mandate = node.has_mandate
-        self._applying = InFlight()
+        self._applying = InFlightCounter()
 
     async def sync_if_stale(self, *, reports: bool = False) -> None:
-        """Like `sync`, for callers that only show the result. Calls at the same time, or within MAX_READ_AGE, share one read."""
+        """Like `sync`, for callers that only show the result. Calls at the same time, or within MAX_DATABASE_VIEW_AGE, share one
+        read.
+        """
         node, view = self._node, self._node.view
         node.step_down_if_unmandated()
         age = node.clock.monotonic() - (view.reports_read_at if reports else view.synced_at)
-        if view.environment is not None and age < MAX_READ_AGE:
+        if view.environment is not None and age < MAX_DATABASE_VIEW_AGE:
             return
         read = self._shared_reads.get(reports)
         if read is None or read.done():
@@ -59,7 +61,7 @@ class NodeSync:
         of servers only if it has changed. With `reports`, always reads this list, with the last report of each server.
         """
         node, view = self._node, self._node.view
-        number = view.reads.start()
+        number = view.reads.number_next_read()
         started, ledger_before = node.clock.now(), node.ledger
         node.step_down_if_unmandated()
         node.keyring_holder.drop_if_expired()
@@ -70,7 +72,7 @@ class NodeSync:
         except DatabaseUnavailable as error:
             if confirmed and isinstance(error, TableLocked):
                 return view.environment  # a table is locked, but the mastership is confirmed, so the master continues
-            if view.reads.accept(number):
+            if view.reads.accept_if_newest(number):
                 node.record_database_error(error)
                 view.clear_environment()
             await self._keyring_store.destroy_cache_if_removed()
@@ -78,7 +80,7 @@ class NodeSync:
         environment = snapshot.environment
         if node.keyring is None and environment.current_key_id is not None:
             await self._keyring_store.load(environment)
-        is_newest = view.reads.accept(number)
+        is_newest = view.reads.accept_if_newest(number)
         # A later read may have overtaken this one. If the roster is the same, that read has left out the reports, so keep these.
         if is_newest or environment.roster == view.roster:
             view.set_servers(number, snapshot, node.clock.now())
@@ -86,10 +88,10 @@ class NodeSync:
             await self._applying.wait_idle()  # the caller may have changed the database, and relies on the result
             return view.environment
         with self._applying.track():
-            must_prepare = await self._apply(snapshot, started, ledger_before)
+            must_prepare = await self._apply_snapshot(snapshot, started, ledger_before)
             await self._keyring_store.update_backup_flag()
         if must_prepare:
-            await self._ledger_sync.prepare_mastership()
+            await self._ledger_sync.pull_before_mastership()
             return await self.sync()
         await self._lease.record_step_down()
         await self._heartbeat.verify_audit_head()
@@ -105,7 +107,7 @@ class NodeSync:
             await self._applying.wait_idle()
         return environment
 
-    async def _apply(self, snapshot: EnvironmentSnapshot, started: Instant, ledger_before: Ledger) -> bool:
+    async def _apply_snapshot(self, snapshot: EnvironmentSnapshot, started: Instant, ledger_before: Ledger) -> bool:
         """Apply a read of the database. `ledger_before` is the ledger from before that read. Returns whether this server is to be
         the master, and must first ask the others what they have seen.
         """
@@ -113,18 +115,18 @@ class NodeSync:
         node.view.set_environment(environment, started.monotonic, node.clock.monotonic())
         duplicate = await self._lease.find_duplicate_instance(environment)
         if ledger_before.environment == environment.id and ledger_before.epoch > environment.epoch:
-            node.apply(EpochRemembered(ledger_before.master, ledger_before.epoch))
-        effect = node.apply(EnvironmentRead(environment.master, environment.epoch, started, duplicate))
-        self._keyring_store.drop_if_foreign(environment)
+            node.apply_event(HigherEpochInLedger(ledger_before.master, ledger_before.epoch))
+        effect = node.apply_event(DatabaseRead(environment.master, environment.epoch, started, duplicate))
+        self._keyring_store.drop_if_other_environment(environment)
         if await self._ledger_sync.apply_snapshot(snapshot, ledger_before):
             await self._heartbeat.force_report()  # this also records the server's certificate, which the database may have lost too
         await self._keyring_store.destroy_cache_if_removed()
         if isinstance(effect, ResumeMastership):
-            if node.has_mandate and not self._ledger_sync.is_prepared:
+            if node.has_mandate and not self._ledger_sync.has_pulled_recently:
                 return True
             await self._lease.resume(environment)
         elif effect is not None:
-            self._lease.announce()
+            self._lease.announce_to_peers()
         elif duplicate is not None:
             await self._lease.report_duplicate(environment)
         self._lease.warn_of_duplicate()
