@@ -18,7 +18,7 @@ from ssod.db import schema as t
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository, read_environment
 from ssod.db.records import (
-    DELETING_ALL_FIELDS,
+    ALL_DATA_MARKER,
     Application,
     ConfigRecord,
     EncryptedMapping,
@@ -154,7 +154,7 @@ def test_removed_field_cannot_be_written_while_its_values_are_deleted(
 def test_changing_the_type_deletes_the_data_in_parts(repository: ApplicationRepository, database: Database) -> None:
     desired = repository.get("people")._replace(type=ApplicationType.INDIVIDUAL)
     marked = repository.put(desired, 1)
-    assert marked.deleting == (DELETING_ALL_FIELDS,)
+    assert marked.deleting == (ALL_DATA_MARKER,)
     assert clear(repository, "people")
     assert repository.put(desired, 1, cleared=marked.deleting) == desired._replace(version=2)
     assert counts(database, "people") == [1, 0, 0, 0, 0, 0]

@@ -113,10 +113,6 @@ class Listeners:
         self._tcp_socket: socket.socket | None = None
         self._socket_path: str | None = None
 
-    @property
-    def connection_count(self) -> int:
-        return len(self._state.connections)
-
     async def start(self, socket_path: str, address: str, context: ssl.SSLContext) -> None:
         # Open the port first: if a second ssod is started by mistake, it fails here and does not take the socket of the first one.
         try:

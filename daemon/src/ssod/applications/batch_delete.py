@@ -12,7 +12,7 @@ from sqlalchemy import Connection, Table, delete, exists, select, update
 
 from ssod.db import schema as t
 from ssod.db.changes import Change, announce_changes
-from ssod.db.records import DELETING_ALL_FIELDS, Application
+from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.schemas.applications import ChangeKind
 
 # One transaction deletes or changes at most this many configurations or mappings.
@@ -60,7 +60,7 @@ def delete_marked_data_batch(
         )
     value_range = (values.c.application == application.name) & (values.c[key] > after.owner) & (values.c[key] <= names[-1])
     owner_range &= owners.c[key] <= names[-1]
-    if DELETING_ALL_FIELDS in application.deleting:
+    if ALL_DATA_MARKER in application.deleting:
         connection.execute(delete(values).where(value_range))
         connection.execute(delete(owners).where(owner_range))
     else:
@@ -79,6 +79,6 @@ def _restart_cursor_if_rows_remain(connection: Connection, application: Applicat
     # next step, which locks the environment, is fast.
     return (
         DELETION_START_CURSOR
-        if DELETING_ALL_FIELDS in application.deleting and has_more_data_rows_than(connection, application.name, 0)
+        if ALL_DATA_MARKER in application.deleting and has_more_data_rows_than(connection, application.name, 0)
         else None
     )

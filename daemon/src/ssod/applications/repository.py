@@ -19,7 +19,7 @@ from ssod.db.clock import as_utc
 from ssod.db.database import Database, Repository
 from ssod.db.environment import read_environment
 from ssod.db.pagination import index_scan_transaction
-from ssod.db.records import DELETING_ALL_FIELDS, Application, ApplicationUsage, ApplicationUsageCounts, ConfigEntry, ConfigRecord
+from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts, ConfigEntry, ConfigRecord
 from ssod.errors import ApplicationInUse, ApplicationNotFound, ConfigNotFound, InvalidValue, StaleMasterSecret, VersionConflict
 from ssod.schemas.applications import ApplicationType, Field
 
@@ -46,7 +46,7 @@ def _mark_data_for_deletion(connection: Connection, application: Application, de
         for field in application.fields
     ]
     grants = t.unit_credential.c.application == application.name
-    if DELETING_ALL_FIELDS in deleting:
+    if ALL_DATA_MARKER in deleting:
         fields.append(Field(DELETING_FIELD_PREFIX))
     else:
         grants &= t.unit_credential.c.field.in_(deleting)
@@ -90,9 +90,8 @@ def removed_fields(before: Application, desired: Application) -> list[str]:
 
 
 def _fields_to_delete(before: Application, desired: Application) -> set[str]:
-    """The fields whose data this change removes, and those whose data is already being deleted. DELETING_ALL_FIELDS means all data.
-    """
-    everything = {DELETING_ALL_FIELDS} if before.type != desired.type else set()
+    """The fields whose data this change removes, and those whose data is already being deleted. ALL_DATA_MARKER means all data."""
+    everything = {ALL_DATA_MARKER} if before.type != desired.type else set()
     return everything | set(removed_fields(before, desired)) | set(before.deleting)
 
 
@@ -239,13 +238,13 @@ class ApplicationRepository(Repository):
     def _delete_obsolete_data(
         connection: Connection, before: Application, deleting: set[str], expected: ApplicationUsage | None
     ) -> None:
-        removed = sorted(deleting - {DELETING_ALL_FIELDS})
+        removed = sorted(deleting - {ALL_DATA_MARKER})
         if expected is not None and not before.deleting and _count_application_data(connection, before.name, removed) != expected:
             raise VersionConflict(
                 f"the data of application {before.name} was changed meanwhile",
                 next_step="look at the plan again and repeat the change",
             )
-        if DELETING_ALL_FIELDS in deleting:
+        if ALL_DATA_MARKER in deleting:
             _delete_application_data(connection, before.name)
         else:
             _delete_field_values(connection, before.name, removed)
@@ -270,13 +269,13 @@ class ApplicationRepository(Repository):
         """
         with index_scan_transaction(self._database) as connection:
             read_environment(connection, lock=True)  # `put_config` locks this too, so no configuration is added meanwhile
-            if resume and not any(DELETING_ALL_FIELDS in each.deleting for each in read_applications(connection, [name])):
+            if resume and not any(ALL_DATA_MARKER in each.deleting for each in read_applications(connection, [name])):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             application = self._get(connection, name)
             if not with_data:
                 require_empty_application(name, _count_application_data(connection, name, ()).all)
             if has_more_data_rows_than(connection, name, self._batch_size):
-                _mark_data_for_deletion(connection, application, {DELETING_ALL_FIELDS})
+                _mark_data_for_deletion(connection, application, {ALL_DATA_MARKER})
                 return False
             _delete_application_data(connection, name)
             connection.execute(delete(t.application).where(t.application.c.name == name))

@@ -7,7 +7,7 @@ import msgspec
 from sqlalchemy import Connection, select
 
 from ssod.db import schema as t
-from ssod.db.records import DELETING_ALL_FIELDS, Application
+from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.schemas.applications import ApplicationType, Field, Flags
 
 # While the data of a field is being deleted, the field's name has this prefix. If all data of the application is being deleted,
@@ -28,7 +28,7 @@ def application_from_row(row: Any) -> Application:
         row.enabled,
         tuple(row.administrators),
         tuple(row.users),
-        tuple(field for field in fields if field.name != DELETING_ALL_FIELDS),
+        tuple(field for field in fields if field.name != ALL_DATA_MARKER),
         row.version,
         ApplicationType(row.type),
         msgspec.convert(row.flags, Flags),

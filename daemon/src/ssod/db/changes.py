@@ -95,8 +95,7 @@ def encode_change(change: Change) -> str:
 
 
 def encode_change_origin(schema: str, sent: str) -> str:
-    """The payload for ORIGIN_NOTIFY_CHANNEL. It repeats the change, because PostgreSQL drops equal notifications of a transaction.
-    """
+    """The payload for ORIGIN_NOTIFY_CHANNEL. It repeats the change, because PostgreSQL drops equal notifications of a transaction."""
     return f"{schema}\n{sent}"
 
 

@@ -38,7 +38,7 @@ from ssod.db.clock import SQL_NOW_SECONDS, SQL_NOW_TIMESTAMP, as_utc, read_datab
 from ssod.db.database import Database, Repository, TableLocked
 from ssod.db.ledger import put_ledger_records, read_ledger
 from ssod.db.records import (
-    RIVAL_TIMEOUT,
+    RIVAL_GONE_AFTER_SECONDS,
     BackupRecord,
     Environment,
     EnvironmentSnapshot,
@@ -106,7 +106,7 @@ def read_environment(connection: Connection, *, lock: bool = False, share: bool 
         as_utc(row.epoch_since) if row.epoch_since else None,
         _lease_holder_from_row(row),
         RivalMasterInstance(row.rival, row.rival_from)
-        if row.rival_at is not None and row.clock - row.rival_at < RIVAL_TIMEOUT
+        if row.rival_at is not None and row.clock - row.rival_at < RIVAL_GONE_AFTER_SECONDS
         else None,
     )
 

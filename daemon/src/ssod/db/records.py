@@ -12,9 +12,9 @@ from ssod.schemas.applications import ApplicationType, Field, Flags
 T = TypeVar("T")
 
 # On a copy of the master's machine, ssod reports every RIVAL_REPORT_INTERVAL seconds that it is running. This ssod counts as gone
-# if it has not reported for RIVAL_TIMEOUT.
+# if it has not reported for RIVAL_GONE_AFTER_SECONDS.
 RIVAL_REPORT_INTERVAL = 10.0
-RIVAL_TIMEOUT = 30.0
+RIVAL_GONE_AFTER_SECONDS = 30.0
 
 
 class MasterKeyRecord(NamedTuple):
@@ -147,11 +147,11 @@ class EnvironmentSnapshot(NamedTuple):
 
 
 # If `Application.deleting` contains this, all data of the application is being deleted.
-DELETING_ALL_FIELDS = ""
+ALL_DATA_MARKER = ""
 
 
 class Application(NamedTuple):
-    """`deleting` has the names of fields whose values are being deleted, or DELETING_ALL_FIELDS. Nobody can read these values any
+    """`deleting` has the names of fields whose values are being deleted, or ALL_DATA_MARKER. Nobody can read these values any
     more.
     """
 
@@ -172,7 +172,7 @@ class Application(NamedTuple):
         """The application as callers see it, without fields that are being deleted. None if all its data is being deleted."""
         if not self.deleting:
             return self
-        if DELETING_ALL_FIELDS in self.deleting:
+        if ALL_DATA_MARKER in self.deleting:
             return None
         return self._replace(fields=tuple(field for field in self.fields if field.name not in self.deleting))
 

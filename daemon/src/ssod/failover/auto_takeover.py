@@ -36,9 +36,9 @@ from ssod.failover.repository import TakeoverRepository
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.system import audit_barrier
 
-# A standby that takes over automatically checks the master every MASTER_CHECK_INTERVAL seconds. Any other standby only checks
+# A standby that takes over automatically checks the master every TAKEOVER_CHECK_INTERVAL seconds. Any other standby only checks
 # itself, every IDLE_TAKEOVER_CHECK_INTERVAL seconds.
-MASTER_CHECK_INTERVAL = 0.5
+TAKEOVER_CHECK_INTERVAL = 0.5
 IDLE_TAKEOVER_CHECK_INTERVAL = 5.0
 # How long a standby waits between two checks of itself (seconds). This check takes longer than a check of the master, because it
 # reads the disk.
@@ -75,7 +75,7 @@ class AutoTakeover(ServiceBase):
         # The present master also uses the short interval, because it becomes a standby when it steps down.
         settings = self._node.settings
         return (
-            MASTER_CHECK_INTERVAL
+            TAKEOVER_CHECK_INTERVAL
             if settings.promotion.is_automatic and settings.may_become_master
             else IDLE_TAKEOVER_CHECK_INTERVAL
         )
@@ -106,7 +106,7 @@ class AutoTakeover(ServiceBase):
         """Read the latest takeovers and pauses, before the status of this server is shown."""
         if not self._node.settings.promotion.is_automatic:
             self._node.takeover.set_state(None)
-        elif self._node.clock.monotonic() - self._read_at > MASTER_CHECK_INTERVAL:
+        elif self._node.clock.monotonic() - self._read_at > TAKEOVER_CHECK_INTERVAL:
             with suppress(DatabaseUnavailable):  # the status shows that the database is lost
                 await self._read_state()
 

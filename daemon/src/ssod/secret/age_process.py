@@ -41,7 +41,7 @@ class AgeRequest(msgspec.Struct, forbid_unknown_fields=True):
     shares: list[str] = []
 
 
-class AgeResponse(msgspec.Struct, forbid_unknown_fields=True):
+class AgeProcessResult(msgspec.Struct, forbid_unknown_fields=True):
     """`content` is the result. After an error, it is None, and `failure` is the reason. If a file was encrypted for recipients,
     `identity` is an extra private key that can decrypt it. With this key, `ssod` tests the file.
     """
@@ -66,33 +66,35 @@ def encrypt_until_min_work_factor(encrypt: Callable[[], bytes]) -> bytes:
     return max(files, key=_scrypt_work_factor)
 
 
-def _encrypt_age_file(request: AgeRequest) -> AgeResponse:
+def _encrypt_age_file(request: AgeRequest) -> AgeProcessResult:
     import pyrage
 
     if request.passphrase is not None:
-        return AgeResponse(encrypt_until_min_work_factor(partial(pyrage.passphrase.encrypt, request.content, request.passphrase)))
+        return AgeProcessResult(
+            encrypt_until_min_work_factor(partial(pyrage.passphrase.encrypt, request.content, request.passphrase))
+        )
     try:
         recipients = [pyrage.x25519.Recipient.from_str(text) for text in request.recipients]
     except pyrage.RecipientError:
-        return AgeResponse(failure="bad-recipient")
+        return AgeProcessResult(failure="bad-recipient")
     # Only the recipients can decrypt the file, but `ssod` must test it. So add one more recipient, only for this test.
     test_identity = pyrage.x25519.Identity.generate()
-    return AgeResponse(pyrage.encrypt(request.content, [*recipients, test_identity.to_public()]), identity=str(test_identity))
+    return AgeProcessResult(pyrage.encrypt(request.content, [*recipients, test_identity.to_public()]), identity=str(test_identity))
 
 
-def _decrypt_with_passphrase(content: bytes, passphrase: str) -> AgeResponse:
+def _decrypt_with_passphrase(content: bytes, passphrase: str) -> AgeProcessResult:
     import pyrage
 
     for _try in range(MAX_AGE_DECRYPT_ATTEMPTS):
         try:
-            return AgeResponse(pyrage.passphrase.decrypt(content, passphrase))
+            return AgeProcessResult(pyrage.passphrase.decrypt(content, passphrase))
         except pyrage.DecryptError as error:
             if not str(error).startswith(SCRYPT_EXCESSIVE_WORK_MESSAGE):
                 raise
-    return AgeResponse(failure="too-slow")
+    return AgeProcessResult(failure="too-slow")
 
 
-def _decrypt_age_file(request: AgeRequest) -> AgeResponse:
+def _decrypt_age_file(request: AgeRequest) -> AgeProcessResult:
     import pyrage
 
     try:
@@ -102,14 +104,14 @@ def _decrypt_age_file(request: AgeRequest) -> AgeResponse:
             text = shares.combine_shares(request.shares).decode() if request.shares else request.identity or ""
             identity = pyrage.x25519.Identity.from_str(text.strip())
         except SharesRefused as refusal:
-            return AgeResponse(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
+            return AgeProcessResult(failure="bad-shares", detail=refusal.detail, next_step=refusal.next_step)
         except pyrage.IdentityError:
-            return AgeResponse(failure="bad-identity")
-        return AgeResponse(pyrage.decrypt(request.content, [identity]))
+            return AgeProcessResult(failure="bad-identity")
+        return AgeProcessResult(pyrage.decrypt(request.content, [identity]))
     except pyrage.DecryptError as error:
         # For a wrong key and for damaged data, pyrage raises the same exception with different messages.
         wrong = str(error) in {"Decryption failed", "No matching keys found"}
-        return AgeResponse(failure="wrong-passphrase" if wrong else "damaged")
+        return AgeProcessResult(failure="wrong-passphrase" if wrong else "damaged")
 
 
 def main() -> None:

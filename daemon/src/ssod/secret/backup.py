@@ -14,7 +14,7 @@ from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.limits import MAX_SECRET_BACKUP_BYTES
 from ssod.core.text import NotText, decode_file
 from ssod.errors import BackupDamaged, InvalidValue, SharesRefused, WrongPassphrase
-from ssod.secret.age_process import AgeRequest, AgeResponse
+from ssod.secret.age_process import AgeProcessResult, AgeRequest
 
 KEYRING_BACKUP_FORMAT = "holdfast backup 1"
 AGE_BINARY_HEADER, AGE_ARMOR_HEADER = b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----"
@@ -28,7 +28,7 @@ class BackupDecryptionKey(msgspec.Struct, frozen=True):
     shares: list[str] = []
 
 
-async def _run_age(request: AgeRequest) -> AgeResponse:
+async def _run_age(request: AgeRequest) -> AgeProcessResult:
     process = await asyncio.create_subprocess_exec(
         sys.executable, "-I", "-m", "ssod.secret.age_process", stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
     )
@@ -39,7 +39,7 @@ async def _run_age(request: AgeRequest) -> AgeResponse:
         raise
     if process.returncode != 0:
         raise RuntimeError(f"the age process ended with status {process.returncode}")
-    return msgspec.json.decode(out, type=AgeResponse)
+    return msgspec.json.decode(out, type=AgeProcessResult)
 
 
 async def encrypt_backup(keyring: Keyring, passphrase: str | None, recipients: list[str]) -> tuple[bytes, str | None]:

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ssod.cli.common.exit_codes import ExitCode, exit_code_for_problem
+from ssod.cli.common.exit_codes import ExitCode, exit_code_of
 
 
 class CliError(Exception):
@@ -47,7 +47,7 @@ class ProblemError(CliError):
         self.tracking_id = tracking_id
         self.name = name
         self.status = status
-        self.exit_code = exit_code_for_problem(status, name)
+        self.exit_code = exit_code_of(status, name)
 
 
 class SsodUnreachable(CliError):

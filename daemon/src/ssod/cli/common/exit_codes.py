@@ -38,7 +38,7 @@ _EXIT_CODE_BY_HTTP_STATUS = {
 }
 
 
-def exit_code_for_problem(status: int, problem: str) -> ExitCode:
+def exit_code_of(status: int, problem: str) -> ExitCode:
     """The exit code for an HTTP status of 400 or more and the last word of the problem's type."""
     if problem == "no-such-path":
         # This answer has status 404, which usually gives exit code 4: an object does not exist. But here, ssod does not have the

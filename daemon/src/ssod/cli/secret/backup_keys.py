@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Annotated, TypeGuard, TypeVar
+from typing import Annotated, TypeVar
 
 import typer
 
@@ -67,7 +67,8 @@ def read_backup_protection(passphrase_file: Path | None, recipients: Sequence[st
                 next_step="give its public key, which begins with age1 (`age-keygen -y FILE` prints it)",
             )
         return BackupProtection({"recipients": list(recipients), **extra}, {})
-    passphrase = _read_passphrases(passphrase_file)[0] if _has_file_or_can_prompt(passphrase_file) else prompt_new_passphrase()
+    _require_file_or_terminal(passphrase_file)
+    passphrase = _read_passphrases(passphrase_file)[0] if passphrase_file else prompt_new_passphrase()
     return BackupProtection({"passphrase": passphrase, **extra}, {"passphrase": passphrase})
 
 
@@ -83,11 +84,8 @@ def read_backup_keys(
         return [{"identity": _read_age_identity(identity_file)}]
     if share_files:
         return [{"shares": [_read_share_file(file) for file in share_files]}]
-    passphrases = (
-        _read_passphrases(passphrase_file, include_legacy=True)
-        if _has_file_or_can_prompt(passphrase_file)
-        else [prompt_passphrase()]
-    )
+    _require_file_or_terminal(passphrase_file)
+    passphrases = _read_passphrases(passphrase_file, include_legacy=True) if passphrase_file else [prompt_passphrase()]
     return [{"passphrase": passphrase} for passphrase in passphrases]
 
 
@@ -122,16 +120,12 @@ def _read_passphrases(file: Path, *, include_legacy: bool = False) -> list[str]:
         return legacy
 
 
-def _has_file_or_can_prompt(file: Path | None) -> TypeGuard[Path]:
-    """Return whether a file is given. If not, the person at the terminal must be asked."""
-    if file is not None:
-        return True
-    if is_interactive():
-        return False
-    raise UsageError(
-        "no passphrase was given, and nobody can be asked: standard input is not a terminal",
-        next_step="name a file with --passphrase-file; see --help for the other ways",
-    )
+def _require_file_or_terminal(passphrase_file: Path | None) -> None:
+    if passphrase_file is None and not is_interactive():
+        raise UsageError(
+            "no passphrase was given, and nobody can be asked: standard input is not a terminal",
+            next_step="name a file with --passphrase-file; see --help for the other ways",
+        )
 
 
 def _read_age_identity(file: Path) -> str:
